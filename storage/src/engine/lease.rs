@@ -15,9 +15,9 @@ use super::suspend::was_suspended_since;
 /// Duration of the lease after the last acknowledgement by a quorum.
 ///
 /// Decision: openraft's voters reject other candidates for `ELECTION_MAX` after a message of the
-/// leader. The lease lasts nine tenths of `ELECTION_MIN`, which is about three quarters of that. The rest
+/// leader. The lease lasts eight tenths of `ELECTION_MIN`, which is about three quarters of that. The rest
 /// is far more than clocks can drift apart meanwhile.
-pub const LEASE: Duration = Duration::from_millis(ELECTION_MIN.as_millis() as u64 * 9 / 10);
+pub const LEASE: Duration = Duration::from_millis(ELECTION_MIN.as_millis() as u64 * 8 / 10);
 
 /// Checks whether this node leads its term and has applied all entries of earlier terms.
 pub fn leads(metrics: &RaftMetrics<Types>) -> bool {

@@ -37,7 +37,7 @@ async fn wait_for_entries(running: &Running, node: u64) -> Result<(), Unavailabl
     let last = running.metrics.borrow_watched().last_log_index;
     let has_all = |metrics: &RaftMetrics<Types>| {
         let matched = metrics.replication.as_ref().and_then(|all| all.get(&node)?.as_ref());
-        matched.map(|entry| entry.index()) >= last
+        metrics.state != ServerState::Leader || matched.map(|entry| entry.index()) >= last
     };
     let waited = running.raft.wait(Some(CATCH_UP_DEADLINE)).metrics(has_all, "a successor").await;
     waited.map(drop).map_err(|_| Unavailable::new(format!("node {node} has not caught up")))
@@ -140,6 +140,7 @@ impl Shard {
     /// Invariant: this node gives up its lease before the other one may start an election.
     pub async fn transfer_leadership(&self, to: u64) -> Result<(), Unavailable> {
         let running = self.require_running()?;
+        wait_for_entries(&running, to).await?;
         let term = {
             let metrics = running.metrics.borrow_watched();
             if metrics.state != ServerState::Leader {
@@ -147,7 +148,6 @@ impl Shard {
             }
             metrics.current_term
         };
-        wait_for_entries(&running, to).await?;
         self.transferred_in_term.store(term, Ordering::SeqCst);
         let asked = running.raft.trigger().transfer_leader(to).await;
         asked.map_err(|fatal| Unavailable::new(fatal.to_string()))?;

@@ -58,7 +58,7 @@ pub const HEARTBEAT: Duration = Duration::from_millis(100);
 /// Time limit for a heartbeat.
 const HEARTBEAT_DEADLINE: Duration = Duration::from_millis(150);
 /// Upper limit of a leader's lease.
-pub const ELECTION_MIN: Duration = Duration::from_millis(170);
+pub const ELECTION_MIN: Duration = Duration::from_millis(190);
 /// Time after a message of the leader in which openraft rejects other candidates.
 pub const ELECTION_MAX: Duration = Duration::from_millis(200);
 
