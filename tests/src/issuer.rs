@@ -361,7 +361,7 @@ fn id_token(base: &str, grant: &Grant, state: &IssuerState, keys: &Keys) -> Stri
         Signature::Own => signed(&named(Algorithm::ES256), &encoding_key(own)),
         Signature::OtherKey => signed(&named(Algorithm::ES256), &encoding_key(&keys.other)),
         Signature::Secret => {
-            let key = EncodingKey::from_secret(SECRET.as_bytes());
+            let key = EncodingKey::from_secret(SECRET.as_bytes()).expect("a secret");
             signed(&Header::new(Algorithm::HS256), &key)
         }
         Signature::Cut => {

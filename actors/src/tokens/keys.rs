@@ -242,7 +242,7 @@ fn verifying(key: &SigningKey, sealing: &Key) -> Result<VerifyingKey, KeyError> 
         }
         None => {
             let secret = Zeroizing::new(sealing.open(SEALED_AS, &key.private)?);
-            DecodingKey::from_secret(&secret)
+            DecodingKey::from_secret(&secret).map_err(KeyError::new)?
         }
     };
     Ok(VerifyingKey {
