@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -285,15 +286,17 @@ impl Directory {
         self.require_leadership(number)?;
         let known = self.0.tenants.get(&number).map(|found| found.clone());
         let tenant = match known {
-            Some(found) if found.0.actor.read().is_some() => return Ok(Some(found)),
             Some(found) => found,
-            None => match self.load(number).await? {
+            None => match Box::pin(self.load(number)).await? {
                 Some(loaded) => self.0.tenants.entry(number).or_insert(loaded).clone(),
                 None => return Ok(None),
             },
         };
-        // Requests that arrive while the actor starts wait for it as well.
-        Supervisor::watch(&self.0.supervisor, tenant.0.clone()).await?;
+        tenant.0.is_used.store(true, Ordering::Relaxed);
+        if tenant.0.actor.read().is_none() {
+            // Requests that arrive while the actor starts wait for it as well.
+            Box::pin(Supervisor::watch(&self.0.supervisor, tenant.0.clone())).await?;
+        }
         Ok(Some(tenant))
     }
 
@@ -332,7 +335,7 @@ impl Directory {
                 found => return found,
             }
         }
-        let number = self.find_in_cluster(|cluster| cluster.tenant_number(id)).await?;
+        let number = Box::pin(self.find_in_cluster(|cluster| cluster.tenant_number(id))).await?;
         let Some(number) = number else { return Ok(None) };
         let found = self.tenant(number).await?;
         match &found {

@@ -1,6 +1,8 @@
 //! Description of the machine, and resource usage of processes.
 
+use std::collections::HashMap;
 use std::fs;
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// Prints the properties of the machine.
@@ -28,6 +30,17 @@ pub fn cpu_of(process: u32) -> Duration {
     let fields: Vec<u64> = after_name.split(' ').map(|field| field.parse().unwrap_or(0)).collect();
     let ticks = fields.get(11).unwrap_or(&0) + fields.get(12).unwrap_or(&0);
     Duration::from_millis(ticks * 1000 / TICKS_PER_SECOND)
+}
+
+/// Returns the CPU time of each thread of a process. Unlike `cpu_of`, it is exact to nanoseconds, but
+/// lacks threads that have ended.
+pub fn cpu_of_threads(process: u32) -> HashMap<PathBuf, Duration> {
+    let threads = fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten();
+    let read = |thread: fs::DirEntry| {
+        let statistics = fs::read_to_string(thread.path().join("schedstat")).ok()?;
+        Some((thread.path(), Duration::from_nanos(statistics.split(' ').next()?.parse().ok()?)))
+    };
+    threads.filter_map(read).collect()
 }
 
 /// Returns the current and the maximum resident memory of a process in MiB.

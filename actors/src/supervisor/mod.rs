@@ -6,6 +6,7 @@ mod sweeper;
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use janua_storage::ids::{ShardId, TenantNumber};
@@ -137,7 +138,12 @@ impl Actor for Supervisor {
                     }
                 });
                 if state.rounds.is_multiple_of(SLOW_ROUNDS) {
-                    let tenants = state.watched.values().cloned().collect();
+                    let tenants = state
+                        .watched
+                        .values()
+                        .filter(|tenant| tenant.is_used.swap(false, Ordering::Relaxed))
+                        .cloned()
+                        .collect();
                     ractor::concurrency::spawn(maintain_tenants(state.node.clone(), tenants));
                 }
                 state.rounds = state.rounds.wrapping_add(1);

@@ -59,7 +59,8 @@ impl Sweeper {
         let is_kept = |kind| kind == RecordedOutcome::KIND && !retries_are_over;
         let begun = Instant::now();
         while begun.elapsed() < TURN {
-            let records = shard.read().await?;
+            // A linearizable read would keep the shard from becoming idle.
+            let records = shard.follow()?;
             let entries = expiry::due_entries(&records, self.node.clock.now(), AT_ONCE, is_kept)?;
             if entries.is_empty() {
                 break;

@@ -7,6 +7,7 @@ mod concurrency;
 mod reading;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use janua_storage::command::Rejection;
 use janua_storage::engine::View as ShardView;
@@ -39,6 +40,8 @@ pub(crate) struct TenantInner {
     pub node: Arc<Node>,
     pub shard: ShardHandle,
     pub actor: RwLock<Option<ActorRef<TenantMessage>>>,
+    /// True if a request has used the tenant since its last maintenance.
+    pub is_used: AtomicBool,
     cached: RwLock<Option<Arc<CachedTenant>>>,
 }
 
@@ -112,6 +115,7 @@ impl TenantInner {
             node,
             shard,
             actor: RwLock::new(None),
+            is_used: AtomicBool::new(true),
             cached: RwLock::new(None),
         })
     }

@@ -19,9 +19,9 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until, timeout};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::lease::LEASE;
+use super::lease::{self, LEASE};
 use super::link::Link;
-use super::raft::{ELECTION_MAX, ELECTION_MIN, HEARTBEAT, Types};
+use super::raft::{ELECTION_MAX, ELECTION_MIN, HEARTBEAT, IDLE_HEARTBEAT, Types};
 use super::shard::{Running, Shard};
 use crate::ids::ShardId;
 
@@ -100,6 +100,7 @@ pub struct HeartbeatScheduler {
     /// Election state of each shard.
     elections: Vec<Elections>,
     next_heartbeat: Instant,
+    next_idle_heartbeat: Instant,
 }
 
 impl HeartbeatScheduler {
@@ -111,7 +112,8 @@ impl HeartbeatScheduler {
             .iter()
             .map(|_| Elections { until, occasion: (Duration::ZERO, 0), candidacy: (0, until) })
             .collect();
-        Self { node, shards, link, elections, next_heartbeat: Instant::now() }
+        let now = Instant::now();
+        Self { node, shards, link, elections, next_heartbeat: now, next_idle_heartbeat: now }
     }
 
     /// Runs until it is aborted; `changed` signals changes of shards or connections.
@@ -147,27 +149,31 @@ impl HeartbeatScheduler {
         if heartbeat_due {
             self.next_heartbeat = now + HEARTBEAT;
         }
+        let idle_heartbeat_due = heartbeat_due && now >= self.next_idle_heartbeat;
+        if idle_heartbeat_due {
+            self.next_idle_heartbeat = now + IDLE_HEARTBEAT;
+        }
         let (mut wake, mut work) = (None::<Instant>, Vec::new());
         let mut again = |at: Instant| wake = Some(wake.map_or(at, |wake: Instant| wake.min(at)));
         for (shard, elections) in self.shards.iter().zip(&mut self.elections) {
             let Some(running) = shard.running() else { continue };
+            let last_index = running.metrics.borrow_watched().last_log_index;
+            shard.liveness.record_last_index(last_index.unwrap_or_default());
             match next_action(self.node, shard, &running, self.link.as_deref()) {
                 NextAction::None => {}
                 NextAction::Heartbeat => {
                     again(self.next_heartbeat);
-                    if heartbeat_due {
+                    if idle_heartbeat_due || heartbeat_due && !shard.liveness.is_idle() {
                         work.push(send(running, Command::Heartbeat));
                     }
                 }
                 NextAction::Elect { pre_vote, candidate_in } => {
                     elections.record_candidacy(self.node, shard, candidate_in);
                     if now >= elections.until {
-                        let wait = match pre_vote {
-                            true => elections.next_pause(shard.liveness.next_leader_from()),
-                            false => {
-                                ELECTION_MIN / 2
-                                    + random(self.node, shard.id(), shard.liveness.now())
-                            }
+                        let wait = if pre_vote {
+                            elections.next_pause(shard.liveness.next_leader_from())
+                        } else {
+                            ELECTION_MIN / 2 + random(self.node, shard.id(), shard.liveness.now())
                         };
                         elections.until = now + wait;
                         let over_another = elections.has_timed_out(candidate_in);
@@ -242,10 +248,10 @@ fn next_action(node: u64, shard: &Shard, running: &Running, link: Option<&Link>)
     }
     let wait = wait_after_lease(node, shard, &metrics, &voters, link);
     let at = shard.liveness.instant(shard.liveness.next_leader_from() + wait);
-    match Instant::now() >= at {
-        true => NextAction::Elect { pre_vote: true, candidate_in },
-        false => NextAction::Wait(at),
+    if Instant::now() < at {
+        return NextAction::Wait(at);
     }
+    NextAction::Elect { pre_vote: true, candidate_in }
 }
 
 /// Returns the time that this node waits after the end of the lease.
@@ -265,10 +271,28 @@ fn wait_after_lease(
             CANDIDATE_INTERVAL * candidate_rank(node, shard.id(), others, is_up)
         }
         leader => {
-            let connected_wait = leader.map_or(Duration::ZERO, |_| CONNECTED_WAIT);
+            let connected_wait =
+                leader.map_or(Duration::ZERO, |_| CONNECTED_WAIT + shard.liveness.idle_allowance());
             connected_wait + random(node, shard.id(), shard.liveness.next_leader_from())
         }
     }
+}
+
+/// Checks whether an idle shard has a leader that sends its heartbeats in time.
+///
+/// Decision: openraft rejects pre-votes only during a lease. Without this check, a returning node
+/// would replace the leader of an idle shard.
+pub fn has_idle_leader(shard: &Shard, running: &Running, link: &Link) -> bool {
+    let allowance = shard.liveness.idle_allowance();
+    if allowance.is_zero() {
+        return false;
+    }
+    let (metrics, limit) = (running.metrics.borrow_watched(), ELECTION_MAX + allowance);
+    if metrics.state == ServerState::Leader {
+        return lease::within(&metrics, limit);
+    }
+    let is_connected = |leader| !link.is_lost_since(leader, shard.liveness.last_message());
+    metrics.current_leader.is_some_and(is_connected) && shard.liveness.silent_for() < limit
 }
 
 /// Returns the number of candidates before this node. The order differs by shard, so the shards of

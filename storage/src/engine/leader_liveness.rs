@@ -1,4 +1,5 @@
-//! Time of the last message from a shard's leader, and the voting restriction after a start.
+//! Times of the last message from a shard's leader and of the shard's last use, and the voting
+//! restriction after a start.
 //!
 //! Invariant: a restarted voter votes for no node, itself included, until every lease that it may
 //! have granted before has ended. A vote for a leadership transfer is an exception: the leader has
@@ -9,7 +10,13 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::raft::ELECTION_MAX;
+use super::raft::{ELECTION_MAX, IDLE_HEARTBEAT};
+
+/// Time without use after which followers expect only the heartbeats of an idle shard.
+const FOLLOWER_IDLE: Duration = Duration::from_secs(2);
+/// Time without use after which the leader sends only those. It is longer, since followers receive
+/// the last entry later.
+const LEADER_IDLE: Duration = Duration::from_secs(4);
 
 /// Liveness of one shard's leader, as measured by this node. Times count from the creation of this
 /// value.
@@ -18,12 +25,20 @@ pub struct LeaderLiveness {
     origin: Instant,
     last_message_ms: AtomicU64,
     started_ms: AtomicU64,
+    used_ms: AtomicU64,
+    last_index: AtomicU64,
 }
 
 impl Default for LeaderLiveness {
     fn default() -> Self {
         let zero = || AtomicU64::new(0);
-        Self { origin: Instant::now(), last_message_ms: zero(), started_ms: zero() }
+        Self {
+            origin: Instant::now(),
+            last_message_ms: zero(),
+            started_ms: zero(),
+            used_ms: zero(),
+            last_index: zero(),
+        }
     }
 }
 
@@ -54,6 +69,32 @@ impl LeaderLiveness {
         self.now().saturating_sub(Duration::from_millis(last))
     }
 
+    /// Records a use of the shard, which needs a lease and a quick failover.
+    pub fn record_use(&self) {
+        self.used_ms.fetch_max(ms(self.now()), Ordering::Relaxed);
+    }
+
+    /// Records the index of the last entry. A new entry is a use that all members observe.
+    pub fn record_last_index(&self, index: u64) {
+        if self.last_index.swap(index, Ordering::Relaxed) != index {
+            self.record_use();
+        }
+    }
+
+    /// Checks whether the leader may reduce its heartbeats.
+    pub fn is_idle(&self) -> bool {
+        self.unused_for() >= LEADER_IDLE
+    }
+
+    /// Returns the additional time that a follower waits for a heartbeat because the shard may be idle.
+    pub fn idle_allowance(&self) -> Duration {
+        if self.unused_for() >= FOLLOWER_IDLE { IDLE_HEARTBEAT } else { Duration::ZERO }
+    }
+
+    fn unused_for(&self) -> Duration {
+        self.now().saturating_sub(Duration::from_millis(self.used_ms.load(Ordering::Relaxed)))
+    }
+
     /// Records the start of a Raft instance.
     pub fn record_start(&self) {
         self.started_ms.store(ms(self.now()), Ordering::Relaxed);
@@ -70,10 +111,10 @@ impl LeaderLiveness {
     /// Checks whether this node may vote; leadership transfers are always allowed.
     pub fn check_vote(&self, transfer: bool) -> Result<(), String> {
         let started = Duration::from_millis(self.started_ms.load(Ordering::Relaxed) + 1);
-        match transfer || self.now() >= started + ELECTION_MAX {
-            true => Ok(()),
-            false => Err("it has just started and does not vote yet".into()),
+        if !transfer && self.now() < started + ELECTION_MAX {
+            return Err("it has just started and does not vote yet".into());
         }
+        Ok(())
     }
 }
 

@@ -16,7 +16,7 @@ use tokio::time::timeout;
 
 use super::error::Unavailable;
 use super::lease;
-use super::raft::Types;
+use super::raft::{IDLE_HEARTBEAT, Types};
 use super::shard::{Running, Shard};
 
 /// Time limit for a change of members.
@@ -27,7 +27,7 @@ const TRANSFER_DEADLINE: Duration = Duration::from_secs(1);
 /// the leader accepts no writes during a transfer.
 const CATCH_UP_DEADLINE: Duration = Duration::from_millis(200);
 /// Time within which a running follower has responded.
-const HEARD: Duration = Duration::from_millis(500);
+const HEARD: Duration = IDLE_HEARTBEAT.saturating_add(Duration::from_millis(300));
 /// Time without a response of a quorum, or without a message of the leader, after which leadership
 /// counts as lost.
 pub(super) const LOST: Duration = Duration::from_millis(1_500);

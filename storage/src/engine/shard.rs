@@ -174,6 +174,8 @@ impl Shard {
                 return Err(Unavailable::not_leader(metrics.current_leader));
             }
         }
+        // Further reads find a lease again.
+        self.liveness.record_use();
         let (sender, confirmed) = oneshot::channel();
         let queued = self.confirmations.try_send(sender);
         queued.map_err(|_| Unavailable::new("too many reads wait for a quorum"))?;

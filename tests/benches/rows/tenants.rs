@@ -10,14 +10,14 @@ use serde_json::json;
 use super::memory::QUIET;
 use super::shipped;
 use crate::Effort;
-use crate::machine::{cpu_of, memory_of};
+use crate::machine::{cpu_of_threads, memory_of};
 use crate::table::{Table, median, spread};
 
 /// Number of tenants.
 const TENANTS: usize = 10_000;
 
-/// Duration of one measurement.
-const WATCHED: Duration = Duration::from_secs(20);
+/// Duration of one measurement. It includes the maintenance of tenants, which runs once a minute.
+const WATCHED: Duration = Duration::from_secs(60);
 
 /// Measures the row.
 pub async fn measure(effort: Effort, table: &mut Table) {
@@ -46,10 +46,14 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 
 /// Returns the share of a core that each of two nodes uses in the same period.
 async fn idle(many: &Node, one: &Node) -> (f64, f64) {
-    let spent = || [many, one].map(|node| cpu_of(node.process_id()).as_secs_f64());
+    let spent = || [many, one].map(|node| cpu_of_threads(node.process_id()));
     let (before, begun) = (spent(), Instant::now());
     tokio::time::sleep(WATCHED).await;
     let (after, elapsed) = (spent(), begun.elapsed().as_secs_f64());
-    let share = |node: usize| (after[node] - before[node]) / elapsed * 100.0;
+    let share = |node: usize| {
+        let earlier = |thread| before[node].get(thread).copied().unwrap_or_default();
+        let spent = after[node].iter().map(|(thread, time)| time.saturating_sub(earlier(thread)));
+        spent.sum::<Duration>().as_secs_f64() / elapsed * 100.0
+    };
     (share(0), share(1))
 }

@@ -14,6 +14,7 @@ use tokio::sync::mpsc;
 
 use super::wire::{self, Answer, Incoming, Outgoing, Read, Reader, Request};
 use super::{Link, Stream};
+use crate::engine::heartbeat_scheduler::has_idle_leader;
 use crate::engine::raft::Types;
 use crate::engine::shard::Shard;
 
@@ -78,13 +79,13 @@ async fn read_all(
 
 async fn answer(link: &Link, shard: Option<Arc<Shard>>, id: u64, request: Request) -> Incoming {
     let answer = match shard {
-        Some(shard) => handle(&shard, request).await,
+        Some(shard) => handle(link, &shard, request).await,
         None => Err("there is no such shard".into()),
     };
     link.answer(id, answer)
 }
 
-async fn handle(shard: &Shard, request: Request) -> Result<Answer, String> {
+async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Answer, String> {
     let running = shard.running().ok_or("the shard does not run")?;
     let raft = &running.raft;
     match request {
@@ -110,6 +111,9 @@ async fn handle(shard: &Shard, request: Request) -> Result<Answer, String> {
         Request::PreVote(request) => {
             may_vote_for(shard, &request)?;
             shard.liveness.check_vote(false)?;
+            if has_idle_leader(shard, &running, link) {
+                return Err("the shard has a leader".into());
+            }
             raft.pre_vote(request).await.map(Answer::Vote).map_err(text)
         }
         Request::Transfer(request) => {

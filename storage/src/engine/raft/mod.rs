@@ -52,9 +52,10 @@ pub type Raft = openraft::Raft<Types, machine::Machine>;
 
 /// Interval between heartbeats.
 ///
-/// Two of them may be lost before an election starts, if the leader is still connected. A shorter interval would increase the load of
-/// an idle cluster, which mostly consists of wake-ups.
+/// Two of them may be lost before an election starts, if the leader is still connected.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
+/// Interval between the heartbeats of an idle shard. Its lease expires between them.
+pub const IDLE_HEARTBEAT: Duration = Duration::from_millis(500);
 /// Time limit for a heartbeat.
 const HEARTBEAT_DEADLINE: Duration = Duration::from_millis(150);
 /// Upper limit of a leader's lease.

@@ -1,5 +1,6 @@
 //! Several nodes in one process, linked over loopback.
 
+mod idle;
 mod replica_removal;
 
 use std::collections::BTreeMap;
