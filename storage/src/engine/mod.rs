@@ -99,7 +99,7 @@ impl Options {
             founds: true,
             supported: version::NEWEST,
             agreed: version::OLDEST,
-            cache_bytes: 32 * MIB,
+            cache_bytes: 64 * MIB,
             snapshot_log_bytes: 64 * MIB,
             log_file_bytes: 32 * MIB,
             log_purge_bytes: 128 * MIB,

@@ -26,8 +26,8 @@ use super::log::store::ShardLog;
 use super::log::{Log, LogOptions};
 use super::raft::{Entry, LogId, Membership, Proposed, Vote};
 use super::snapshot::{SnapshotFile, Snapshots};
+use super::tree::Tree;
 use super::tree::store::Store;
-use super::tree::{LoadParallelism, Tree};
 use super::{Logic, Options, StateMachine};
 use crate::backup::archive::Position;
 use crate::capability::cluster::{self, Node};
@@ -88,7 +88,7 @@ impl RecoveryTarget {
     ) -> Result<RecoveringShard, StorageError> {
         let tree = self.store.fresh(shard)?;
         if let Some(path) = snapshot {
-            SnapshotFile::open(&*self.disk, path)?.load(shard, &tree, LoadParallelism::AllCores)?;
+            SnapshotFile::open(&*self.disk, path)?.load(shard, &tree)?;
         }
         let time = ShardTime::load(&*tree)?;
         Ok(RecoveringShard { shard, tree, time, run: Vec::new(), is_cut: false })

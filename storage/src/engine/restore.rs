@@ -9,7 +9,6 @@ use super::error::OpenError;
 use super::raft::LogId;
 use super::raft::machine::Core;
 use super::snapshot::SnapshotFile;
-use super::tree::LoadParallelism;
 use crate::error::StorageError;
 
 /// Number of entries read at once.
@@ -107,7 +106,7 @@ fn restore(core: &Core) -> Result<(), StartFailure> {
 
 /// Replaces the tree by the content of the snapshot, or returns the damage of the snapshot.
 fn load(core: &Core, snapshot: &SnapshotFile) -> Result<Option<StorageError>, StorageError> {
-    match core.loaded_tree(snapshot, LoadParallelism::AllCores) {
+    match core.loaded_tree(snapshot) {
         Ok(tree) => {
             core.exchange(tree);
             Ok(None)

@@ -25,8 +25,8 @@ use crate::engine::link::Link;
 use crate::engine::log::store::ShardLog;
 use crate::engine::log::writer::panic_text;
 use crate::engine::snapshot::{SnapshotFile, Snapshots};
+use crate::engine::tree::Tree;
 use crate::engine::tree::store::Store;
-use crate::engine::tree::{LoadParallelism, Tree};
 use crate::engine::{Logic, Observer, blocking};
 use crate::error::StorageError;
 use crate::ids::ShardId;
@@ -145,13 +145,9 @@ impl Core {
     }
 
     /// Creates a tree with the content of a snapshot.
-    pub fn loaded_tree(
-        &self,
-        snapshot: &SnapshotFile,
-        parallelism: LoadParallelism,
-    ) -> Result<Arc<Tree>, StorageError> {
+    pub fn loaded_tree(&self, snapshot: &SnapshotFile) -> Result<Arc<Tree>, StorageError> {
         let tree = self.fresh_tree()?;
-        match snapshot.load(self.shard, &tree, parallelism) {
+        match snapshot.load(self.shard, &tree) {
             Ok(()) => Ok(tree),
             Err(fault) => {
                 self.store.drop_tree(&tree);
@@ -336,9 +332,7 @@ impl RaftStateMachine<Types> for Machine {
     ) -> Result<(), io::Error> {
         let (core, own) = (&self.core, self.tree());
         let (filling, source) = (core.clone(), snapshot.clone());
-        let filled =
-            blocking::run(move || filling.loaded_tree(&source, LoadParallelism::SingleThread))
-                .await;
+        let filled = blocking::run(move || filling.loaded_tree(&source)).await;
         let tree = filled?.map_err(io::Error::other)?;
         let adopted = core.snapshots.adopt(core.shard, &snapshot, || core.is_present(&own));
         if let Err(fault) = adopted {

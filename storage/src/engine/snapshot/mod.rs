@@ -15,8 +15,8 @@ use parking_lot::Mutex;
 use self::file::{Reader, Writer};
 use super::files::{Disk, DiskFile, put_in_place};
 use super::raft::{LogId, SnapshotMeta};
+use super::tree::Tree;
 use super::tree::digest::Digest;
-use super::tree::{LoadParallelism, Tree};
 use crate::error::StorageError;
 use crate::ids::ShardId;
 
@@ -94,15 +94,10 @@ impl SnapshotFile {
 
     /// Fills an empty tree from the snapshot. The tree gets its position only if the checksum
     /// matches.
-    pub fn load(
-        &self,
-        shard: ShardId,
-        tree: &Tree,
-        parallelism: LoadParallelism,
-    ) -> Result<(), StorageError> {
+    pub fn load(&self, shard: ShardId, tree: &Tree) -> Result<(), StorageError> {
         let mut reader = Reader::open(&*self.file, shard)?;
         let (digest, meta) = (Digest(reader.head.digest), reader.head.clone().into());
-        tree.load(&meta, digest, parallelism, || reader.next_run())
+        tree.load(&meta, digest, || reader.next_run())
     }
 }
 

@@ -71,7 +71,10 @@ async fn a_damaged_database_is_rebuilt_without_loss() {
 fn remove_a_record(dir: &Path) {
     let db = sled::open(dir.join("state")).expect("a state");
     for name in db.tree_names() {
-        db.open_tree(name).expect("a tree").remove(left(7)).expect("a removal");
+        let tree = db.open_tree(name).expect("a tree");
+        if let Some(block) = tree.range(left(7)..).keys().next() {
+            tree.remove(block.expect("the block of the record")).expect("a removal");
+        }
     }
 }
 

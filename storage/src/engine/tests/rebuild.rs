@@ -11,7 +11,7 @@ use openraft::type_config::TypeConfigExt;
 use super::*;
 use crate::engine::raft::{Membership, Types};
 use crate::engine::shard::Running;
-use crate::engine::tree::{LoadParallelism, Tree};
+use crate::engine::tree::Tree;
 
 const COUNT: &[u8] = b"count";
 /// Number whose proposal has an effect for the observer.
@@ -124,7 +124,7 @@ async fn a_snapshot_is_not_replaced_by_an_older_one() {
     let taken = tokio::task::spawn_blocking(move || {
         let tree = core.tree().expect("a tree");
         let (_, older) = core.take_snapshot(&tree).expect("a snapshot");
-        let behind = core.loaded_tree(&older, LoadParallelism::AllCores).expect("a tree");
+        let behind = core.loaded_tree(&older).expect("a tree");
         (core, tree, behind)
     });
     let (core, tree, behind) = taken.await.expect("a task");

@@ -290,7 +290,8 @@ fn a_concurrent_scan_visits_every_record_once() {
     let tree = store.fresh(ShardId(0)).expect("a tree");
     let (written, ended) = (AtomicU64::new(0), AtomicBool::new(false));
     let run = |number: u64| {
-        let value = || Some(number.to_be_bytes().to_vec());
+        // Values grow, so that their blocks are split.
+        let value = || Some(number.to_be_bytes().repeat(1 + number as usize / 20));
         let mut writes = Writes::new();
         for at in 0..RECORDS {
             writes.insert(format!("hot/{at:03}").into_bytes(), value());
@@ -366,4 +367,16 @@ fn a_concurrent_reader_finds_no_record_that_was_replaced_or_removed() {
             reader.join().expect("a reader");
         }
     });
+}
+
+#[test]
+fn a_snapshot_with_unordered_records_is_rejected() {
+    let (_dir, store) = store();
+    for runs in [[["b", "a"], ["c", "d"]], [["a", "b"], ["b", "c"]], [["\0", "a"], ["b", "c"]]] {
+        let tree = store.fresh(ShardId(0)).expect("a tree");
+        let mut runs = runs.into_iter().map(|keys| keys.map(|key| (key.into(), vec![0])).to_vec());
+        let next = || Ok(runs.next().unwrap_or_default());
+        let loaded = tree.load(&Default::default(), Default::default(), next);
+        assert!(matches!(loaded, Err(StorageError::Damaged(_))), "{loaded:?}");
+    }
 }

@@ -4,7 +4,7 @@
 
 use std::ops::{Bound, ControlFlow};
 
-use super::digest::Digest;
+use super::digest::{self, Digest};
 use super::{META, Tree};
 use crate::error::StorageError;
 
@@ -59,22 +59,19 @@ impl Tree {
         let Some(audit) = &mut progress.audit else { return Ok(false) };
         let start = audit.cursor.clone();
         let mut count = 0;
-        self.visit(Bound::Excluded(&start), b"", &mut |key, _, hash| {
-            audit.sum.add(hash);
+        self.visit(Bound::Excluded(&start), b"", &mut |key, value| {
+            audit.sum.add(digest::hash(key, value));
             audit.cursor.clear();
             audit.cursor.extend_from_slice(key);
             count += 1;
-            match count < CHUNK {
-                true => ControlFlow::Continue(()),
-                false => ControlFlow::Break(()),
-            }
+            if count < CHUNK { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         if count == CHUNK {
             return Ok(true);
         }
-        match audit.sum == progress.meta.digest {
-            true => Ok(false),
-            false => Err(self.report_damage("its records do not add up")),
+        if audit.sum != progress.meta.digest {
+            return Err(self.report_damage("its records do not add up"));
         }
+        Ok(false)
     }
 }

@@ -5,54 +5,76 @@
 //! then updates the cache. Until then, readers find the new value in `pending`.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use quick_cache::Weighter;
 use quick_cache::sync::{Cache, GuardResult};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::error::StorageError;
 
 /// Memory that a record takes besides its key and value, in bytes.
-const OVERHEAD: usize = 112;
+const OVERHEAD: usize = 80;
 
-/// Estimated size of a cached record in bytes.
-const ESTIMATE: u64 = 448;
+/// Cached record. Its hash identifies it in the cache, and its key excludes collisions.
+#[derive(Clone)]
+struct Entry {
+    tree: u32,
+    key_length: u32,
+    key_and_value: Box<[u8]>,
+}
+
+impl Entry {
+    fn new(tree: u32, key: &[u8], value: &[u8]) -> Self {
+        Self { tree, key_length: key.len() as u32, key_and_value: [key, value].concat().into() }
+    }
+
+    /// Returns the value, unless this is another record with the same hash.
+    fn into_value(self, tree: u32, key: &[u8]) -> Option<Vec<u8>> {
+        let mut bytes = self.key_and_value.into_vec();
+        let is_same_key = bytes.drain(..self.key_length as usize).as_slice() == key;
+        (self.tree == tree && is_same_key).then_some(bytes)
+    }
+}
 
 #[derive(Clone)]
 struct Size;
 
-impl Weighter<Vec<u8>, Box<[u8]>> for Size {
-    fn weight(&self, key: &Vec<u8>, value: &Box<[u8]>) -> u64 {
-        (key.len() + value.len() + OVERHEAD) as u64
+impl Weighter<u64, Entry> for Size {
+    fn weight(&self, _: &u64, entry: &Entry) -> u64 {
+        (entry.key_and_value.len() + OVERHEAD) as u64
     }
 }
 
+/// Estimated size of a cached record in bytes.
+const ESTIMATE: u64 = 448;
+
 /// Cache that all trees of a node share. The frequently used ones fill it.
 pub struct RecordCache {
-    records: Cache<Vec<u8>, Box<[u8]>, Size>,
-    trees: AtomicU64,
+    records: Cache<u64, Entry, Size>,
+    trees: AtomicU32,
 }
 
 impl RecordCache {
     /// Creates a cache that uses at most this many bytes.
     pub fn new(bytes: u64) -> Arc<Self> {
         let records = Cache::with_weighter((bytes / ESTIMATE) as usize, bytes, Size);
-        Arc::new(Self { records, trees: AtomicU64::new(0) })
+        Arc::new(Self { records, trees: AtomicU32::new(0) })
     }
 }
 
 /// Cached records of one tree.
 pub struct TreeCache {
     shared: Arc<RecordCache>,
-    /// First part of the keys. No other tree has it, not even an earlier one of the same shard.
-    tree: [u8; 8],
+    /// Number of the tree. No other tree has it, not even an earlier one of the same shard.
+    tree: u32,
 }
 
 impl TreeCache {
     /// Adds an empty part to a cache.
     pub fn new(shared: &Arc<RecordCache>) -> Self {
-        let tree = shared.trees.fetch_add(1, Ordering::Relaxed).to_be_bytes();
+        let tree = shared.trees.fetch_add(1, Ordering::Relaxed);
         Self { shared: shared.clone(), tree }
     }
 
@@ -63,14 +85,17 @@ impl TreeCache {
         load: impl FnOnce() -> Result<Option<Vec<u8>>, StorageError>,
     ) -> Result<Option<Vec<u8>>, StorageError> {
         // Without a time limit, this thread would wait for another reader of the record.
-        match self.shared.records.get_value_or_guard(&*self.key(key), Some(Duration::ZERO)) {
-            GuardResult::Value(value) => Ok(Some(value.into_vec())),
+        match self.shared.records.get_value_or_guard(&self.hash(key), Some(Duration::ZERO)) {
+            GuardResult::Value(entry) => match entry.into_value(self.tree, key) {
+                Some(value) => Ok(Some(value)),
+                None => load(),
+            },
             GuardResult::Timeout => load(),
             GuardResult::Guard(guard) => {
                 let loaded = load()?;
                 if let Some(value) = &loaded {
                     // The record has changed meanwhile, and the cache stays without it.
-                    drop(guard.insert(value.as_slice().into()));
+                    drop(guard.insert(Entry::new(self.tree, key, value)));
                 }
                 Ok(loaded)
             }
@@ -79,14 +104,14 @@ impl TreeCache {
 
     /// Replaces a record that the database has received, if it is cached.
     pub fn update(&self, key: &[u8], value: Option<&[u8]>) {
-        let (key, records) = (self.key(key), &self.shared.records);
-        let outdated = match value {
-            Some(value) => records.replace(key, value.into(), true).err().map(|(key, _)| key),
-            None => Some(key),
-        };
+        let (hash, records) = (self.hash(key), &self.shared.records);
+        let is_replaced = records.contains_key(&hash)
+            && value.is_some_and(|value| {
+                records.replace(hash, Entry::new(self.tree, key, value), true).is_ok()
+            });
         // This also makes the guard of a concurrent reader fail.
-        if let Some(key) = outdated {
-            records.remove(&key);
+        if !is_replaced {
+            records.remove(&hash);
         }
     }
 
@@ -96,8 +121,8 @@ impl TreeCache {
         &self.shared
     }
 
-    fn key(&self, key: &[u8]) -> Vec<u8> {
-        [&self.tree, key].concat()
+    fn hash(&self, key: &[u8]) -> u64 {
+        xxh3_64_with_seed(key, self.tree.into())
     }
 }
 
@@ -135,6 +160,15 @@ mod tests {
                 Ok(Some(b"old".to_vec()))
             });
             assert_eq!(old.expect("a read").as_deref(), Some(b"old".as_slice()));
+            assert_eq!(read(&cache, None), None);
+        }
+    }
+
+    #[test]
+    fn another_record_with_the_same_hash_is_not_returned() {
+        let cache = cache();
+        for (tree, key) in [(cache.tree, "b"), (cache.tree, "ab"), (cache.tree + 1, "a")] {
+            cache.shared.records.insert(cache.hash(b"a"), Entry::new(tree, key.as_bytes(), b"x"));
             assert_eq!(read(&cache, None), None);
         }
     }

@@ -3,6 +3,8 @@
 //!
 //! Invariant: a kind without records is cached under the same conditions as a record (see `cache`).
 
+use std::ops::{Bound, ControlFlow};
+
 use super::Tree;
 use crate::error::StorageError;
 
@@ -21,8 +23,9 @@ impl Tree {
             return Ok(false);
         }
         let cached = self.kinds.get(kind, || {
-            let first = self.guard(|| self.records.scan_prefix(kind).next().transpose())?;
-            Ok(Some(if first.is_some() { PRESENT } else { ABSENT }.into()))
+            let scan =
+                self.visit_stored(Bound::Included(kind), kind, &mut |_, _| ControlFlow::Break(()))?;
+            Ok(Some(if scan.is_break() { PRESENT } else { ABSENT }.into()))
         });
         Ok(cached?.as_deref() == Some(ABSENT))
     }
@@ -30,13 +33,13 @@ impl Tree {
     /// Records the kinds of the pending writes, which the database has received.
     pub(super) fn add_kinds(&self) {
         let mut last = [0; KIND];
-        self.pending.visit(|key, value| {
+        for (key, value) in self.pending.writes().iter() {
             if let (Some(kind), Some(_)) = (key.first_chunk(), value)
                 && *kind != last
             {
                 self.kinds.update(kind, Some(PRESENT));
                 last = *kind;
             }
-        });
+        }
     }
 }

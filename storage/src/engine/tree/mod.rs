@@ -10,40 +10,40 @@
 //! valid only if the mark is absent afterwards.
 
 mod audit;
+mod block;
 mod cache;
 pub mod digest;
 mod kinds;
 mod pending;
 pub mod store;
+mod stored;
 mod verify;
 mod visit;
 mod walk;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
-use std::thread::{self, ScopedJoinHandle};
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use sled::IVec;
 use tokio::sync::Notify;
 
 use self::audit::Audit;
+use self::block::Block;
 use self::cache::{RecordCache, TreeCache};
 use self::digest::Digest;
 use self::pending::Pending;
 use self::store::guarded;
+use self::stored::OrderedReader;
 pub use self::walk::Walk;
-use super::log::writer::panic_text;
 use super::raft::{LogId, Membership, SnapshotMeta};
 use crate::codec;
 use crate::error::StorageError;
 use crate::ids::ShardId;
 
-/// Key of the tree's metadata; no record may have it.
+/// Key of the tree's metadata; the key of each record is greater.
 const META: &[u8] = b"\0";
-
-/// Number of accesses to a page when one of its records is read.
-const ACCESSES: usize = 4;
 
 /// Metadata of a tree.
 #[derive(Debug, Clone, Default)]
@@ -61,25 +61,6 @@ struct StoredMeta {
     last_applied: Option<LogId>,
     membership: Membership,
     digest: u128,
-}
-
-/// Number of threads that fill a tree from a snapshot.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LoadParallelism {
-    /// Several threads: no request is answered before the tree is complete.
-    AllCores,
-    /// One thread, while other shards serve requests.
-    SingleThread,
-}
-
-impl LoadParallelism {
-    /// Returns the number of writing threads besides the reading one; 0 if that one also writes.
-    fn writer_threads(self) -> usize {
-        match self {
-            Self::AllCores => 3,
-            Self::SingleThread => 0,
-        }
-    }
 }
 
 /// Key and value.
@@ -118,7 +99,7 @@ impl Tree {
     ) -> Result<Self, StorageError> {
         let stored = guarded(|| records.get(META))?;
         let meta = match stored {
-            Some(stored) => read_meta(shard, &stored)?,
+            Some(stored) => read_meta(shard, stored)?,
             None if guarded(|| Ok(records.is_empty()))? => Meta::default(),
             None => {
                 return Err(StorageError::Damaged(format!("no head in tree of shard {shard}")));
@@ -131,7 +112,7 @@ impl Tree {
     }
 
     /// Returns the name of the sled tree.
-    pub fn name(&self) -> sled::IVec {
+    pub fn name(&self) -> IVec {
         self.records.name()
     }
 
@@ -198,25 +179,27 @@ impl Tree {
         let mut digest = progress.meta.digest;
         let mut audited = progress.audit.as_ref().map_or_else(Digest::default, |audit| audit.sum);
         let mut run = Vec::with_capacity(writes.len());
+        let mut stored = OrderedReader::new(self);
         for (key, value) in writes {
-            if key.as_slice() == META {
+            if key.as_slice() <= META {
                 return Err(StorageError::Damaged("a record under the tree's own key".into()));
             }
-            let before = self.read(key)?;
-            let before_hash = before.as_ref().map(|value| digest::hash(key, value));
+            let pending = self.pending.get(key);
+            let before = match &pending {
+                Some(write) => write.as_deref(),
+                None => stored.get(key)?,
+            };
+            let before_hash = before.map(|value| digest::hash(key, value));
             before_hash.into_iter().for_each(|hash| digest.remove(hash));
             if let Some(walk) = &mut progress.walk {
-                walk.save(key, before.as_deref());
+                walk.save(key, before);
             }
             let now = value.as_ref().map(|value| digest::hash(key, value));
             if let Some(audit) = &progress.audit {
                 audit.follow(&mut audited, key, before_hash, now);
             }
-            let sealed = value.as_ref().zip(now).map(|(value, hash)| {
-                digest.add(hash);
-                digest::seal(value, hash).into()
-            });
-            run.push((key.as_slice().into(), sealed));
+            now.into_iter().for_each(|hash| digest.add(hash));
+            run.push((key.as_slice().into(), value.as_deref().map(IVec::from)));
         }
         self.pending.add(run);
         let meta = &mut progress.meta;
@@ -229,10 +212,10 @@ impl Tree {
         if let Some(audit) = &mut progress.audit {
             audit.sum = audited;
         }
-        match self.pending.is_overfull() {
-            true => self.write_down(&mut progress),
-            false => Ok(()),
+        if self.pending.is_overfull() {
+            self.write_down(&mut progress)?;
         }
+        Ok(())
     }
 
     /// Writes all pending data to sled.
@@ -246,32 +229,16 @@ impl Tree {
         if !progress.ahead {
             return Ok(());
         }
-        let mut batch = self.pending.batch();
+        let mut batch = self.merge(&self.pending.writes())?;
         batch.insert(META, write_meta(&progress.meta)?);
         self.guard(|| self.records.apply_batch(batch))?;
         // Readers look in `pending` first, then in the cache, and then in sled.
-        self.pending
-            .visit(|key, value| self.cache.update(key, value.map(|value| digest::unseal(value))));
+        for (key, value) in self.pending.writes().iter() {
+            self.cache.update(key, value.as_deref());
+        }
         self.add_kinds();
         self.pending.clear();
         progress.ahead = false;
-        Ok(())
-    }
-
-    /// Inserts verified records one by one, since a batch would block the other threads.
-    fn fill(&self, records: Vec<Record>) -> Result<(), StorageError> {
-        for (key, value) in records {
-            let stored = digest::seal(&value, digest::hash(&key, &value));
-            self.guard(|| self.records.insert(key, stored))?;
-        }
-        Ok(())
-    }
-
-    /// Writes the position of a filled tree.
-    fn finish(&self, meta: Meta) -> Result<(), StorageError> {
-        let stored = write_meta(&meta)?;
-        self.guard(|| self.records.insert(META, stored))?;
-        self.progress.lock().meta = meta;
         Ok(())
     }
 
@@ -280,30 +247,28 @@ impl Tree {
         &self,
         meta: &SnapshotMeta,
         digest: Digest,
-        parallelism: LoadParallelism,
         mut next: impl FnMut() -> Result<Vec<Record>, StorageError>,
     ) -> Result<(), StorageError> {
-        thread::scope(|scope| {
-            let mut writer_threads = Vec::new();
-            loop {
-                let records = next()?;
-                if records.is_empty() {
-                    break;
-                }
-                if parallelism.writer_threads() == 0 {
-                    self.fill(records)?;
-                    continue;
-                }
-                writer_threads.push(scope.spawn(|| self.fill(records)));
-                // The thread that started first has probably finished first.
-                if writer_threads.len() == parallelism.writer_threads() {
-                    join(writer_threads.remove(0))?;
-                }
+        let mut previous = META.to_vec();
+        loop {
+            let records = next()?;
+            let Some((last, _)) = records.last() else { break };
+            let keys = std::iter::once(&previous).chain(records.iter().map(|(key, _)| key));
+            if !keys.is_sorted_by(|one, next| one < next) {
+                return Err(StorageError::Damaged("snapshot: its records are out of order".into()));
             }
-            writer_threads.into_iter().try_for_each(join)
-        })?;
+            previous.clone_from(last);
+            // A batch would block the readers of all shards.
+            for (key, stored) in block::pack(&records) {
+                self.guard(|| self.records.insert(key, stored))?;
+            }
+        }
         let (last_applied, membership) = (meta.last_log_id, meta.last_membership.clone());
-        self.finish(Meta { last_applied, membership, digest })
+        let meta = Meta { last_applied, membership, digest };
+        let stored = write_meta(&meta)?;
+        self.guard(|| self.records.insert(META, stored))?;
+        self.progress.lock().meta = meta;
+        Ok(())
     }
 
     /// Opens the tree as sled has it.
@@ -318,40 +283,6 @@ impl Tree {
         self.flush().expect("sled takes it");
         self.records.insert(key, b"not what was written").expect("sled takes it");
         self.cache.update(key, None);
-    }
-
-    fn read(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        let open = |stored: Option<sled::IVec>| match stored {
-            Some(stored) => Ok(Some(self.check(key, &stored)?.0.to_vec())),
-            None => Ok(None),
-        };
-        match self.pending.get(key) {
-            Some(write) => open(write),
-            None => self.cache.get(key, || open(self.guard(|| self.fetch(key))?)),
-        }
-    }
-
-    /// Reads a record from sled, several times. sled removes pages from memory only after 64 accesses to
-    /// each of its 256 parts. With one access to each page, up to 16,384 unused pages would remain.
-    fn fetch(&self, key: &[u8]) -> sled::Result<Option<sled::IVec>> {
-        for _ in 1..ACCESSES {
-            self.records.get(key)?;
-        }
-        self.records.get(key)
-    }
-
-    /// Reads a record of an iteration again, for the same reason. The checksum selects one record in
-    /// four, which are up to four of a page.
-    fn access_again(&self, key: &[u8], stored: &[u8]) -> Result<(), StorageError> {
-        if stored.last().is_some_and(|byte| byte % 4 == 0) {
-            self.guard(|| self.records.get(key))?;
-        }
-        Ok(())
-    }
-
-    fn check<'a>(&self, key: &[u8], stored: &'a [u8]) -> Result<(&'a [u8], u128), StorageError> {
-        digest::open(key, stored)
-            .ok_or_else(|| self.report_damage("a record does not match its checksum"))
     }
 
     fn guard<T>(&self, work: impl FnOnce() -> sled::Result<T>) -> Result<T, StorageError> {
@@ -373,22 +304,20 @@ impl Tree {
     }
 }
 
-fn join<T>(thread: ScopedJoinHandle<'_, Result<T, StorageError>>) -> Result<T, StorageError> {
-    thread.join().unwrap_or_else(|panic| Err(StorageError::Damaged(panic_text(&*panic).into())))
-}
-
-fn write_meta(meta: &Meta) -> Result<Vec<u8>, StorageError> {
+fn write_meta(meta: &Meta) -> Result<IVec, StorageError> {
     let content = codec::encode(&StoredMeta {
         last_applied: meta.last_applied,
         membership: meta.membership.clone(),
         digest: meta.digest.0,
     })?;
-    Ok(digest::seal(&content, digest::hash(META, &content)))
+    let (_, stored) = block::encode(&[(META, content)]);
+    Ok(stored)
 }
 
-fn read_meta(shard: ShardId, stored: &[u8]) -> Result<Meta, StorageError> {
+fn read_meta(shard: ShardId, stored: IVec) -> Result<Meta, StorageError> {
     let damaged = || StorageError::Damaged(format!("head of the tree of shard {shard}"));
-    let (content, _) = digest::open(META, stored).ok_or_else(damaged)?;
+    let block = Block::open(META.into(), stored).ok_or_else(damaged)?;
+    let content = block.get(META).ok_or_else(damaged)?;
     let StoredMeta { last_applied, membership, digest } = codec::decode(content)?;
     Ok(Meta { last_applied, membership, digest: Digest(digest) })
 }

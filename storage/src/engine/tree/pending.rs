@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use parking_lot::RwLock;
-use sled::{Batch, IVec};
+use parking_lot::{RwLock, RwLockReadGuard};
+use sled::IVec;
 
 /// Number of records after which the batch is written.
 const RECORDS: usize = 512;
@@ -17,7 +17,7 @@ const BYTES: usize = 256 * 1024;
 /// them in memory.
 const TOO_MANY_BYTES: usize = 4 * 1024 * 1024;
 
-/// Key and stored value; `None` removes the record.
+/// Key and value; `None` removes the record.
 pub type Write = (IVec, Option<IVec>);
 
 /// Pending writes, at most one for each key.
@@ -65,19 +65,9 @@ impl Pending {
         self.bytes.load(Ordering::Relaxed) >= TOO_MANY_BYTES
     }
 
-    /// Returns all writes as a batch.
-    pub fn batch(&self) -> Batch {
-        let mut batch = Batch::default();
-        self.visit(|key, value| match value {
-            Some(value) => batch.insert(key, value),
-            None => batch.remove(key),
-        });
-        batch
-    }
-
-    /// Visits all writes.
-    pub fn visit(&self, mut visit: impl FnMut(&IVec, Option<&IVec>)) {
-        self.writes.read().iter().for_each(|(key, value)| visit(key, value.as_ref()));
+    /// Returns all writes.
+    pub fn writes(&self) -> RwLockReadGuard<'_, BTreeMap<IVec, Option<IVec>>> {
+        self.writes.read()
     }
 
     /// Removes the writes, once the database has them.

@@ -1,83 +1,51 @@
 //! Verification of a tree before it is in use, by two threads that read from both ends until they meet.
 
+use std::ops::{Bound, RangeBounds};
 use std::thread;
 
 use parking_lot::Mutex;
 use sled::IVec;
 
-use super::digest::Digest;
-use super::{META, Tree, join};
+use super::Tree;
+use super::digest::{self, Digest};
+use crate::engine::log::writer::panic_text;
 use crate::error::StorageError;
 
-/// Number of records that a thread reads before it looks how far the other one is.
-const STEP: usize = 1024;
-
-/// Records that no thread has added yet: those between two keys.
-#[derive(Default)]
-struct Gap {
-    after: IVec,
-    before: Option<IVec>,
-}
-
-impl Gap {
-    fn contains(&self, key: &IVec) -> bool {
-        *key > self.after && self.before.as_ref().is_none_or(|before| key < before)
-    }
-}
+/// Keys of the blocks that no thread has added yet.
+type Gap = (Bound<IVec>, Bound<IVec>);
 
 impl Tree {
     /// Reads every record and compares the sum; a mismatch is damage.
     pub fn verify(&self) -> Result<(), StorageError> {
-        let gap = Mutex::default();
+        let gap = Mutex::new((Bound::Unbounded, Bound::Unbounded));
         let (sum, rest) = thread::scope(|scope| {
             let backwards = scope.spawn(|| self.add_up(&gap, true));
-            let sum = self.add_up(&gap, false);
-            (sum, join(backwards))
+            (self.add_up(&gap, false), backwards.join())
         });
         let mut sum = sum?;
-        sum.add(rest?.0);
-        match sum == self.meta().digest {
-            true => Ok(()),
-            false => Err(self.report_damage("its records do not add up")),
+        sum.add(rest.map_err(|panic| self.report_damage(panic_text(&*panic)))??.0);
+        if sum != self.meta().digest {
+            return Err(self.report_damage("its records do not add up"));
         }
+        Ok(())
     }
 
-    fn add_up(&self, gap: &Mutex<Gap>, backwards: bool) -> Result<Digest, StorageError> {
-        let mut records = self.guard(|| Ok(self.records.iter()))?;
-        let mut sum = Digest::default();
-        let mut last: Option<IVec> = None;
+    fn add_up(&self, gap: &Mutex<Gap>, is_backwards: bool) -> Result<Digest, StorageError> {
+        let (mut sum, mut position) = (Digest::default(), Bound::<IVec>::Unbounded);
         loop {
-            let mut step = Vec::with_capacity(STEP);
-            while step.len() < STEP {
-                let next = self.guard(|| match backwards {
-                    true => records.next_back().transpose(),
-                    false => records.next().transpose(),
-                });
-                let Some((key, stored)) = next? else { break };
-                // The iteration would not terminate.
-                if last.is_some_and(|last| (key < last) != backwards || key == last) {
-                    return Err(self.report_damage("its records are out of order"));
+            let from = position.as_ref().map(|key| &**key);
+            let next = if is_backwards { self.last_block(from) } else { self.first_block(from) };
+            let Some(block) = next? else { return Ok(sum) };
+            position = Bound::Excluded(block.last_key().clone());
+            {
+                let mut gap = gap.lock();
+                if !gap.contains(block.last_key()) {
+                    return Ok(sum);
                 }
-                last = Some(key.clone());
-                self.access_again(&key, &stored)?;
-                if key.as_ref() != META {
-                    let (_, hash) = self.check(&key, &stored)?;
-                    step.push((key, hash));
-                }
+                let end = if is_backwards { &mut gap.1 } else { &mut gap.0 };
+                *end = position.clone();
             }
-            let mut gap = gap.lock();
-            let unread = step.iter().filter(|(key, _)| gap.contains(key));
-            unread.for_each(|(_, hash)| sum.add(*hash));
-            let is_full = step.len() == STEP;
-            let Some((key, _)) = step.pop() else { return Ok(sum) };
-            let have_met = !gap.contains(&key);
-            match backwards {
-                true => gap.before = Some(key),
-                false => gap.after = key,
-            }
-            if have_met || !is_full {
-                return Ok(sum);
-            }
+            block.for_each(|key, value| sum.add(digest::hash(key, value)));
         }
     }
 }

@@ -78,7 +78,7 @@ impl Tree {
         let Some(walk) = progress.walk.as_mut() else { return Ok(None) };
         let mut now = BTreeMap::new();
         let mut more = false;
-        self.visit(Bound::Excluded(&walk.cursor), b"", &mut |key, value, _| {
+        self.visit(Bound::Excluded(&walk.cursor), b"", &mut |key, value| {
             if now.len() == CHUNK {
                 more = true;
                 return ControlFlow::Break(());

@@ -1,0 +1,118 @@
+//! Access to the blocks of a tree in the database.
+//!
+//! Invariant: each block is found by a search of its own, which sled never runs during a batch. An
+//! iterator of sled keeps a copy of its page, and could miss the first half of a split block.
+
+use std::collections::BTreeMap;
+use std::ops::{Bound, RangeBounds};
+
+use sled::{Batch, IVec};
+
+use super::block::{self, Block};
+use super::{META, Tree};
+use crate::error::StorageError;
+
+/// Number of further accesses to a page when a single record is read.
+///
+/// Decision: sled removes pages from memory only after 64 accesses to one of its 256 parts. With one
+/// access to each page, up to 16,384 unused pages would remain.
+const FURTHER_ACCESSES: usize = 3;
+
+impl Tree {
+    /// Returns the block with the first record from `start` on.
+    pub(super) fn first_block(&self, start: Bound<&[u8]>) -> Result<Option<Block>, StorageError> {
+        let includes_meta = includes(start, META);
+        let range = (if includes_meta { Bound::Excluded(META) } else { start }, Bound::Unbounded);
+        let found = self.guard(|| self.records.range::<&[u8], _>(range).next().transpose())?;
+        found.map(|found| self.open_block(found, range)).transpose()
+    }
+
+    /// Returns the last block whose records are all before `end`.
+    pub(super) fn last_block(&self, end: Bound<&[u8]>) -> Result<Option<Block>, StorageError> {
+        let range = (Bound::Excluded(META), end);
+        let found = self.guard(|| self.records.range::<&[u8], _>(range).next_back().transpose())?;
+        found.map(|found| self.open_block(found, range)).transpose()
+    }
+
+    fn open_block(
+        &self,
+        (key, stored): (IVec, IVec),
+        range: (Bound<&[u8]>, Bound<&[u8]>),
+    ) -> Result<Block, StorageError> {
+        // A scan would not terminate.
+        if !RangeBounds::<[u8]>::contains(&range, &*key) {
+            return Err(self.report_damage("its records are out of order"));
+        }
+        Block::open(key, stored)
+            .ok_or_else(|| self.report_damage("a record does not match its checksum"))
+    }
+
+    /// Reads a record from the database.
+    pub(super) fn fetch(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        let Some(block) = self.first_block(Bound::Included(key))? else { return Ok(None) };
+        for _ in 0..FURTHER_ACCESSES {
+            self.guard(|| self.records.get(block.last_key()))?;
+        }
+        Ok(block.get(key).map(<[u8]>::to_vec))
+    }
+
+    /// Returns the batch that applies writes to the stored blocks.
+    pub(super) fn merge(
+        &self,
+        writes: &BTreeMap<IVec, Option<IVec>>,
+    ) -> Result<Batch, StorageError> {
+        let mut batch = Batch::default();
+        let mut writes = writes.iter().peekable();
+        while let Some((first, _)) = writes.peek() {
+            let old = self.first_block(Bound::Included(first))?;
+            let mut records = Vec::new();
+            if let Some(old) = &old {
+                old.for_each(|key, value| records.push((IVec::from(key), value)));
+                // A new block with the same key replaces this removal.
+                batch.remove(old.last_key());
+            }
+            let is_in_block = |key: &IVec| old.as_ref().is_none_or(|old| key <= old.last_key());
+            while let Some((key, value)) = writes.next_if(|(key, _)| is_in_block(key)) {
+                match (records.binary_search_by(|(other, _)| other.cmp(key)), value) {
+                    (Ok(index), Some(value)) => records[index].1 = value,
+                    (Ok(index), None) => drop(records.remove(index)),
+                    (Err(index), Some(value)) => records.insert(index, (key.clone(), value)),
+                    (Err(_), None) => {}
+                }
+            }
+            for (key, stored) in block::pack(&records) {
+                batch.insert(key, stored);
+            }
+        }
+        Ok(batch)
+    }
+}
+
+/// Checks whether the range from `start` on includes a key.
+pub fn includes(start: Bound<&[u8]>, key: &[u8]) -> bool {
+    RangeBounds::<[u8]>::contains(&(start, Bound::Unbounded), key)
+}
+
+/// Reader of stored records in ascending order, which searches each block once. The database must
+/// not change meanwhile.
+pub struct OrderedReader<'a> {
+    tree: &'a Tree,
+    block: Option<Block>,
+    is_at_end: bool,
+}
+
+impl<'a> OrderedReader<'a> {
+    /// Creates a reader before the first record.
+    pub fn new(tree: &'a Tree) -> Self {
+        Self { tree, block: None, is_at_end: false }
+    }
+
+    /// Reads a record whose key is greater than the previous one.
+    pub fn get(&mut self, key: &[u8]) -> Result<Option<&[u8]>, StorageError> {
+        if !self.is_at_end && self.block.as_ref().is_none_or(|block| **block.last_key() < *key) {
+            self.block = self.tree.first_block(Bound::Included(key))?;
+            self.is_at_end = self.block.is_none();
+        }
+        Ok(self.block.as_ref().and_then(|block| block.get(key)))
+    }
+}
