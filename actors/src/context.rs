@@ -1,6 +1,5 @@
 //! Data of a request apart from its body.
 
-use std::fmt;
 use std::net::IpAddr;
 
 use janua_storage::authorization::{Authorization, Principal};
@@ -38,9 +37,16 @@ pub struct Operation {
     pub number: u64,
 }
 
-impl fmt::Display for Operation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{:x}.{:x}", self.node, self.incarnation, self.number)
+impl Operation {
+    /// Returns the key of the recorded outcome.
+    ///
+    /// Decision: the key is no hash, so that the outcomes of consecutive requests are stored together.
+    pub(crate) fn key(self) -> [u8; 32] {
+        let mut key = [0; 32];
+        key[8..].copy_from_slice(
+            [self.node, self.incarnation, self.number].map(u64::to_be_bytes).as_flattened(),
+        );
+        key
     }
 }
 

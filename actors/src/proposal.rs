@@ -203,19 +203,23 @@ impl TenantRef {
             let cached = self.cached().await.or_else(|_| self.0.follow())?;
             proposal.secrets = Some(cached.key.seal(nonce, &idempotency_key.digest, text)?);
         }
+        // Calls to other nodes are rare, and boxed to keep the future small.
         if on_any_leader {
-            let reply = node.write_anywhere(proposal).await?.reply()??;
+            let reply = Box::pin(node.write_anywhere(proposal)).await?.reply()??;
             return Ok(AcceptedCommand { reply, secrets });
         }
-        let outcome = match self.0.shard.write(proposal.clone()).await {
-            Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. })
-                if forward_if_not_leader && !first.idempotency_keys.is_empty() =>
-            {
-                node.write_anywhere(proposal).await?.result?;
+        let may_forward = forward_if_not_leader && !first.idempotency_keys.is_empty();
+        let copy = may_forward.then(|| proposal.clone());
+        let outcome = match (self.0.shard.write(proposal).await, copy) {
+            (
+                Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. }),
+                Some(proposal),
+            ) => {
+                Box::pin(node.write_anywhere(proposal)).await?.result?;
                 // The node that leads the shard now has the outcome.
                 return Err(self.0.shard.not_leader());
             }
-            outcome => outcome?,
+            (outcome, _) => outcome?,
         };
         let cached = if outcome.secrets.is_some() { Some(self.cached().await?) } else { None };
         match cached {
@@ -302,7 +306,7 @@ pub(crate) fn idempotency_keys(context: &Context, key: &Key) -> Vec<IdempotencyK
         retention: Retention::Client,
     });
     let node = context.operation.map(|operation| IdempotencyKey {
-        digest: digest(["operation", "", &operation.to_string()]),
+        digest: operation.key(),
         request: [0; 32],
         retention: Retention::Node,
     });

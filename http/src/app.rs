@@ -122,6 +122,9 @@ impl App {
         (listener, method, path): (Listener, &Method, &str),
         deadline: Instant,
     ) {
+        if self.directory.get().is_some() {
+            return;
+        }
         let needs_actors = match self.find(listener, method, path) {
             Ok((endpoint, _)) => endpoint.access != Access::Service,
             Err(_) => *method == Method::OPTIONS,

@@ -325,7 +325,9 @@ async fn session(
     let api_key = api_key(app, claims).await?;
     let by_key = api_key.as_ref().map(|caller| caller.tenant.id());
     // Before the token is verified: another node may lead its tenant.
-    require_same_tenant([by_key, claims.tenant.as_ref(), claims.tenant_of_token().as_ref()])?;
+    if by_key.is_some() || claims.tenant.is_some() {
+        require_same_tenant([by_key, claims.tenant.as_ref(), claims.tenant_of_token().as_ref()])?;
+    }
     let directory = app.directory()?;
     let session = match credentials.token {
         Some(verified) => directory.caller_of_verified_token(verified).await?,

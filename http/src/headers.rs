@@ -1,7 +1,7 @@
 //! Headers that every response has, regardless of its status.
 
 use http::header::{
-    CACHE_CONTROL, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, Entry, REFERRER_POLICY,
+    CACHE_CONTROL, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, REFERRER_POLICY,
     STRICT_TRANSPORT_SECURITY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
 };
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
@@ -30,20 +30,16 @@ pub fn rate_limit(headers: &mut HeaderMap, shown: Option<RateLimitStatus>) {
 /// Adds security headers against caching, framing, referrers and content sniffing. A response may
 /// set its own `Cache-Control` and `Content-Security-Policy`.
 pub fn secure(headers: &mut HeaderMap, https: bool) {
-    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    headers.insert(REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
-    headers.insert(X_FRAME_OPTIONS, HeaderValue::from_static("DENY"));
-    unless_set(headers, CACHE_CONTROL, "no-store");
-    unless_set(headers, CONTENT_SECURITY_POLICY, "default-src 'none'; frame-ancestors 'none'");
+    headers.insert(X_CONTENT_TYPE_OPTIONS, const { HeaderValue::from_static("nosniff") });
+    headers.insert(REFERRER_POLICY, const { HeaderValue::from_static("no-referrer") });
+    headers.insert(X_FRAME_OPTIONS, const { HeaderValue::from_static("DENY") });
+    headers.entry(CACHE_CONTROL).or_insert(const { HeaderValue::from_static("no-store") });
+    headers.entry(CONTENT_SECURITY_POLICY).or_insert(
+        const { HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'") },
+    );
     if https {
-        let a_year = HeaderValue::from_static("max-age=31536000; includeSubDomains");
+        let a_year = const { HeaderValue::from_static("max-age=31536000; includeSubDomains") };
         headers.insert(STRICT_TRANSPORT_SECURITY, a_year);
-    }
-}
-
-fn unless_set(headers: &mut HeaderMap, name: HeaderName, value: &'static str) {
-    if let Entry::Vacant(entry) = headers.entry(name) {
-        entry.insert(HeaderValue::from_static(value));
     }
 }
 

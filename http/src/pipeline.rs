@@ -157,7 +157,8 @@ pub(crate) async fn attempt<'a, B: Stream>(
     deadline: Instant,
 ) -> Result<Response, RetryReason> {
     (context.tenant, context.named, context.handled) = Default::default();
-    let answered = guard(app, deadline, handle(app, request, body, context)).await;
+    // Pinned here, because each wrapper would otherwise contain a copy of the large future.
+    let answered = guard(app, deadline, pin!(handle(app, request, body, context))).await;
     let mut response = match answered {
         Ok(response) => response,
         Err(error) => match error.retry_reason() {
@@ -266,7 +267,7 @@ async fn handle<'a, B: Stream>(
     }
     (context.admitted, context.handled) = (true, true);
     if endpoint.takes_lines {
-        return handle_lines(endpoint, call, body).await;
+        return Box::pin(handle_lines(endpoint, call, body)).await;
     }
     let directory = match &call.caller.credential {
         Credential::Directory(directory) => Some(directory.clone()),

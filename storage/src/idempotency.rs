@@ -51,7 +51,7 @@ impl Retention {
 /// Identifies a request that may be repeated.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IdempotencyKey {
-    /// Digest of caller, route and key.
+    /// Digest of caller, route and key, or the id of an operation.
     pub digest: [u8; 32],
     /// HMAC of the request with the tenant's key. Equal requests have equal ones.
     pub request: [u8; 32],

@@ -289,7 +289,8 @@ impl TenantRef {
     fn claim_of(&self, context: &Context) -> [u8; 16] {
         match &context.operation {
             Some(operation) => {
-                let digest = Sha256::digest(format!("claim {operation}"));
+                let digest =
+                    Sha256::new_with_prefix("claim").chain_update(operation.key()).finalize();
                 let mut claim = [0; 16];
                 claim.copy_from_slice(&digest[..16]);
                 claim
