@@ -1,19 +1,24 @@
 //! Pages of lists: the query parameters, and the fields of the response. All lists have the same.
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use garde::Validate;
 use janua_storage::page::{self, Cursor, PageRequest};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 use utoipa::openapi::request_body::RequestBody;
 use utoipa::openapi::schema::Object;
 
 use crate::call::Call;
-use crate::error::Error;
+use crate::error::{Detail, Error};
 use crate::input::{Input, Schemas};
 use crate::query::Query;
-use crate::validation;
 
 const USUAL: u32 = 50;
+
+/// Length of the hash that identifies a list. It detects mistakes and grants no access.
+const LIST_ID_BYTES: usize = 6;
 
 /// The requested page of a list.
 #[derive(Debug, Default, Deserialize, Validate, ToSchema)]
@@ -29,25 +34,50 @@ pub struct PageQuery {
     offset: Option<u32>,
     /// The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
     /// added or removed in the meantime.
-    #[garde(custom(validation::if_present(is_cursor)))]
+    #[garde(length(max = 512))]
     #[schema(max_length = 512, pattern = "^[A-Za-z0-9_-]+$")]
     cursor: Option<String>,
 }
 
-/// Validates a `cursor`.
-pub fn is_cursor(text: &str, _: &()) -> garde::Result {
-    let is_valid = text.len() <= 512 && text.parse::<Cursor>().is_ok();
-    if is_valid { Ok(()) } else { Err(garde::Error::new("must be a nextCursor of this list")) }
-}
+/// Identifier of a list with its filters. Each cursor of the list begins with it.
+///
+/// Invariant: a list rejects the cursor of another one, whose position would skip items.
+pub struct ListId(String);
 
-impl From<PageQuery> for PageRequest {
+impl ListId {
+    /// Identifies a list in the tenant and organization of a request. `filter` contains all other values that select
+    /// its items.
+    pub fn new(call: &Call, name: &str, filter: &impl Serialize) -> Self {
+        let tenant = call.tenant().ok().map(|tenant| tenant.id().to_string());
+        let organization = call.authorization.organization.map(|id| id.to_string());
+        let parts = serde_json::to_vec(&(name, tenant, organization, filter)).unwrap_or_default();
+        let hash = Sha256::digest(parts);
+        Self(URL_SAFE_NO_PAD.encode(&hash[..LIST_ID_BYTES]))
+    }
+
     /// Converts a validated query.
-    fn from(query: PageQuery) -> Self {
-        Self {
-            cursor: query.cursor.and_then(|cursor| cursor.parse().ok()),
+    pub fn request(&self, query: PageQuery) -> Result<PageRequest, Error> {
+        Ok(PageRequest {
+            cursor: query.cursor.map(|text| self.parse_cursor(&text)).transpose()?,
             offset: query.offset.unwrap_or_default() as usize,
             limit: query.limit.unwrap_or(USUAL) as usize,
-        }
+        })
+    }
+
+    /// Parses a cursor of this list.
+    pub fn parse_cursor(&self, text: &str) -> Result<Cursor, Error> {
+        let cursor =
+            text.strip_prefix(self.0.as_str()).and_then(|rest| rest.parse::<Cursor>().ok());
+        let message = "must be a nextCursor of this list, with the same filters";
+        cursor.ok_or_else(|| Error::invalid(vec![Detail::new("cursor", message)]))
+    }
+
+    /// Separates the items of a page from the fields that describe it.
+    pub fn split<T, U: From<T>>(&self, page: page::Page<T>) -> (Vec<U>, PageInfo) {
+        let next_cursor = page.next.map(|cursor| format!("{}{cursor}", self.0));
+        let info =
+            PageInfo { total_count: page.total, has_more: next_cursor.is_some(), next_cursor };
+        (page.items.into_iter().map(U::from).collect(), info)
     }
 }
 
@@ -90,13 +120,4 @@ pub struct PageInfo {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     next_cursor: Option<String>,
-}
-
-impl PageInfo {
-    /// Separates the items of a page from the fields that describe it.
-    pub fn split<T, U: From<T>>(page: page::Page<T>) -> (Vec<U>, Self) {
-        let next_cursor = page.next.map(|cursor| cursor.to_string());
-        let info = Self { total_count: page.total, has_more: next_cursor.is_some(), next_cursor };
-        (page.items.into_iter().map(U::from).collect(), info)
-    }
 }

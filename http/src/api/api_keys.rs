@@ -15,7 +15,7 @@ use crate::error::{Code, Detail, Error};
 use crate::input::{Empty, Json};
 use crate::limits::rate::Rate;
 use crate::output::{Created, Data, Done};
-use crate::page::{PageInfo, PageQuery};
+use crate::page::{ListId, PageInfo, PageQuery};
 use crate::query::Query;
 use crate::{json, schemas, serialize, validation};
 
@@ -44,7 +44,8 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<ApiKeys>, Error> {
-    let (api_keys, page) = PageInfo::split(call.tenant()?.api_keys(&page.into()).await?);
+    let list = ListId::new(&call, "apiKeys", &());
+    let (api_keys, page) = list.split(call.tenant()?.api_keys(&list.request(page)?).await?);
     Ok(Data(ApiKeys { api_keys, page }))
 }
 

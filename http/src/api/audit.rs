@@ -25,7 +25,7 @@ use crate::endpoint::{Access, Endpoint, Limit, get, post};
 use crate::error::{Code, Error};
 use crate::input::{Empty, OptionalJson, plain_text};
 use crate::output::{self, Data, Raw, Response};
-use crate::page::{self, PageInfo};
+use crate::page::{ListId, PageInfo};
 use crate::query::Query;
 use crate::stream::{Body, Broken};
 use crate::validation;
@@ -67,8 +67,11 @@ async fn find(
     call: Call,
     OptionalJson(query): OptionalJson<AuditQuery>,
 ) -> Result<Data<AuditEvents>, Error> {
+    let AuditQuery { start_date, end_date, event_type, user_id, organization_id, .. } = &query;
+    let conditions = [start_date, end_date, event_type, user_id, organization_id];
+    let list = ListId::new(&call, "events", &conditions);
     let request = PageRequest {
-        cursor: query.cursor.as_deref().and_then(|cursor| cursor.parse().ok()),
+        cursor: query.cursor.as_deref().map(|text| list.parse_cursor(text)).transpose()?,
         offset: query.offset.unwrap_or_default() as usize,
         limit: query.limit.unwrap_or(50) as usize,
     };
@@ -76,7 +79,7 @@ async fn find(
         Some(filter) => call.tenant()?.find_events(filter, request).await?,
         None => Page { items: Vec::new(), total: 0, next: None },
     };
-    let (events, page) = PageInfo::split(found);
+    let (events, page) = list.split(found);
     Ok(Data(AuditEvents { events, page }))
 }
 
@@ -180,7 +183,7 @@ pub struct AuditQuery {
     #[schema(minimum = 0, maximum = 4294967295_u32, default = 0, format = Int64)]
     offset: Option<u32>,
     /// The `nextCursor` of the previous page. Unlike an offset, it repeats no event if others have arrived meanwhile.
-    #[garde(custom(validation::if_present(page::is_cursor)))]
+    #[garde(length(max = 512))]
     #[schema(max_length = 512, pattern = "^[A-Za-z0-9_-]+$")]
     cursor: Option<String>,
 }

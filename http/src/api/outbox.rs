@@ -11,7 +11,7 @@ use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, get};
 use crate::error::{Code, Error};
 use crate::output::Data;
-use crate::page::{Filtered, PageInfo};
+use crate::page::{Filtered, ListId, PageInfo};
 use crate::serialize;
 
 /// The endpoints for the development outbox.
@@ -45,8 +45,9 @@ async fn list(
         }
         None => None,
     };
+    let list = ListId::new(&call, "mails", &query.tenant_id);
     let (mails, page) =
-        PageInfo::split(directory.stored_mails(tenant.as_ref(), &page.into()).await?);
+        list.split(directory.stored_mails(tenant.as_ref(), &list.request(page)?).await?);
     Ok(Data(Outbox { mails, page }))
 }
 

@@ -18,7 +18,7 @@ use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use crate::error::{Code, Detail, Error};
 use crate::input::{Empty, Json, OptionalJson};
 use crate::output::{Data, Done};
-use crate::page::PageInfo;
+use crate::page::{ListId, PageInfo};
 use crate::{serialize, validation};
 
 /// The endpoints for sessions.
@@ -109,8 +109,9 @@ async fn log_out(
 async fn list(call: Call, _: Empty) -> Result<Data<OwnSessions>, Error> {
     let caller = call.session()?;
     let page = caller.tenant.sessions(caller.user(), &PageRequest::all()).await?;
-    let Sessions { sessions, .. } = Sessions::of(&call, page, Some(caller.session()))?;
-    Ok(Data(OwnSessions { sessions }))
+    let current = Some(caller.session());
+    let page = page.try_filter_map(|session| Session::of(&call, session, current).map(Some))?;
+    Ok(Data(OwnSessions { sessions: page.items }))
 }
 
 async fn revoke_others(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
@@ -189,14 +190,10 @@ pub struct Session {
 }
 
 impl Sessions {
-    /// Converts a page of sessions. `current` is the session of the caller, if it is one of them.
-    pub fn of(
-        call: &Call,
-        page: Page<sessions::Session>,
-        current: Option<SessionId>,
-    ) -> Result<Self, Error> {
-        let page = page.try_filter_map(|session| Session::of(call, session, current).map(Some))?;
-        let (sessions, page) = PageInfo::split(page);
+    /// Converts a page of sessions.
+    pub fn of(call: &Call, list: &ListId, page: Page<sessions::Session>) -> Result<Self, Error> {
+        let page = page.try_filter_map(|session| Session::of(call, session, None).map(Some))?;
+        let (sessions, page) = list.split(page);
         Ok(Self { sessions, page })
     }
 }

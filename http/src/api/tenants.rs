@@ -21,7 +21,7 @@ use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use crate::error::{Code, Detail, Error};
 use crate::input::{Empty, Json, Schemas};
 use crate::output::{self, Created, Data, Done, Raw};
-use crate::page::{PageInfo, PageQuery};
+use crate::page::{ListId, PageInfo, PageQuery};
 use crate::query::Query;
 use crate::validation;
 
@@ -79,7 +79,8 @@ async fn show(call: Call, _: Empty) -> Result<Data<Tenant>, Error> {
 }
 
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Tenants>, Error> {
-    let (tenants, page) = PageInfo::split(call.app.directory()?.tenants(&page.into()).await?);
+    let list = ListId::new(&call, "tenants", &());
+    let (tenants, page) = list.split(call.app.directory()?.tenants(&list.request(page)?).await?);
     Ok(Data(Tenants { tenants, page }))
 }
 

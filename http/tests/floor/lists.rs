@@ -56,3 +56,20 @@ async fn every_list_is_read_page_by_page_with_a_cursor() {
         ask(&server.app, request, "").await.expect_error(400, "validation_error");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cursor_of_another_list_or_filter_is_rejected() {
+    let server = TestServer::new().await;
+    for email in ["alice@example.com", "bob@example.com"] {
+        server.register(email).await;
+    }
+    let operator = server.operator.as_str();
+    let first = server.get("/users?limit=1", operator).await.json();
+    let cursor = first["data"]["nextCursor"].as_str().unwrap();
+    for list in ["/api-keys?limit=1", "/admin/tenants?limit=1", "/users?search=alice"] {
+        let response = server.get(&format!("{list}&cursor={cursor}"), operator).await;
+        response.expect_error(400, "validation_error");
+    }
+    let second = server.get(&format!("/users?limit=5&cursor={cursor}"), operator).await.json();
+    assert_eq!(second["data"]["users"].as_array().map(Vec::len), Some(1), "{second}");
+}

@@ -22,7 +22,7 @@ use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use crate::error::{Code, Error, NEW_PASSWORD};
 use crate::input::{Empty, Json};
 use crate::output::{Created, Data, Done};
-use crate::page::{Filtered, PageInfo};
+use crate::page::{Filtered, ListId, PageInfo};
 use crate::{json, schemas, serialize, validation};
 
 const READ: Access = Access::Organization(&Permission::new("invites:read"));
@@ -66,8 +66,10 @@ async fn list(
     Filtered(query, page): Filtered<ListQuery>,
 ) -> Result<Data<Invitations>, Error> {
     let organization = call.organization()?;
-    let found = call.tenant()?.invitations(organization, query.try_into()?, page.into()).await?;
-    let (invites, page) = PageInfo::split(found);
+    let list = ListId::new(&call, "invites", &query);
+    let found =
+        call.tenant()?.invitations(organization, query.try_into()?, list.request(page)?).await?;
+    let (invites, page) = list.split(found);
     Ok(Data(Invitations { invites, page }))
 }
 

@@ -2,14 +2,14 @@
 
 use garde::Validate;
 use janua_storage::capability::organizations::ListFilter;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::error::Error;
 use crate::validation;
 
 /// Filters of a list.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(default)]
 pub struct ListQuery {
     /// Role of the member, of the current user or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of

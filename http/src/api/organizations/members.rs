@@ -17,7 +17,7 @@ use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use crate::error::{Code, Error};
 use crate::input::{Empty, Json};
 use crate::output::{Created, Data, Done};
-use crate::page::{Filtered, PageInfo};
+use crate::page::{Filtered, ListId, PageInfo};
 use crate::{json, schemas, serialize, validation};
 
 const READ: &Permission = &Permission::new("members:read");
@@ -59,9 +59,10 @@ async fn list(
     call: Call,
     Filtered(query, page): Filtered<ListQuery>,
 ) -> Result<Data<Members>, Error> {
+    let list = ListId::new(&call, "members", &query);
     let (organization, filter) = (call.organization()?, query.try_into()?);
-    let found = call.tenant()?.members(organization, &filter, &page.into()).await?;
-    let (members, page) = PageInfo::split(found);
+    let found = call.tenant()?.members(organization, &filter, &list.request(page)?).await?;
+    let (members, page) = list.split(found);
     Ok(Data(Members { members, page }))
 }
 

@@ -22,7 +22,7 @@ use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
 use crate::error::{Code, Error};
 use crate::input::{Empty, Json};
 use crate::output::{Created, Data, Done};
-use crate::page::{Filtered, PageInfo};
+use crate::page::{Filtered, ListId, PageInfo};
 use crate::{serialize, validation};
 
 const READ: &Permission = &Permission::new("organizations:read");
@@ -75,8 +75,9 @@ async fn list(
     Filtered(query, page): Filtered<ListQuery>,
 ) -> Result<Data<Organizations>, Error> {
     let caller = call.session().ok();
-    let page = call.tenant()?.organizations(caller, query.try_into()?, page.into()).await?;
-    let (organizations, page) = PageInfo::split(page);
+    let list = ListId::new(&call, "organizations", &(caller.map(|caller| caller.user()), &query));
+    let page = call.tenant()?.organizations(caller, query.try_into()?, list.request(page)?).await?;
+    let (organizations, page) = list.split(page);
     Ok(Data(Organizations { organizations, page }))
 }
 

@@ -20,7 +20,7 @@ use crate::endpoint::{Endpoint, Limit, delete, get, patch, post};
 use crate::error::{Code, Detail, Error};
 use crate::input::{Empty, Json};
 use crate::output::{Created, Data, Done};
-use crate::page::{PageInfo, PageQuery};
+use crate::page::{ListId, PageInfo, PageQuery};
 use crate::query::Query;
 use crate::{schemas, serialize, validation};
 
@@ -222,9 +222,10 @@ impl Connection {
 
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Connections>, Error> {
     let tenant = call.tenant()?;
-    let found = tenant.connections(call.organization()?, &page.into()).await?;
+    let list = ListId::new(&call, "connections", &());
+    let found = tenant.connections(call.organization()?, &list.request(page)?).await?;
     let found = found.try_filter_map(|one| Ok::<_, Error>(Some(Connection::of(tenant, one))))?;
-    let (connections, page) = PageInfo::split(found);
+    let (connections, page) = list.split(found);
     Ok(Data(Connections { connections, page }))
 }
 

@@ -12,7 +12,7 @@ use crate::endpoint::{Endpoint, Limit, delete, get, post};
 use crate::error::{Code, Error};
 use crate::input::{Empty, Json};
 use crate::output::{Created, Data, Done};
-use crate::page::{PageInfo, PageQuery};
+use crate::page::{ListId, PageInfo, PageQuery};
 use crate::query::Query;
 use crate::{schemas, validation};
 
@@ -80,8 +80,9 @@ impl From<single_sign_on::Domain> for Domain {
 }
 
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Domains>, Error> {
-    let found = call.tenant()?.domains(call.organization()?, &page.into()).await?;
-    let (domains, page) = PageInfo::split(found);
+    let list = ListId::new(&call, "domains", &());
+    let found = call.tenant()?.domains(call.organization()?, &list.request(page)?).await?;
+    let (domains, page) = list.split(found);
     Ok(Data(Domains { domains, page }))
 }
 

@@ -19,7 +19,7 @@ use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use crate::error::{Code, Error, NEW_PASSWORD};
 use crate::input::{Empty, Json};
 use crate::output::{Created, Data, Done};
-use crate::page::{Filtered, PageInfo, PageQuery};
+use crate::page::{Filtered, ListId, PageInfo, PageQuery};
 use crate::query::Query;
 use crate::{json, schemas, serialize, validation};
 
@@ -63,8 +63,9 @@ async fn list(
     call: Call,
     Filtered(query, page): Filtered<UserQuery>,
 ) -> Result<Data<Users>, Error> {
-    let found = call.tenant()?.search_users(query.into(), page.into()).await?;
-    let (users, page) = PageInfo::split(found);
+    let list = ListId::new(&call, "users", &query);
+    let found = call.tenant()?.search_users(query.into(), list.request(page)?).await?;
+    let (users, page) = list.split(found);
     Ok(Data(Users { users, page }))
 }
 
@@ -130,8 +131,9 @@ async fn sessions(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Sess
     let (tenant, user) = (call.tenant()?, call.parameter("userId")?);
     // An unknown user is an error.
     tenant.user(user).await?;
-    let sessions = tenant.sessions(user, &page.into()).await?;
-    Sessions::of(&call, sessions, None).map(Data)
+    let list = ListId::new(&call, "sessions", &user);
+    let sessions = tenant.sessions(user, &list.request(page)?).await?;
+    Sessions::of(&call, &list, sessions).map(Data)
 }
 
 async fn end_sessions(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
@@ -141,7 +143,7 @@ async fn end_sessions(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
 }
 
 /// Filters of a list of users.
-#[derive(Default, Deserialize, Validate, ToSchema)]
+#[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct UserQuery {
     /// Part of the e-mail address, name or phone number, regardless of case, or the user's id.

@@ -17,7 +17,7 @@ use crate::error::{Code, Error};
 use crate::input::{Empty, Json};
 use crate::limits::counted::Counted;
 use crate::output::{Created, Data, Done};
-use crate::page::{PageInfo, PageQuery};
+use crate::page::{ListId, PageInfo, PageQuery};
 use crate::query::Query;
 use crate::validation;
 
@@ -71,8 +71,9 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Webhooks>, Error> {
-    let found = call.tenant()?.webhooks(&call.context(), &page.into()).await?;
-    let (webhooks, page) = PageInfo::split(found);
+    let list = ListId::new(&call, "webhooks", &());
+    let found = call.tenant()?.webhooks(&call.context(), &list.request(page)?).await?;
+    let (webhooks, page) = list.split(found);
     Ok(Data(Webhooks { webhooks, page }))
 }
 
@@ -135,8 +136,9 @@ async fn rotate_secret(call: Call, _: Empty) -> Result<Data<CreatedWebhook>, Err
 
 async fn deliveries(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Deliveries>, Error> {
     let (tenant, id) = (call.tenant()?, call.parameter("webhookId")?);
-    let found = tenant.webhook_deliveries(&call.context(), id, &page.into()).await?;
-    let (deliveries, page) = PageInfo::split(found);
+    let list = ListId::new(&call, "deliveries", &id);
+    let found = tenant.webhook_deliveries(&call.context(), id, &list.request(page)?).await?;
+    let (deliveries, page) = list.split(found);
     Ok(Data(Deliveries { deliveries, page }))
 }
 

@@ -71,7 +71,7 @@ impl View<'_> {
     ) -> Result<Page<(Event, bool)>, StorageError> {
         let mut range = self.sequences_between(filter.from, filter.to)?;
         if let Some(cursor) = &request.cursor {
-            // The position is the sequence of the last event of the previous page. That of another list finds nothing.
+            // The position is the sequence of the last event of the previous page. A malformed one finds nothing.
             let before = cursor.position().try_into().map_or(0, u64::from_be_bytes);
             range.end = range.end.min(before).max(range.start);
         }
