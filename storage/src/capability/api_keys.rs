@@ -39,6 +39,9 @@ pub const CAPABILITY: Capability = Capability {
     ..Capability::EMPTY
 };
 
+/// The most API keys of a tenant.
+pub(crate) const MOST_KEYS: usize = 10_000;
+
 const API_KEY_ID: DetailType =
     DetailType::text("apiKeyId", "Id of the API key", "key_01jhmvcca0000000000000000k");
 
@@ -279,6 +282,9 @@ impl Command for Create {
         }
         self.key.require_permissions(context)?;
         self.key.require_limits(context)?;
+        if context.list::<CurrentSecret>(())?.len() >= MOST_KEYS {
+            return Err(Rejection::TooMany.into());
+        }
         self.key.create(context)?;
         let usage = Usage { prefix: self.prefix, last_used: None };
         context.put::<Usage>(self.key.id, &usage)?;

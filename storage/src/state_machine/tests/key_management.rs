@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::capability::api_keys::{
-    ApiKey, ApiKeyKind, Create, RecordUse, Revoke, Rotate, Update, Usage,
+    ApiKey, ApiKeyKind, Create, CurrentSecret, MOST_KEYS, RecordUse, Revoke, Rotate, Update, Usage,
 };
 use crate::capability::tenants::Tenant;
 use crate::event::{ACTOR, Detail};
@@ -234,4 +234,20 @@ fn the_last_use_is_recorded_for_keys_that_exist() {
     assert_eq!(world.propose(record), Ok(()));
     let last_used = world.get::<Usage>(id(1)).and_then(|usage| usage.last_used);
     assert_eq!((last_used, world.get::<Usage>(id(2))), (Some(START), None));
+}
+
+#[test]
+fn a_tenant_has_a_maximum_number_of_keys() {
+    let mut world = World::with_keys([key(1, None)]);
+    // Copies of one record are faster than thousands of commands.
+    let stored = world.records[&record::key::<CurrentSecret>(TENANT, id(1))].clone();
+    for time in 2..MOST_KEYS as u64 {
+        let copy = record::key::<CurrentSecret>(TENANT, ApiKeyId::new(time, 0));
+        world.records.insert(copy, stored.clone());
+    }
+    assert_eq!(world.by_operator(create(key(2, None))), Ok(()));
+    assert_eq!(world.by_operator(create(key(3, None))), Err(Rejection::TooMany));
+    assert_eq!(world.by_operator(rotate(1, 4, HOUR)), Ok(()));
+    assert_eq!(world.by_operator(revoke(2)), Ok(()));
+    assert_eq!(world.by_operator(create(key(3, None))), Ok(()));
 }
