@@ -17,7 +17,7 @@ use crate::error::StorageError;
 use crate::record::{self, KeyPart, Record};
 use crate::view::View;
 
-/// The most records that one request reads. The next page continues where it has stopped.
+/// The most records that one request reads besides those that its offset skips. The next page continues where it has stopped.
 pub const MOST_READ: usize = 50_000;
 
 /// A requested page.
@@ -152,7 +152,7 @@ pub struct PageBuilder<'r, T> {
 }
 
 impl<'r, T> PageBuilder<'r, T> {
-    /// Starts a page. At most `most_read` records are read for it.
+    /// Starts a page. At most `most_read` records are read for it, besides those that the offset skips.
     pub fn new(request: &'r PageRequest, most_read: usize) -> Self {
         let cursor = request.cursor.as_ref();
         Self {
@@ -177,7 +177,7 @@ impl<'r, T> PageBuilder<'r, T> {
 
     /// Adds the next record; `None` for one that is not in the list. Breaks when nothing more has to be read.
     pub fn add(&mut self, position: &[u8], item: Option<T>) -> ControlFlow<()> {
-        if self.read == self.most_read {
+        if self.read - self.skipped == self.most_read {
             self.is_stopped = true;
             return ControlFlow::Break(());
         }
@@ -185,7 +185,7 @@ impl<'r, T> PageBuilder<'r, T> {
         self.last_position.clear();
         self.last_position.extend_from_slice(position);
         let Some(item) = item else { return ControlFlow::Continue(()) };
-        self.count += 1;
+        self.count = self.count.saturating_add(1);
         if self.skipped < self.request.offset {
             self.skipped += 1;
         } else if self.items.len() < self.request.limit {
@@ -310,6 +310,16 @@ mod tests {
             let (page, _) = page(&request, 10, 100);
             assert_eq!((page.items, page.total, page.next.is_some()), (items, 5, has_more));
         }
+    }
+
+    #[test]
+    fn an_offset_may_exceed_the_limit_of_read_records() {
+        let request = PageRequest { limit: 2, offset: 50, cursor: None };
+        let mut page = PageBuilder::new(&request, 10);
+        let read =
+            (0..100_u8).take_while(|number| page.add(&[*number], Some(*number)).is_continue());
+        assert_eq!(read.count(), 60);
+        assert_eq!(page.finish().items, [50, 51]);
     }
 
     #[test]

@@ -13,7 +13,10 @@ use janua_storage::permission::{Permission, Permissions};
 use super::MembershipInfo;
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::tenant::TenantRef;
+use crate::tenant::{LimitKey, READERS, TenantRef};
+
+/// The offset from which a page of members is a long read.
+const LARGE_OFFSET: usize = 2_000;
 
 /// A member, as other members see them.
 #[derive(Debug, Clone)]
@@ -35,12 +38,21 @@ impl TenantRef {
         request: &PageRequest,
     ) -> Result<Page<MemberInfo>, RequestError> {
         let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
-        let known = view.known_permissions()?;
-        view.members(organization, filter, request)?.try_filter_map(|(member, user)| {
-            let permissions = MembershipInfo::new(&view, &member, &known)?.permissions;
-            Ok(Some(MemberInfo { member, user, permissions }))
-        })
+        let is_long = request.offset >= LARGE_OFFSET;
+        let (tenant, filter, request) = (self.0.clone(), filter.clone(), request.clone());
+        let read = move || -> Result<Page<MemberInfo>, RequestError> {
+            let view = tenant.view(&records);
+            let known = view.known_permissions()?;
+            view.members(organization, &filter, &request)?.try_filter_map(|(member, user)| {
+                let permissions = MembershipInfo::new(&view, &member, &known)?.permissions;
+                Ok(Some(MemberInfo { member, user, permissions }))
+            })
+        };
+        if is_long {
+            self.read_with_permit(LimitKey::Searches, READERS, read).await
+        } else {
+            read()
+        }
     }
 
     /// Reads a member of an organization.
