@@ -169,3 +169,17 @@ async fn a_check_names_the_source_or_the_reason() {
     let empty = json!({ "permissions": [] });
     alice.session.post(&path, empty).await.expect_error(400, "validation_error");
 }
+
+#[tokio::test]
+async fn a_setup_link_requires_the_permission_for_scim_tokens() {
+    let team = Team::new("viewer").await;
+    let (alice, bob) = (&team.alice.session, &team.bob.session);
+    let role = format!("/organizations/{}/members/{}/role", team.organization, team.bob.id);
+    let links = format!("/organizations/{}/setup-links", team.organization);
+    alice.post(&role, json!({ "permissions": ["settings:write"] })).await.expect_ok(200);
+    let refused = bob.post(&links, json!({})).await.expect_error(403, "insufficient_permissions");
+    assert!(refused.text.contains("scim:write"), "the message names it: {}", refused.text);
+    let both = json!({ "permissions": ["settings:write", "scim:write"] });
+    alice.post(&role, both).await.expect_ok(200);
+    bob.post(&links, json!({})).await.expect_ok(201);
+}

@@ -7,14 +7,14 @@ use super::{
     CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, TestLogin, TestResult,
 };
 use crate::authorization::{Authorization, Principal};
-use crate::capability::api_keys;
 use crate::capability::limits::Limit;
 use crate::capability::organizations::{self, ConnectionId, OrganizationId};
+use crate::capability::{api_keys, roles};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::ids::UserId;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::OutgoingMessage;
-use crate::permission::Permission;
+use crate::permission::{Permission, Permissions};
 use crate::record::Record;
 use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
@@ -142,6 +142,9 @@ impl Command for CreateSetupLink {
         require_no_link(context)?;
         api_keys::require_lasting_key(context)?;
         let organization = context.organization()?.id;
+        // The holder of the link can issue a SCIM token.
+        let granted: Permissions = [Permission::new("scim:write")].into_iter().collect();
+        roles::require_grantable(context, organization, [], &granted)?;
         if context.list::<SetupLink>(organization)?.len() >= MOST_LINKS {
             return Err(Rejection::TooMany.into());
         }
