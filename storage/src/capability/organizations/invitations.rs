@@ -273,6 +273,8 @@ impl Command for ResendInvitation {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Invitation, ApplyError> {
         let mut invitation = waiting(context, self.id)?;
+        let Invitation { organization, role, .. } = invitation;
+        roles::require_grantable(context, organization, [role], &invitation.permissions)?;
         context.delete::<OneTimeToken>(invitation.token);
         invitation.send(context, self.mail, self.limit)?;
         Ok(invitation)

@@ -81,3 +81,12 @@ fn an_invitation_that_is_sent_again_has_another_token() {
     assert_eq!(earlier.err(), Some(Rejection::InvalidToken));
     assert!(world.propose_as(acting(2), accept(2, 51)).is_ok());
 }
+
+#[test]
+fn an_administrator_cannot_extend_the_invitation_of_an_owner() {
+    let mut world = World::with_organization(&[ADMIN]);
+    world.act(acting(1), invite(9, OWNER, 50)).expect("an invitation");
+    let Invite { mail, limit, .. } = invite(9, OWNER, 51);
+    let resend = ResendInvitation { id: InvitationId::new(1, 50), mail, limit };
+    assert_eq!(world.act(acting(2), resend), Err(missing("organizations:delete")));
+}
