@@ -84,11 +84,16 @@ export class CurrentSession {
     if (!current?.refreshToken) throw new JanuaError('The session has ended', { code: 'session_expired', status: 401 });
     try {
       const session = await this.#requestTokens(current.refreshToken);
-      await this.set(session);
+      await this.#replace(current, session);
       return session;
     } catch (error) {
-      if (error instanceof JanuaError && error.status === 401) await this.set(undefined);
+      if (error instanceof JanuaError && error.status === 401) await this.#replace(current, undefined);
       throw error;
     }
+  }
+
+  /** Stores the result of a refresh, unless a login or logout has changed the session meanwhile. */
+  async #replace(previous: StoredSession, next: StoredSession | undefined): Promise<void> {
+    if ((await this.get())?.refreshToken === previous.refreshToken) await this.set(next);
   }
 }

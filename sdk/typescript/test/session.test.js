@@ -73,3 +73,16 @@ test('a stored session of another tenant does not prevent a login', async () => 
   const { janua, user } = await signUp({ storage, apiKey: publishableKey });
   assert.equal((await janua.users.me.get()).id, user.id);
 });
+
+test('a refresh does not undo a login or logout that happens meanwhile', async () => {
+  for (const next of [undefined, { accessToken: 'other', refreshToken: 'rt_other' }]) {
+    const storage = memoryStorage();
+    const interruptedFetch = (url, init) => {
+      if (url.endsWith('/auth/refresh')) storage.set(next);
+      return fetch(url, init);
+    };
+    const { janua } = await signUp({ storage, fetch: interruptedFetch });
+    await janua.session.refresh(await janua.session.get());
+    assert.deepEqual(await janua.session.get(), next);
+  }
+});
