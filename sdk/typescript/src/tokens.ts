@@ -60,8 +60,9 @@ export class TokenVerifier {
   }
 
   async verify(token: string, { audience, issuer }: ExpectedClaims = {}): Promise<AccessTokenClaims> {
-    const [header = '', payload = '', signature = ''] = token.split('.');
-    const { kid } = parse<{ kid?: string }>(header);
+    const [header = '', payload = '', signature = '', ...rest] = token.split('.');
+    if (rest.length > 0) throw invalid('The access token is malformed');
+    const kid = parse<{ kid?: string } | null>(header)?.kid;
     const jwk = (await this.#find(kid, MAX_AGE)) ?? (await this.#find(kid, MIN_AGE));
     const algorithm = ALGORITHMS[jwk?.alg ?? ''];
     if (!jwk || !algorithm) throw invalid('The key of the access token is unknown');

@@ -25,7 +25,8 @@ for (const signingAlgorithm of ['ES256', 'EdDSA', 'RS256']) {
 
     const [header, payload, signature] = token.split('.');
     const forged = Buffer.from(JSON.stringify({ ...claims, sub: 'usr_other' })).toString('base64url');
-    for (const invalid of [`${header}.${forged}.${signature}`, `${header}.${payload}.`, 'nonsense', '']) {
+    const malformed = [`${token}.more`, `${Buffer.from('null').toString('base64url')}..`, 'nonsense', ''];
+    for (const invalid of [`${header}.${forged}.${signature}`, `${header}.${payload}.`, ...malformed]) {
       await assert.rejects(janua.verifyAccessToken(invalid), { code: 'invalid_token', status: 401 });
     }
     await assert.rejects(janua.verifyAccessToken(token, { audience: 'another' }), { code: 'invalid_token' });
