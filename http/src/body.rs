@@ -254,6 +254,23 @@ async fn collect<B: Stream>(body: &mut B, most: usize) -> Result<Bytes, BodyErro
     Ok(if all.is_empty() { first } else { all.freeze() })
 }
 
+/// Discards the unread rest of a body of known length. Returns false if a rest remains: an
+/// HTTP/1.1 connection then serves no further request.
+pub(crate) async fn discard_rest<B: Stream>(
+    body: &mut B,
+    expects_continue: bool,
+    most: usize,
+) -> bool {
+    let rest = body.size_hint().exact().unwrap_or(0);
+    if rest == 0 {
+        return true;
+    }
+    if !expects_continue && rest <= most as u64 {
+        drain(body, most).await;
+    }
+    body.is_end_stream()
+}
+
 /// Reads and discards the rest of a body for a short time. If the connection closed while the
 /// client still sends, the client would receive a reset instead of the response.
 async fn drain<B: Stream>(body: &mut B, most: usize) {

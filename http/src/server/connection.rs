@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::HeaderValue;
-use http::header::CONNECTION;
+use http::header::{CONNECTION, EXPECT};
 use hyper::rt::Executor;
 use hyper::service::service_fn;
 use hyper::{Request, Version};
@@ -20,6 +20,7 @@ use super::activity::{Activity, CloseReason, TrackedStream};
 use super::detached::{self, Detached};
 use super::{Phase, Server};
 use crate::app::Listener;
+use crate::body::discard_rest;
 use crate::output::Response;
 use crate::settings::Settings;
 use crate::{event_stream, pipeline};
@@ -100,11 +101,17 @@ where
         let in_flight = requests.begin(is_http2);
         let app = Arc::clone(&server.app);
         async move {
+            let expects_continue = request.headers().contains_key(EXPECT);
+            let (head, mut body) = request.into_parts();
+            let request = Request::from_parts(head, &mut body);
             let mut response = pipeline::answer(&app, kind, peer, request).await;
             if !is_http2 && in_flight.is_next() && event_stream::is_open(&response) {
                 return Err(Detached::new(response));
             }
-            if !is_http2 && app.is_stopping() {
+            let is_persistent = !is_http2 && !response.headers().contains_key(CONNECTION);
+            let most = app.settings.sizes.body;
+            let has_rest = is_persistent && !discard_rest(&mut body, expects_continue, most).await;
+            if has_rest || (is_persistent && app.is_stopping()) {
                 // Otherwise the end of the connection could meet the client's next request.
                 response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
             }

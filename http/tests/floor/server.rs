@@ -125,6 +125,22 @@ async fn an_idle_connection_is_closed_in_either_version() {
 }
 
 #[tokio::test]
+async fn a_connection_survives_a_rejection_that_precedes_the_body() {
+    let server = Running::of(floor(|_| {})).await;
+    let head = b"POST /unknown HTTP/1.1\r\nhost: a\r\ncontent-length: 2\r\n\r\n";
+    let mut stream = server.connect().await;
+    stream.write_all(head).await.unwrap();
+    // The pause separates the packets of head and body.
+    tokio::time::sleep(Duration::from_millis(50)).await;
+    stream.write_all(&[b"{}".as_slice(), LAST].concat()).await.unwrap();
+    let answers = until_closed(&mut stream).await;
+    assert!(answers.starts_with("HTTP/1.1 404") && answers.contains("HTTP/1.1 200"), "{answers}");
+
+    let without_body = server.send(head).await;
+    assert!(without_body.contains("connection: close\r\n"), "{without_body}");
+}
+
+#[tokio::test]
 async fn a_missing_body_times_out() {
     let server = Running::of(floor(impatient)).await;
     let head = b"POST /notes HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\n\
