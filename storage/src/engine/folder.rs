@@ -95,9 +95,10 @@ impl Folder {
 
     /// Opens an existing data folder; creates none.
     pub fn open_present(disk: &Arc<dyn Disk>, dir: &Path, shards: u16) -> Result<Self, OpenError> {
-        match dir.join("format").exists() {
-            true => Self::open(disk, dir, shards),
-            false => Err(foreign(dir, "it has no `format` file")),
+        if dir.join("format").exists() {
+            Self::open(disk, dir, shards)
+        } else {
+            Err(foreign(dir, "it has no `format` file"))
         }
     }
 
@@ -113,9 +114,10 @@ impl Folder {
     /// Invalidates the marker for the state. Must be called before the state is opened, since that
     /// may write.
     pub fn begin_state(&self) -> io::Result<()> {
-        match self.clean_state {
-            true => write_durably(&*self.disk, &self.dir.join(CLEAN), LOG_ALONE),
-            false => Ok(()),
+        if self.clean_state {
+            write_durably(&*self.disk, &self.dir.join(CLEAN), LOG_ALONE)
+        } else {
+            Ok(())
         }
     }
 
@@ -185,9 +187,10 @@ fn read_format(dir: &Path, content: &[u8]) -> Result<(u32, u32), OpenError> {
 
 fn check_empty(disk: &dyn Disk, dir: &Path) -> Result<(), OpenError> {
     let log = disk.list(&dir.join("log")).unwrap_or_default();
-    match log.iter().any(|path| path.extension().is_some_and(|kind| kind == "raftlog")) {
-        true => Err(foreign(dir, "it has a log, but no `format` file")),
-        false => Ok(()),
+    if log.iter().any(|path| path.extension().is_some_and(|kind| kind == "raftlog")) {
+        Err(foreign(dir, "it has a log, but no `format` file"))
+    } else {
+        Ok(())
     }
 }
 

@@ -122,10 +122,7 @@ impl RecoveryTarget {
         self.store.close()?;
         let whole = self.log.close();
         drop(self.folder);
-        match whole {
-            true => Ok(()),
-            false => Err(io::Error::other("the log could not be written")),
-        }
+        if whole { Ok(()) } else { Err(io::Error::other("the log could not be written")) }
     }
 }
 

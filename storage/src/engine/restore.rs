@@ -23,12 +23,11 @@ pub fn open_tree(core: &Core, verified: bool) -> Result<(), StorageError> {
         core.fresh_tree()
     })?;
     let sound = verified || tree.is_fresh() || tree.verify().is_ok();
-    core.exchange(match sound {
-        true => tree,
-        false => {
-            core.store.drop_tree(&tree);
-            core.fresh_tree()?
-        }
+    core.exchange(if sound {
+        tree
+    } else {
+        core.store.drop_tree(&tree);
+        core.fresh_tree()?
     });
     Ok(())
 }

@@ -49,8 +49,9 @@ fn snapshot_is_sound(core: &Core) -> bool {
 
 fn pause(core: &Core) -> ControlFlow<()> {
     std::thread::sleep(PAUSE);
-    match core.closing.load(Ordering::SeqCst) {
-        true => ControlFlow::Break(()),
-        false => ControlFlow::Continue(()),
+    if core.closing.load(Ordering::SeqCst) {
+        ControlFlow::Break(())
+    } else {
+        ControlFlow::Continue(())
     }
 }

@@ -301,9 +301,10 @@ impl DiskFile for MemoryFile {
 
     fn allocate(&self, _offset: u64, _size: u64) -> io::Result<()> {
         self.step()?;
-        match self.disk.faults().full.load(Ordering::SeqCst) {
-            true => Err(io::Error::from(io::ErrorKind::StorageFull)),
-            false => Ok(()),
+        if self.disk.faults().full.load(Ordering::SeqCst) {
+            Err(io::Error::from(io::ErrorKind::StorageFull))
+        } else {
+            Ok(())
         }
     }
 

@@ -128,9 +128,10 @@ async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Answer, 
 /// Rejects a candidate whose log is behind the last entry that this node ever had, even a deleted
 /// one.
 fn may_vote_for(shard: &Shard, request: &VoteRequest<Types>) -> Result<(), String> {
-    match request.last_log_id < shard.core.log.held() {
-        true => Err("it once held more than the candidate has".into()),
-        false => Ok(()),
+    if request.last_log_id < shard.core.log.held() {
+        Err("it once held more than the candidate has".into())
+    } else {
+        Ok(())
     }
 }
 

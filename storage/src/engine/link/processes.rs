@@ -159,9 +159,10 @@ impl Link {
     /// it has also lost its votes, and must not take part in elections.
     pub(super) fn check_data(&self, hello: &Hello) -> Result<(), Refusal> {
         let before = self.seen.get(hello.from).writes_before(hello.run);
-        match hello.run != 0 && hello.writes.is_some_and(|writes| writes < before) {
-            true => Err(Refusal::Outdated(hello.from)),
-            false => Ok(()),
+        if hello.run != 0 && hello.writes.is_some_and(|writes| writes < before) {
+            Err(Refusal::Outdated(hello.from))
+        } else {
+            Ok(())
         }
     }
 

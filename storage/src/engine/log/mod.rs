@@ -69,9 +69,10 @@ impl Log {
         fatal_state: &Arc<FatalState>,
     ) -> Result<Self, OpenError> {
         let LogOptions { dir, file_bytes, purge_bytes, clean } = options;
-        let mode = match clean {
-            true => RecoveryMode::AbsoluteConsistency,
-            false => RecoveryMode::TolerateTailCorruption,
+        let mode = if clean {
+            RecoveryMode::AbsoluteConsistency
+        } else {
+            RecoveryMode::TolerateTailCorruption
         };
         let config = Config {
             dir: dir.display().to_string(),

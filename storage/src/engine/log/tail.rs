@@ -40,10 +40,10 @@ fn is_whole(disk: &dyn Disk, path: &Path) -> io::Result<bool> {
     let bytes = read_all(disk, path)?.unwrap_or_default();
     let mut at = FILE_HEAD as usize;
     while at < bytes.len() {
-        match is_batch(&bytes[at..], signature) {
-            true => at += length(&bytes[at..]),
-            false => return Ok(false),
+        if !is_batch(&bytes[at..], signature) {
+            return Ok(false);
         }
+        at += length(&bytes[at..]);
     }
     Ok(at == bytes.len())
 }

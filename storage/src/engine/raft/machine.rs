@@ -304,10 +304,7 @@ impl RaftStateMachine<Types> for Machine {
                 self.apply_in_turn(std::mem::take(&mut run)).await?;
             }
         }
-        match run.is_empty() {
-            true => Ok(()),
-            false => self.apply_in_turn(run).await,
-        }
+        if run.is_empty() { Ok(()) } else { self.apply_in_turn(run).await }
     }
 
     /// Returns no builder for an empty tree: its snapshot would fail, which ends the instance.

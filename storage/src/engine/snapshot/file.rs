@@ -193,10 +193,7 @@ impl Source<'_> {
         let read = self.file.read_at(self.at, &mut self.buffer[kept..])?;
         self.at += read as u64;
         self.buffer.truncate(kept + read);
-        match self.buffer.len() < length {
-            true => Err(damaged("it is cut short")),
-            false => Ok(()),
-        }
+        if self.buffer.len() < length { Err(damaged("it is cut short")) } else { Ok(()) }
     }
 
     /// Adds the used bytes to the checksum and drops them from the buffer.

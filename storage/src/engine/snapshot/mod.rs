@@ -170,13 +170,19 @@ impl Snapshots {
         file.truncate(0)?;
         let writer = RefCell::new(Writer::new(&*file));
         let meta = tree.walk(
-            |meta| match meta.last_applied.is_none() || meta.last_applied < purged {
-                true => Err(StorageError::Damaged("a tree has less than the log before it".into())),
-                false => writer.borrow_mut().head(shard, meta),
+            |meta| {
+                if meta.last_applied.is_none() || meta.last_applied < purged {
+                    Err(StorageError::Damaged("a tree has less than the log before it".into()))
+                } else {
+                    writer.borrow_mut().head(shard, meta)
+                }
             },
-            |records| match closing.load(Ordering::SeqCst) {
-                true => Err(StorageError::Io("the shard is closing".into())),
-                false => writer.borrow_mut().records(records),
+            |records| {
+                if closing.load(Ordering::SeqCst) {
+                    Err(StorageError::Io("the shard is closing".into()))
+                } else {
+                    writer.borrow_mut().records(records)
+                }
             },
         )?;
         writer.into_inner().finish()?;
