@@ -12,8 +12,19 @@ const RECIPIENT_STATUSES: [&str; 6] = ["1.1", "1.2", "1.3", "1.6", "1.10", "2."]
 /// Enhanced status codes about the sender or its permission (RFC 3463 §3.2 and §3.8, RFC 7372).
 const SENDER_STATUSES: [&str; 3] = ["1.7", "1.8", "7."];
 
-/// Words of Exchange about the sender. Its status code is one about the recipient.
-const SEND_AS_DENIED: &str = "sendasdenied";
+/// Phrases that always concern the sender, even beside a status code or words about a recipient.
+const SENDER_PHRASES: [&str; 10] = [
+    "sendasdenied",
+    "sender address",
+    "sender rejected",
+    "sender verify",
+    "relaying denied",
+    "relay access denied",
+    "relay not permitted",
+    "unable to relay",
+    "authentication required",
+    "helo command rejected",
+];
 
 /// Words in replies about the sender.
 const SENDER_WORDS: [&str; 15] = [
@@ -35,7 +46,7 @@ const SENDER_WORDS: [&str; 15] = [
     "sending limit",
 ];
 
-/// Words in replies about the recipient. They take precedence.
+/// Words in replies about the recipient. They take precedence over `SENDER_WORDS`.
 const RECIPIENT_WORDS: [&str; 7] = [
     "user unknown",
     "unknown user",
@@ -51,11 +62,11 @@ pub fn concern_sender(code: u16, text: &str) -> bool {
     if CLIENT_CODES.contains(&code) {
         return true;
     }
-    let text = text.to_lowercase();
-    if text.contains(SEND_AS_DENIED) {
+    let text = without_addresses(text).to_lowercase();
+    let contains = |words: &[&str]| words.iter().any(|word| text.contains(word));
+    if contains(&SENDER_PHRASES) {
         return true;
     }
-    let contains = |words: &[&str]| words.iter().any(|word| text.contains(word));
     let has_status = |statuses: &[&str]| {
         let is_listed = |status: &str| {
             statuses.iter().any(|known| match known.strip_suffix('.') {
@@ -69,6 +80,12 @@ pub fn concern_sender(code: u16, text: &str) -> bool {
         return false;
     }
     has_status(&SENDER_STATUSES) || contains(&SENDER_WORDS)
+}
+
+/// Removes e-mail addresses from a reply, because they may contain any of the listed words.
+fn without_addresses(text: &str) -> String {
+    let words: Vec<&str> = text.split_whitespace().filter(|word| !word.contains('@')).collect();
+    words.join(" ")
 }
 
 /// Finds an enhanced status code such as `5.7.1`, and returns it without its class.
@@ -97,6 +114,13 @@ mod tests {
             (554, "5.2.252 SendAsDenied; a@b.cd not allowed to send as no-reply@b.cd", true),
             (554, "5.7.1 Service unavailable; Client host [192.0.2.1] blocked", true),
             (550, "5.1.1 <a@b.cd>: Recipient address rejected: User unknown", false),
+            (553, "5.1.8 Domain of sender address x@localhost does not exist", true),
+            (550, "5.1.0 <x@b.cd>: Sender address rejected: User unknown", true),
+            (550, "Mailbox unavailable. Sender address is not allowed.", true),
+            (554, "5.7.1 <a@b.cd>: Recipient address rejected: Relay access denied", true),
+            (550, "5.7.1 <a@mailbox.org>: Client host blocked", true),
+            (550, "<a@privaterelay.appleid.com>: Invalid recipient", false),
+            (550, "5.1.1 <a@b.cd>: User unknown in relay recipient table", false),
             (550, "No such user here", false),
             (552, "5.2.2 Mailbox full", false),
             (556, "5.1.10 Recipient address has null MX", false),
