@@ -294,13 +294,12 @@ fn person(
     user: &Claims,
 ) -> Result<Account, RequestError> {
     let text = |name: &str| claims.localized(name).or_else(|| user.localized(name));
-    let flag = |name: &str| claims.flag(name).or_else(|| user.flag(name));
     let trusts_email = provider.policy.trust_email;
     // For a connection to one directory, the domain of the address decides later.
     let has_trusted_directory = provider.connection.is_some() && trusts_email;
     let needs_domain_owner = quirks(provider).is_microsoft && !has_trusted_directory;
     let confirmation = if needs_domain_owner { "xms_edov" } else { "email_verified" };
-    let verified = flag(confirmation).unwrap_or(trusts_email);
+    let verified = verification_status(confirmation, claims, user).unwrap_or(trusts_email);
     // Azure AD B2C sends a list. Directories without mailboxes have only a login name.
     let login_name = || text("preferred_username").or_else(|| text("upn")).filter(|_| trusts_email);
     let email = text("email").or_else(|| text("emails")).or_else(login_name);
@@ -321,6 +320,18 @@ fn person(
         avatar: picture(text("picture").as_deref()),
         groups: provider.mapped_groups_in([claims, user]),
     })
+}
+
+/// Reads the claim that confirms the address. Userinfo with another address than the ID token does
+/// not confirm the token's address.
+fn verification_status(name: &str, claims: &Claims, user: &Claims) -> Option<bool> {
+    let address =
+        |source: &Claims| source.localized("email").map(|text| text.trim().to_lowercase());
+    let is_same_address = match (address(claims), address(user)) {
+        (Some(in_token), Some(in_userinfo)) => in_token == in_userinfo,
+        _ => true,
+    };
+    claims.flag(name).or_else(|| user.flag(name).map(|verified| verified && is_same_address))
 }
 
 /// Splits a full name at its first space.

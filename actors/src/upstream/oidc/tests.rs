@@ -133,6 +133,17 @@ fn an_address_is_verified_by_its_provider_or_by_the_settings() {
 }
 
 #[test]
+fn userinfo_confirms_only_its_own_address() {
+    let strict = provider(TokenPolicy::default());
+    for (email, is_verified) in [("Ann@example.com", true), ("eve@example.com", false)] {
+        let user = claims(json!({ "email": email, "email_verified": true }));
+        let found = person(&strict, ISSUER.into(), &claims(json!({})), &user).expect("an account");
+        assert_eq!(found.email.as_deref(), Some("ann@example.com"));
+        assert_eq!(found.email_verified, is_verified, "{email}");
+    }
+}
+
+#[test]
 fn a_connection_trusts_the_addresses_of_one_directory_only() {
     let connected = |issuer: &str| {
         let (id, organization) = (ConnectionId::new(1, 1), OrganizationId::new(1, 1));
