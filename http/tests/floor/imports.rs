@@ -52,6 +52,15 @@ async fn imported_users_keep_their_ids_and_creation_dates() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_numeric_id_becomes_the_external_id() {
+    let server = TestServer::new().await;
+    let imported = import(&server, &[json!({ "id": 4711, "email": "a@example.com" })]).await;
+    assert_eq!(imported, json!({ "imported": 1, "failed": 0, "errors": [] }));
+    let found = get(&server, "/users?externalId=4711").await.json();
+    assert_eq!(found["data"]["users"][0]["email"], "a@example.com", "{found}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_field_with_null_is_equal_to_an_absent_one() {
     let server = TestServer::new().await;
     let line = json!({

@@ -91,6 +91,7 @@ fn read(line: &Line) -> Result<Option<(ImportedUser, Vec<Error>)>, Error> {
         return Ok(None);
     }
     let mut fields: Map<String, Value> = json::decode(line.content()?)?;
+    convert_numeric_ids(&mut fields);
     let mut problems = Vec::new();
     loop {
         let error = match parse(line.number(), fields.clone()) {
@@ -106,6 +107,15 @@ fn read(line: &Line) -> Result<Option<(ImportedUser, Vec<Error>)>, Error> {
             return Err(error);
         }
         problems.push(error);
+    }
+}
+
+/// Converts ids that are whole numbers to text. Many systems number their users.
+fn convert_numeric_ids(fields: &mut Map<String, Value>) {
+    for name in ["id", "externalId"] {
+        if let Some(number) = fields.get(name).and_then(Value::as_u64) {
+            fields.insert(name.to_owned(), Value::String(number.to_string()));
+        }
     }
 }
 
