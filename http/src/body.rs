@@ -71,7 +71,7 @@ impl BodyError {
                 (Code::RequestTimeout, "The body did not arrive in time; send it again".into())
             }
             Self::Broken => {
-                return Error::invalid(vec![Detail::new("body", "broke off")]).closing();
+                return Error::invalid(vec![Detail::new("body", "is incomplete")]).closing();
             }
         };
         Error::new(code, message).closing()

@@ -147,7 +147,7 @@ impl Strict {
 }
 
 fn without_nul<E: serde::de::Error>(text: &str) -> Result<(), E> {
-    if text.contains('\0') { Err(E::custom("it holds a NUL character")) } else { Ok(()) }
+    if text.contains('\0') { Err(E::custom("it contains a NUL character")) } else { Ok(()) }
 }
 
 impl<'de> DeserializeSeed<'de> for Strict {

@@ -121,7 +121,7 @@ impl NodeClock {
         drop(state);
         match (before.1, after.1) {
             (false, true) => tracing::error!(
-                "the system clock is apart from the clocks of a quorum: this node leads nothing"
+                "the system clock differs from the clocks of a quorum: this node gives up leadership"
             ),
             (true, false) => {
                 tracing::info!("the system clock agrees with the clocks of a quorum again");
@@ -201,7 +201,7 @@ impl State {
             Some(apart) => self.apart.insert(apart),
             None => {
                 let ahead_ms = system - self.offset;
-                tracing::warn!(ahead_ms, "the system clock is apart from the time of this node");
+                tracing::warn!(ahead_ms, "the system clock differs from the time of this node");
                 self.apart.insert((system, uptime))
             }
         };

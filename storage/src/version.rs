@@ -33,7 +33,7 @@ pub struct TooNew {
 /// A node does not support the version on which its cluster has agreed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error(
-    "it speaks version {supported} and the cluster has agreed on version {agreed}: start a newer version \
+    "it supports version {supported} and the cluster has agreed on version {agreed}: start a newer version \
      of the program, with no cluster.speak_as below {agreed}"
 )]
 pub struct TooOld {

@@ -29,7 +29,7 @@ async fn many_connections_leave_descriptors_for_the_log() {
     let node = Node::prepare().with_open_files(256, 600).start().await;
     let alice = node.register("alice").await;
     assert_eq!(limits(node.process_id()), ["600", "600"], "the soft limit is raised");
-    node.log.wait_for("at most 88 connections are taken").await;
+    node.log.wait_for("at most 88 connections are accepted").await;
     let mut crowd = Vec::new();
     for _ in 0..200 {
         crowd.extend(connect(&node.api.address()).await);

@@ -86,7 +86,7 @@ impl TenantRef {
         match self.magic_link_result(redeemed.await?).await? {
             MagicLinkResult::LoggedIn(login_result) => Ok(*login_result),
             MagicLinkResult::Redirect(_) => {
-                Err(RequestError::unavailable("a login was left to a page"))
+                Err(RequestError::unavailable("a login has an unexpected outcome"))
             }
         }
     }

@@ -43,7 +43,7 @@ impl TenantRef {
         let context = &context.by(caller);
         let sent = self.propose_with(context, async {
             let number = caller.active.user.profile.phone_number.clone();
-            let missing = || RequestError::field("phoneNumber", "there is none yet");
+            let missing = || RequestError::field("phoneNumber", "is not set");
             let number = number.ok_or_else(missing)?;
             let cached = self.cached().await?;
             let code = generate_code(self.0.node.clock.random());

@@ -114,7 +114,7 @@ impl Node {
 async fn forward_part(mut pieces: Pieces, to: &mpsc::Sender<PartChunk>) -> Result<(), String> {
     loop {
         let piece = timeout(STALLED, pieces.next()).await.map_err(|_| "the other node stalls")?;
-        let mut piece = piece.ok_or("the other node broke off")?;
+        let mut piece = piece.ok_or("the other node aborted the transfer")?;
         match piece.first() {
             Some(&MORE) => {
                 let gone = |_| "the archive is no longer written";

@@ -37,7 +37,7 @@ pub enum CallError {
     #[error("the node cannot be reached")]
     Unreachable,
     /// Too many calls are pending. The call had no effect.
-    #[error("too much is under way to the node")]
+    #[error("too many requests are in flight to the node")]
     Busy,
     /// The link broke, or the call timed out. The peer may have processed the request.
     #[error("the answer was lost")]

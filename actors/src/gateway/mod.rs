@@ -190,7 +190,7 @@ impl Gateway {
         let has_stopped = |status| matches!(status, ActorStatus::Stopping | ActorStatus::Stopped);
         let server = self.0.server.get().is_some_and(|server| has_stopped(server.get_status()));
         let actor = self.0.actor.get().is_some_and(|actor| has_stopped(actor.get_status()));
-        let problem = || "the node does not hear other nodes any more: start it again".into();
+        let problem = || "the node no longer receives calls of other nodes: start it again".into();
         (server || actor).then(problem)
     }
 

@@ -181,7 +181,7 @@ impl Cost {
             return Ok(PasswordCheck { matches: false, rehashed: None });
         };
         let hash = ParsedHash::parse(&stored.phc);
-        let hash = hash.ok_or_else(|| HashingError::new("a stored hash of no known form"))?;
+        let hash = hash.ok_or_else(|| HashingError::new("a stored hash has an unknown format"))?;
         if hash.is_current(&self.params()?) {
             let matches = hash.matches(password.expose().as_bytes(), memory)?;
             return Ok(PasswordCheck { matches, rehashed: None });

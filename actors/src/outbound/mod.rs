@@ -59,7 +59,7 @@ pub enum NoAnswer {
     #[error("the answer of {0} is too large")]
     TooLarge(String),
     /// Too many calls are pending.
-    #[error("too many calls are under way")]
+    #[error("too many calls are in flight")]
     Busy,
 }
 

@@ -116,7 +116,7 @@ pub(super) fn body_of(pieces: Pieces) -> Body {
                 Some((Ok(piece.split_off(1)), Some(pieces)))
             }
             Some(piece) if piece.first() == Some(&END) => None,
-            _ => Some((Err("the other node broke off".into()), None)),
+            _ => Some((Err("the other node aborted the transfer".into()), None)),
         }
     };
     Body::stream(stream::unfold(Some(pieces), next))

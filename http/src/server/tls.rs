@@ -97,13 +97,13 @@ fn read(files: &TlsFiles) -> io::Result<CertifiedKey> {
         .and_then(Iterator::collect::<Result<Vec<_>, _>>)
         .map_err(|error| unusable(certificate, "contains no PEM certificate", &error))?;
     if chain.is_empty() {
-        return Err(unusable(certificate, "holds no certificate", &"nothing found"));
+        return Err(unusable(certificate, "contains no certificate", &"nothing found"));
     }
     let key = PrivateKeyDer::from_pem_file(&files.key)
         .map_err(|error| unusable(&files.key, "contains no PEM private key", &error))?;
     let provider = aws_lc_rs::default_provider();
     CertifiedKey::from_der(chain, key, &provider)
-        .map_err(|error| unusable(&files.key, "does not fit the certificate", &error))
+        .map_err(|error| unusable(&files.key, "does not match the certificate", &error))
 }
 
 fn unusable(file: &Path, why: &str, error: &dyn std::fmt::Display) -> io::Error {

@@ -334,7 +334,7 @@ async fn an_invalid_certificate_prevents_the_start() {
     write(&files, &issue(), &issue());
     let server = Running::of(floor(|settings| settings.tls = Some(files.clone()))).await;
     let error = server.task.await.unwrap().unwrap_err().to_string();
-    assert!(error.contains("tls.key does not fit the certificate"), "{error}");
+    assert!(error.contains("tls.key does not match the certificate"), "{error}");
 }
 
 #[tokio::test]

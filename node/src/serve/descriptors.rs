@@ -33,7 +33,7 @@ pub fn connections(wanted: u64, files: Option<u64>) -> Result<u64, Failure> {
         ))),
         room if room < wanted => {
             tracing::warn!(
-                "at most {room} connections are taken, not {wanted} (http.max_connections), because \
+                "at most {room} connections are accepted, not {wanted} (http.max_connections), because \
                  only {files} files may be open: allow more (ulimit -n, LimitNOFILE=)"
             );
             Ok(room)

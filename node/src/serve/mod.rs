@@ -49,7 +49,7 @@ use crate::{shutdown, telemetry};
 const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Without the root actor, the node would lead shards but answer no requests. So the process exits,
 /// and its service manager restarts it.
-const ROOT_ENDED: &str = "the root of the actors has failed, and the node ends with it";
+const ROOT_ENDED: &str = "the root supervisor has failed, and the node stops";
 
 /// Runs a node until a signal stops it.
 pub fn run(command: &Serve) -> Result<(), Failure> {

@@ -192,7 +192,7 @@ impl<R: Read> Reader<R> {
         while left > 0 {
             let entry = self.sized(u32::MAX)?;
             let taken = entry.len() as u64 + 4;
-            let lying = || ArchiveError::Damaged("a length in it does not fit".into());
+            let lying = || ArchiveError::Damaged("it contains an invalid length".into());
             left = left.checked_sub(taken).ok_or_else(lying)?;
             visit(entry)?;
         }
@@ -221,7 +221,7 @@ impl<R: Read> Reader<R> {
         self.opener.take(&mut length)?;
         let length = u32::from_be_bytes(length);
         if length > longest {
-            return Err(ArchiveError::Damaged("a length in it is beyond reason".into()));
+            return Err(ArchiveError::Damaged("it contains an excessive length".into()));
         }
         let mut bytes = Vec::new();
         // Read in pieces, so that memory is allocated only for bytes that exist, not for a claimed

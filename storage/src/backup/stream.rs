@@ -134,7 +134,7 @@ impl<R: Read> Opener<R> {
         if self.ended && nothing_left && fill(&mut self.source, &mut more)? == 0 {
             Ok(())
         } else {
-            Err(ArchiveError::Damaged("something follows its end".into()))
+            Err(ArchiveError::Damaged("it has trailing data".into()))
         }
     }
 

@@ -90,7 +90,8 @@ impl Archive {
         let (sender, pieces) = mpsc::channel(WAITING);
         let writing = tokio::task::spawn_blocking(move || {
             let mut out = |piece: Vec<u8>| {
-                let gone = |_| StorageError::Io("the backup is no longer read".into());
+                let gone =
+                    |_| StorageError::Io("the receiver of the backup has disconnected".into());
                 sender.blocking_send(Ok(piece)).map_err(gone)
             };
             if let Err(fault) = write(&mut out) {
@@ -159,7 +160,8 @@ impl Shard {
                 }
             }
         };
-        let late = |_| Unavailable::new(format!("shard {} lags, or is not here", self.id()));
+        let late =
+            |_| Unavailable::new(format!("shard {} lags or has no local replica", self.id()));
         let upto = timeout(DEADLINE, comes).await.map_err(late)?;
         Ok(LocalPart { shard: self.clone(), upto })
     }
@@ -209,7 +211,7 @@ where
             Some(PartChunk::Bytes(bytes)) => archive.content(&bytes)?,
             Some(PartChunk::End) => return Ok(()),
             Some(PartChunk::Failed(reason)) => return Err(StorageError::Io(reason)),
-            None => return Err(StorageError::Io("a part of another node was cut off".into())),
+            None => return Err(StorageError::Io("a part from another node is truncated".into())),
         }
     }
 }
@@ -225,7 +227,7 @@ where
         }
     }
     let shard = part.shard.id();
-    Err(StorageError::Io(format!("the log of shard {shard} is freed faster than it can be read")))
+    Err(StorageError::Io(format!("the log of shard {shard} is purged faster than it can be read")))
 }
 
 /// Writes a shard once; returns `Continue` if its log was purged meanwhile.

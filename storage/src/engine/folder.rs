@@ -145,7 +145,7 @@ pub fn shards_of(dir: &Path) -> Result<u16, OpenError> {
     let content = content.map_err(|_| foreign(dir, "it has no `format` file"))?;
     let text = String::from_utf8_lossy(&content);
     let shards = text.lines().find_map(|line| line.strip_prefix(SHARDS)?.trim().parse().ok());
-    shards.ok_or_else(|| foreign(dir, "its `format` file is not ours"))
+    shards.ok_or_else(|| foreign(dir, "its `format` file is invalid"))
 }
 
 /// Checks whether a running node uses a folder.
@@ -181,7 +181,7 @@ fn read_format(dir: &Path, content: &[u8]) -> Result<(u32, u32), OpenError> {
             Err(OpenError::Newer { path: dir.into(), found, known: VERSION })
         }
         (Some(version), Some(shards)) => Ok((version, shards)),
-        _ => Err(foreign(dir, "its `format` file is not ours")),
+        _ => Err(foreign(dir, "its `format` file is invalid")),
     }
 }
 

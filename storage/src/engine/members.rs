@@ -179,7 +179,7 @@ impl Shard {
         let shard = self.id();
         if !is_member(&metrics) {
             // Every node replicates the cluster's own records.
-            return (shard.0 == 0).then(|| "the node has not been taken in yet".into());
+            return (shard.0 == 0).then(|| "the node is not a member of the cluster yet".into());
         }
         let leads = metrics.state == ServerState::Leader;
         if !leads && self.liveness.silent_for() > LOST && self.needs_no_replica() {
@@ -207,7 +207,7 @@ async fn done<T>(
     match timeout(CHANGE_DEADLINE, change).await {
         Ok(Ok(_)) => Ok(()),
         Ok(Err(error)) => Err(Unavailable::new(error.to_string())),
-        Err(_) => Err(Unavailable::new("the members do not change in time")),
+        Err(_) => Err(Unavailable::new("the membership change timed out")),
     }
 }
 

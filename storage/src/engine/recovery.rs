@@ -270,7 +270,7 @@ impl RecoverySource {
             let entries = log.entries(next, next + RUN as u64)?;
             if entries.is_empty() {
                 return Err(StorageError::Damaged(format!(
-                    "log entry {next} of shard {shard} is gone"
+                    "log entry {next} of shard {shard} is no longer stored"
                 )));
             }
             next += entries.len() as u64;

@@ -26,7 +26,7 @@ pub async fn watch_disk(log: Arc<Log>, link: Option<Arc<Link>>) {
                 let seconds = time.as_secs();
                 tracing::warn!(
                     seconds,
-                    "the disk does not finish a write: this node leads nothing"
+                    "the disk does not finish a write: this node gives up leadership"
                 );
             }
             (true, None) => tracing::info!("the disk has finished its writes"),

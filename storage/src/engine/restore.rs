@@ -43,7 +43,7 @@ impl StartAttempts {
         if self.0 == TRIES {
             return Err(failed(core, fault));
         }
-        tracing::error!(shard = core.shard.0, %fault, "state fails, it will be rebuilt");
+        tracing::error!(shard = core.shard.0, %fault, "state unusable, it will be rebuilt");
         if self.0 > 0 {
             core.store.replace().map_err(|fault| failed(core, &fault))?;
         }
@@ -148,7 +148,7 @@ fn check_log(core: &Core) -> Result<(), StartFailure> {
     // start of its log. It has durably accepted the leader's vote before both.
     let installs = |covered: LogId| !is_alone && core.log.voted_term() >= covered.leader_id.term;
     if last.is_none() && covered.is_some_and(|covered| !installs(covered)) {
-        return Err(damaged("it is gone".into()));
+        return Err(damaged("it is missing".into()));
     }
     if applied < core.log.purged() {
         return Err(damaged("it was purged beyond the snapshot".into()));

@@ -146,12 +146,12 @@ impl Shard {
             answer = answered => answer.map_err(|_| self.unavailable())?,
             () = running.over.cancelled() => return Err(self.unavailable()),
             () = self.leadership_lost(&running) => {
-                return Err(Unavailable::new("the quorum was lost before it had taken the proposal"));
+                return Err(Unavailable::new("the quorum was lost before the proposal was committed"));
             }
         };
         let answer = answer.map_err(|error| refused(&error))?;
         self.check_fatal_state()?;
-        answer.data.ok_or_else(|| Unavailable::new("a proposal was answered by nothing"))
+        answer.data.ok_or_else(|| Unavailable::new("an applied proposal has no reply"))
     }
 
     /// Returns the records as of a time after this call. With a lease it returns at once, otherwise

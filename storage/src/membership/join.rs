@@ -113,7 +113,7 @@ async fn ask_members(
                     round.report(Source::Member, format!("{member}: {reason}"));
                 }
                 Ok(_) => {
-                    let problem = format!("{member}: it answers something else");
+                    let problem = format!("{member}: unexpected type of response");
                     round.report(Source::Member, problem);
                 }
                 Err(error) => round.record(member, &error, rank),

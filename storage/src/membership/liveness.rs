@@ -36,7 +36,7 @@ impl fmt::Display for LiveMember {
         if *is_authenticated {
             write!(to, "node {node} ({address})")
         } else {
-            write!(to, "node {node} ({address}, where somebody listens)")
+            write!(to, "node {node} ({address}, unauthenticated)")
         }
     }
 }

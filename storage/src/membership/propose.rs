@@ -27,7 +27,7 @@ const RESPITE: Duration = Duration::from_millis(100);
 
 /// Error: a proposal was not decided in time. It may still be applied.
 #[derive(Debug, thiserror::Error)]
-#[error("the cluster has not decided in time: {0}")]
+#[error("the change was not committed in time: {0}")]
 pub struct ProposalError(pub String);
 
 impl From<StorageError> for ProposalError {
@@ -117,7 +117,7 @@ impl Inner {
             Ok(ControlResponse::Unavailable(problem) | ControlResponse::Rejected(problem)) => {
                 Err(text(&problem))
             }
-            Ok(_) => Err(text(&"an answer to something else")),
+            Ok(_) => Err(text(&"unexpected type of response")),
             Err(fault) => Err(text(&fault)),
         }
     }
@@ -134,7 +134,7 @@ impl Inner {
                     }
                     (None, _) => ControlResponse::Unavailable("the node is stopping".into()),
                     (Some(_), _) => {
-                        ControlResponse::Rejected("it does not understand the question".into())
+                        ControlResponse::Rejected("the request is not supported".into())
                     }
                 };
                 codec::encode(&response).unwrap_or_default()

@@ -73,7 +73,7 @@ pub async fn reset(
             Ok((_, ControlResponse::Rejected(problem) | ControlResponse::Unavailable(problem))) => {
                 problems.push(format!("{address}: {problem}"));
             }
-            Ok(_) => problems.push(format!("{address}: it answers something else")),
+            Ok(_) => problems.push(format!("{address}: unexpected type of response")),
             Err(error) => problems.push(format!("{address}: {error}")),
         }
     }

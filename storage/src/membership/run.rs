@@ -50,7 +50,7 @@ async fn run_tasks(inner: &Arc<Inner>) {
         tasks.spawn(reconcile(inner.clone(), shard.clone()));
     }
     let ended = tasks.join_next().await;
-    tracing::error!(?ended, "a task of the cluster's has ended");
+    tracing::error!(?ended, "a membership task has ended");
 }
 
 /// Registers an observer that signals changes of the nodes' records.
@@ -233,7 +233,7 @@ impl Inner {
             if free {
                 tracing::info!(node = node.id, name = node.name, "a node has left the cluster");
                 if let Err(undecided) = self.propose(&Remove { node: node.id }).await {
-                    tracing::debug!(%undecided, "it is tried again");
+                    tracing::debug!(%undecided, "the removal of a node will be retried");
                 }
             }
         }

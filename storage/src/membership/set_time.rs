@@ -54,12 +54,12 @@ impl Inner {
         let own = match clock.difference() {
             Some(_) => {
                 let system = clock.system_time();
-                Some(format!("the system clock says {system}, and this node goes by {now}"))
+                Some(format!("the system clock shows {system}, but this node uses {now}"))
             }
             None if clock.is_confirmed() => None,
             None => Some(format!(
                 "the clocks of a quorum have not reached {now}, the time of this node: it leads only \
-                 what it holds alone"
+                 shards without other voters"
             )),
         };
         let ahead = |shard: ShardId, time: Timestamp| {
@@ -112,7 +112,7 @@ impl Inner {
     pub(super) async fn answer_time(&self, ask: &ControlRequest) -> ControlResponse {
         if let Some(ahead_ms) = self.link.clock().difference() {
             return ControlResponse::Rejected(format!(
-                "its system clock is {ahead_ms} ms ahead of the time that it goes by: correct the \
+                "its system clock is {ahead_ms} ms ahead of the time that it uses: correct the \
                  clock, and start the node again"
             ));
         }

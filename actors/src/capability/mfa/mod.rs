@@ -67,7 +67,7 @@ impl TenantRef {
         outcome: LoginOutcome,
         secrets: &Secret,
     ) -> Result<LoginResult, RequestError> {
-        let not_two = || RequestError::unavailable("the recorded secrets of a login are not two");
+        let not_two = || RequestError::unavailable("the recorded secrets of a login are malformed");
         let (refresh_token, temp_token) = secrets.expose().split_once(' ').ok_or_else(not_two)?;
         match outcome {
             LoginOutcome::Started(started) => {

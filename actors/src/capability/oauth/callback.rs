@@ -213,7 +213,7 @@ impl TenantRef {
             (FlowOutcome::CodeIssued, code) => Ok(Outcome::Code(code)),
             (FlowOutcome::Linked(_), _) => Ok(Outcome::Linked),
             (FlowOutcome::LoggedIn { .. } | FlowOutcome::Tested, _) => {
-                Err(RequestError::unavailable("a login was not left to its page"))
+                Err(RequestError::unavailable("a callback has an unexpected outcome"))
             }
         }
     }

@@ -105,7 +105,7 @@ impl TenantRef {
                     is_new_user,
                 })
             }
-            _ => Err(RequestError::unavailable("a login was left to a page")),
+            _ => Err(RequestError::unavailable("a login has an unexpected outcome")),
         }
     }
 }

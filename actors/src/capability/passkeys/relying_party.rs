@@ -219,7 +219,7 @@ pub(super) fn decoy_credentials(key: &Key, address: &str) -> Result<Vec<Vec<u8>>
             return Ok(drawn);
         }
     }
-    Err(RequestError::unavailable("no decoy was drawn"))
+    Err(RequestError::unavailable("no decoy credential was generated"))
 }
 
 const RULE: &str =

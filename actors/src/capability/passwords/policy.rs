@@ -85,7 +85,7 @@ impl Rules {
             || contains_word(&self.local_part)
             || self.names.iter().any(|name| contains_word(name))
         {
-            return Err(weak(Problem::Invalid, "must not hold your name or e-mail address"));
+            return Err(weak(Problem::Invalid, "must not contain your name or e-mail address"));
         }
         let estimate = zxcvbn::zxcvbn(scored_part(text), &[]);
         if u8::from(estimate.score()) < self.score || is_common(&estimate) {
@@ -146,7 +146,7 @@ fn advice(estimate: &zxcvbn::Entropy) -> String {
     let warning = estimate.feedback().and_then(|feedback| feedback.warning());
     match (estimate.score(), warning) {
         (_, Some(warning)) => format!("is too easily guessed: {warning}"),
-        (Score::Zero, None) => "is one of the first that anybody would guess".into(),
+        (Score::Zero, None) => "is too common".into(),
         _ => "is too easily guessed: make it longer or less regular".into(),
     }
 }

@@ -202,7 +202,7 @@ async fn authenticate(link: &Link, stream: TcpStream) -> io::Result<(Stream, Cha
         let shown = session.peer_certificates().and_then(|chain| chain.first().cloned());
         (shown, Channel::agreed(session.alpn_protocol()))
     };
-    let channel = channel.ok_or_else(|| io::Error::other("it does not say what it wants"))?;
+    let channel = channel.ok_or_else(|| io::Error::other("it has negotiated no ALPN protocol"))?;
     let is_of = |node| certificate.is_some_and(|certificate| is_of(&certificate, node));
     exchange_hellos(link, Stream::Server(stream), channel, is_of).await
 }
@@ -216,7 +216,7 @@ pub(super) async fn exchange_hellos(
 ) -> io::Result<(Stream, Channel, u64)> {
     let hello: Hello = wire::read(&mut stream, wire::LARGEST_HELLO).await?;
     if !is_of(hello.from) {
-        return Err(io::Error::other("it is not the node that it says it is"));
+        return Err(io::Error::other("its certificate belongs to another node"));
     }
     if hello.from == 0 && channel != Channel::Control {
         return Err(io::Error::other("it is not a member"));

@@ -111,15 +111,15 @@ fn explained(error: io::Error) -> io::Error {
         Some(rustls::Error::InvalidCertificate(
             rustls::CertificateError::ExpiredContext { .. }
             | rustls::CertificateError::NotValidYetContext { .. },
-        )) => "its certificate is not good at this time: the clocks are weeks apart",
+        )) => "its certificate is not valid at this time: the clocks are weeks apart",
         Some(rustls::Error::InvalidCertificate(_)) => {
             "its certificate comes from another cluster.secret"
         }
         Some(rustls::Error::AlertReceived(rustls::AlertDescription::NoApplicationProtocol)) => {
-            "it speaks none of the protocols that this version knows"
+            "it supports none of the protocols of this version"
         }
         Some(rustls::Error::AlertReceived(_)) => {
-            "it refuses this node's certificate: cluster.secret is another one there"
+            "it refuses this node's certificate: it has another cluster.secret"
         }
         _ => return error,
     };

@@ -55,7 +55,7 @@ impl Link {
     pub async fn check_newcomer(&self, address: &str) -> Result<(), String> {
         let hello = self.member_hello(0);
         let problem = match connect(&self.identity(), address, Channel::Control, hello).await {
-            Ok((_, theirs)) => format!("node {} is there", theirs.from),
+            Ok((_, theirs)) => format!("the address belongs to node {}", theirs.from),
             Err(error) => match Rejected::reason(&error) {
                 Some(Refusal::NoCluster(_)) => return Ok(()),
                 _ => error.to_string(),

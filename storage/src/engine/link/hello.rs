@@ -55,12 +55,15 @@ impl Link {
         }
         if hello.to != 0 && hello.to != self.node {
             return Err(Refusal::Other(format!(
-                "node {} is here, not node {}",
+                "this address belongs to node {}, not to node {}",
                 self.node, hello.to
             )));
         }
         if hello.from == self.node && hello.run == 0 {
-            return Err(Refusal::Other(format!("node {} is here already", self.node)));
+            return Err(Refusal::Other(format!(
+                "node {} is already running at this address",
+                self.node
+            )));
         }
         self.check_process(hello)?;
         Ok(self.record_version(hello)?)

@@ -53,7 +53,7 @@ async fn read_all(
                 Read::Unknown(id) => {
                     tracing::debug!(from, "a node of a newer version has sent an unknown request");
                     let Some(id) = id else { continue };
-                    let answer = Err("it does not understand the question".into());
+                    let answer = Err("the request is not supported".into());
                     answers.send(link.answer(id, answer)).await.map_err(gone)?;
                 }
                 Read::Understood(Outgoing::Ping { leaving, leads, writes }) => {
@@ -118,7 +118,7 @@ async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Answer, 
         }
         Request::Transfer(request) => {
             if shard.core.log.lacks_earlier_entries() {
-                return Err("it has given up what it held, and cannot lead without it".into());
+                return Err("it cannot lead: it lacks entries of its removed replica".into());
             }
             raft.handle_transfer_leader(request).await.map(Answer::Transfer).map_err(text)
         }
@@ -129,7 +129,7 @@ async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Answer, 
 /// one.
 fn may_vote_for(shard: &Shard, request: &VoteRequest<Types>) -> Result<(), String> {
     if request.last_log_id < shard.core.log.held() {
-        Err("it once held more than the candidate has".into())
+        Err("the candidate lacks log entries that this node has acknowledged".into())
     } else {
         Ok(())
     }

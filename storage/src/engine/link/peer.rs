@@ -43,10 +43,10 @@ const REFUSED_BACKOFF: Duration = Duration::from_secs(2);
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum PeerError {
     /// There is no connection, or it ended.
-    #[error("node {0} is not reached")]
+    #[error("node {0} is unreachable")]
     Unreached(u64),
     /// Too many requests are in flight.
-    #[error("too much is under way to node {0}")]
+    #[error("too many requests are in flight to node {0}")]
     Busy(u64),
     /// The peer returned an error.
     #[error("node {0} says: {1}")]
@@ -251,7 +251,7 @@ impl Connector {
             // The other node has only just started, or takes the last process of this one for alive.
             Some(refusal) if refusal.is_brief() => return Some(BACKOFF.1 / 2),
             Some(_) if is_new => {
-                tracing::error!(node = self.peer.node, reason, "a node refuses this one");
+                tracing::error!(node = self.peer.node, reason, "a peer rejects this node");
             }
             None if is_new => tracing::warn!(node = self.peer.node, reason, "a node is too old"),
             _ => {}
@@ -360,7 +360,7 @@ impl Connector {
                     self.link.seen.record_writes(node, run, writes);
                     (id, answer)
                 }
-                Read::Unknown(Some(id)) => (id, Err("an answer that is not understood".into())),
+                Read::Unknown(Some(id)) => (id, Err("the response cannot be decoded".into())),
                 Read::Understood(Incoming::Pong { time }) => {
                     self.link.compare_clocks(node, time);
                     continue;

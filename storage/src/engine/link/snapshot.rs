@@ -85,7 +85,12 @@ pub async fn receive(link: &Arc<Link>, from: u64, mut stream: Stream) -> io::Res
     let response: Response = match take(&shard, &mut stream, &head, &received).await {
         Ok(response) => Ok(response),
         Err(problem) => {
-            tracing::warn!(shard = head.shard, from, problem, "a snapshot was not taken");
+            tracing::warn!(
+                shard = head.shard,
+                from,
+                problem,
+                "a received snapshot was not installed"
+            );
             Err(problem)
         }
     };

@@ -267,7 +267,7 @@ async fn an_unknown_request_of_a_newer_node_does_not_end_the_connection() {
             panic!("a pong too early")
         };
         assert_eq!(of, id);
-        assert!(answer.is_err_and(|problem| problem.contains("does not understand")));
+        assert!(answer.is_err_and(|problem| problem.contains("is not supported")));
     }
     let said = timeout(PATIENCE, wire::read(&mut stream, wire::LARGEST)).await.unwrap();
     assert!(matches!(said, Ok(wire::Incoming::Pong { .. })));
@@ -283,7 +283,7 @@ async fn a_member_that_is_older_than_the_cluster_is_rejected() {
     assert!(connects(2, 1).await.is_ok());
     one.data_versions.record_agreed(2);
     let refused = connects(2, 1).await.expect_err("a refusal").to_string();
-    assert!(refused.contains("it speaks version 1"), "{refused}");
+    assert!(refused.contains("it supports version 1"), "{refused}");
     assert!(connects(2, 2).await.is_ok());
     assert_eq!(one.version_of(2), Some(2));
     // A node without an id is informed about the version that it needs.

@@ -96,7 +96,7 @@ impl ShardLog {
         if written.is_some() && state.first > purged.map_or(0, |purged| purged + 1) {
             let first = state.first;
             return Err(StorageError::Damaged(format!(
-                "entries before {first} of shard {shard} are gone"
+                "entries before {first} of shard {shard} were purged"
             )));
         }
         state.last = match last.filter(|last| purged.is_none_or(|purged| *last > purged)) {

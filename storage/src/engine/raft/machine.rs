@@ -97,7 +97,7 @@ impl Core {
         }
         drop(present);
         self.store.drop_tree(tree);
-        Err(StorageError::Damaged("another tree is in place already".into()))
+        Err(StorageError::Damaged("the tree was already replaced".into()))
     }
 
     /// Creates an empty tree; if the database fails, in a new database.
@@ -163,7 +163,7 @@ impl Core {
         let mut membership = None;
         for ((entry, responder), index) in run.into_iter().zip(tree.next_index()..) {
             if entry.log_id.index() != index {
-                return Err(StorageError::Damaged("an entry out of its place".into()));
+                return Err(StorageError::Damaged("a log entry has an unexpected index".into()));
             }
             last = Some(entry.log_id);
             let outcome = self.apply_entry(&mut transaction, entry, &mut membership)?;

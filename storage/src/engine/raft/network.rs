@@ -87,7 +87,7 @@ impl PeerClient {
     ) -> Result<VoteResponse<Types>, Failure> {
         match self.ask(request, option.hard_ttl()).await? {
             Answer::Vote(answer) => Ok(answer),
-            _ => Err(unreachable("an answer to something else")),
+            _ => Err(unreachable("unexpected type of response")),
         }
     }
 }
@@ -194,7 +194,7 @@ async fn sent(
     };
     let answer = match answer {
         Ok(Answer::Append(answer)) => Ok(answer),
-        Ok(_) => Err(unreachable("an answer to something else")),
+        Ok(_) => Err(unreachable("unexpected type of response")),
         Err(lost) => Err(unreachable(lost)),
     };
     AnsweredAppend { previous, last, answer }
@@ -210,7 +210,7 @@ impl RaftNetworkV2<Types> for PeerClient {
     ) -> Result<AppendEntriesResponse<Types>, Failure> {
         match self.ask(Request::Append(request), APPEND_DEADLINE).await? {
             Answer::Append(answer) => Ok(answer),
-            _ => Err(unreachable("an answer to something else")),
+            _ => Err(unreachable("unexpected type of response")),
         }
     }
 
@@ -304,7 +304,7 @@ impl RaftNetworkV2<Types> for PeerClient {
     ) -> Result<TransferLeaderResponse<Types>, Failure> {
         match self.ask(Request::Transfer(request), option.hard_ttl()).await? {
             Answer::Transfer(answer) => Ok(answer),
-            _ => Err(unreachable("an answer to something else")),
+            _ => Err(unreachable("unexpected type of response")),
         }
     }
 

@@ -130,7 +130,7 @@ impl<'a> Reader<'a> {
         let length = source.length()?;
         let head: Head = codec::decode(source.take(length)?)?;
         if head.shard != shard {
-            return Err(damaged("it is of another shard"));
+            return Err(damaged("it belongs to another shard"));
         }
         Ok(Self { head, source, count: 0, ended: false })
     }
@@ -219,7 +219,7 @@ impl Source<'_> {
 
 fn bounded(length: u32) -> Result<usize, StorageError> {
     if length > LONGEST {
-        Err(damaged("a length in it is beyond reason"))
+        Err(damaged("it contains an excessive length"))
     } else {
         Ok(length as usize)
     }

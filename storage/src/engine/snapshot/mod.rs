@@ -172,7 +172,7 @@ impl Snapshots {
         let meta = tree.walk(
             |meta| {
                 if meta.last_applied.is_none() || meta.last_applied < purged {
-                    Err(StorageError::Damaged("a tree has less than the log before it".into()))
+                    Err(StorageError::Damaged("the state is older than the purged log".into()))
                 } else {
                     writer.borrow_mut().head(shard, meta)
                 }
@@ -236,7 +236,7 @@ impl Snapshots {
             meta.is_ok_and(|meta| meta.last_log_id > last) && present.is_sound(shard)
         };
         if self.current(shard)?.is_some_and(|present| newer(&present)) {
-            return Err(StorageError::Damaged("snapshot: a newer one is there".into()));
+            return Err(StorageError::Damaged("snapshot: a newer one exists".into()));
         }
         Ok(put_in_place(&*self.disk, from, &self.path(shard))?)
     }

@@ -174,7 +174,7 @@ async fn an_interrupted_snapshot_installation_is_not_damage() {
                 shards.close().await;
             }
             (Err(problem), false) => {
-                assert!(problem.to_string().contains("it is gone"), "{problem}")
+                assert!(problem.to_string().contains("it is missing"), "{problem}")
             }
             (Ok(_), false) => panic!("a log that was lost with its vote"),
             (Err(problem), true) => panic!("{problem}"),

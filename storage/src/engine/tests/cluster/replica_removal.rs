@@ -117,7 +117,7 @@ async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
     until("it has been there for long enough", || removed.liveness.check_vote(false).is_ok()).await;
     for too_little in [None, less] {
         let refused = would_vote(&first, too_little).await.err().expect("a refusal").to_string();
-        assert!(refused.contains("held more"), "{refused}");
+        assert!(refused.contains("lacks log entries"), "{refused}");
     }
     assert!(removed.core.log.lacks_earlier_entries());
     let votes = async { while would_vote(&first, last).await.is_err() {} };
