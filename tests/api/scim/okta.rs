@@ -95,5 +95,5 @@ async fn okta_provisions_users_and_groups() {
     // Okta suspends users and never deletes them, but deletes groups.
     directory.delete(&groups[0]).await.expect_status(204);
     let user = directory.get(&users[1]).await.expect_status(200).body;
-    assert!(user.get("groups").is_none(), "{user}");
+    assert_eq!(user["groups"], json!([]));
 }

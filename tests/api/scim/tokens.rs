@@ -88,8 +88,9 @@ async fn a_secret_key_provisions_all_users_of_the_tenant() {
     });
     let created = answer(node.server(Method::POST, "/scim/v2/Users").json(&body)).await;
     let created = created.expect_status(201);
-    let fields = ["schemas", "id", "userName", "name", "emails", "active", "meta"];
+    let fields = ["schemas", "id", "userName", "name", "emails", "active", "groups", "meta"];
     has_exactly(&created.body, &fields);
+    assert_eq!(created.body["groups"], json!([]));
     let meta = ["resourceType", "created", "lastModified", "location", "version"];
     has_exactly(&created.body["meta"], &meta);
     assert_eq!(created.header("location"), created.body["meta"]["location"]);

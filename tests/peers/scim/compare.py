@@ -93,6 +93,11 @@ class Client:
         return status, common(content, names)
 
 
+def without_empty_groups(resource):
+    """An empty list is equal to an absent attribute (RFC 7643, 2.5)."""
+    return {key: value for key, value in resource.items() if (key, value) != ("groups", [])}
+
+
 def common(value, names):
     """The part of a response that servers have in common."""
     match value:
@@ -100,7 +105,7 @@ def common(value, names):
             found = {key: common(item, names) for key, item in value.items() if key not in OWN}
             if "schemas" in found:
                 found["schemas"] = sorted(found["schemas"])
-            return found
+            return without_empty_groups(found)
         case list():
             return [common(item, names) for item in value]
         case str():
@@ -185,7 +190,7 @@ def main(url, token):
             status, body = client.send("POST", "/Users", {}, user, name)
             assert status == 201, body
     users = own.server.answer("GET", "/Users", {}, {}, None)[1]["Resources"]
-    by_libraries = libraries(users)
+    by_libraries = libraries([without_empty_groups(user) for user in users])
 
     for text in cases.FILTERS:
         request = ("GET", "/Users", {"filter": text}, None)

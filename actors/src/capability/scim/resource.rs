@@ -121,10 +121,7 @@ impl Reader<'_> {
             let (value, display) = (group.id.to_string(), &group.name);
             json!({ "value": value, "$ref": reference, "display": display, "type": "direct" })
         });
-        let groups: Vec<_> = groups.collect();
-        if !groups.is_empty() {
-            resource.insert("groups".into(), Value::Array(groups));
-        }
+        resource.insert("groups".into(), Value::Array(groups.collect()));
         Ok(resource)
     }
 
