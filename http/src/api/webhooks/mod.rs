@@ -17,7 +17,7 @@ use crate::error::{Code, Error};
 use crate::input::{Empty, Json};
 use crate::limits::counted::Counted;
 use crate::output::{Created, Data, Done};
-use crate::page::{ListId, PageInfo, PageQuery};
+use crate::page::{ListId, PageQuery};
 use crate::query::Query;
 use crate::validation;
 

@@ -49,7 +49,7 @@ async fn no_candidate_replaces_the_leader_of_an_idle_shard() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_idle_shard_replaces_a_connected_leader_that_sends_no_heartbeats() {
     let [first, second, third] = three_idle().await;
-    shard(&first.shards).begin_close();
+    let _detached = shard(&first.shards).running.write().take();
     let next = leader(&[&second, &third]).await;
     assert_eq!(numbers(&view(&next.shards).await).len(), 1);
 }
