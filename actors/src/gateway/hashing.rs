@@ -10,8 +10,8 @@ use janua_storage::codec;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroize;
 
-use super::ReceivingNode;
 use super::frame::Kind;
+use super::{CallError, ReceivingNode};
 use crate::directory::Node;
 use crate::error::RequestError;
 use crate::hashing::{PasswordCheck, Plaintext};
@@ -43,23 +43,27 @@ enum HashingReply {
 }
 
 impl ReceivingNode {
-    /// Returns the PHC string of a new password.
-    pub async fn hash(&self, password: &Plaintext) -> Result<String, RequestError> {
+    /// Returns the PHC string of a new password; `None` if the node cannot be reached.
+    pub async fn hash(&self, password: &Plaintext) -> Result<Option<String>, RequestError> {
         match self.ask(password, HashingTask::Hash).await? {
-            HashingReply::Hashed(phc) => Ok(phc),
-            done => Err(done.error()),
+            Some(HashingReply::Hashed(phc)) => Ok(Some(phc)),
+            Some(reply) => Err(reply.error()),
+            None => Ok(None),
         }
     }
 
-    /// Verifies `password` against the stored one.
+    /// Verifies `password` against the stored one; `None` if the node cannot be reached.
     pub async fn verify(
         &self,
         password: &Plaintext,
         stored: Option<Password>,
-    ) -> Result<PasswordCheck, RequestError> {
+    ) -> Result<Option<PasswordCheck>, RequestError> {
         match self.ask(password, HashingTask::Comparison(stored)).await? {
-            HashingReply::Compared { matches, rehashed } => Ok(PasswordCheck { matches, rehashed }),
-            done => Err(done.error()),
+            Some(HashingReply::Compared { matches, rehashed }) => {
+                Ok(Some(PasswordCheck { matches, rehashed }))
+            }
+            Some(reply) => Err(reply.error()),
+            None => Ok(None),
         }
     }
 
@@ -67,11 +71,16 @@ impl ReceivingNode {
         &self,
         password: &Plaintext,
         wanted: HashingTask,
-    ) -> Result<HashingReply, RequestError> {
+    ) -> Result<Option<HashingReply>, RequestError> {
         let job = codec::encode(&Job { password: password.expose_sent().into(), wanted })?;
         let (gateway, within) = (&self.gateway, self.left());
-        let done = gateway.call(self.peer, Kind::Hash, job.into(), Bytes::new(), within).await;
-        Ok(codec::decode(&done.map_err(Self::unreachable)?.bytes)?)
+        match gateway.call(self.peer, Kind::Hash, job.into(), Bytes::new(), within).await {
+            Ok(reply) => Ok(Some(codec::decode(&reply.bytes)?)),
+            Err(CallError::Busy) => {
+                Err(RequestError::Overloaded { retry_after: Duration::from_secs(1) })
+            }
+            Err(CallError::Unreachable | CallError::Unknown) => Ok(None),
+        }
     }
 }
 

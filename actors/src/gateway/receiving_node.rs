@@ -1,14 +1,13 @@
 //! The node that received a request, while another node processes it. Hashing, the most expensive
 //! work, is sent back there. Each node thus pays for its own clients, and they cannot overload a
-//! leader.
+//! leader. While the connection is down, the leader hashes instead, so that the request does not fail.
 //!
 //! The plaintext came from that node over the same link. The node is stored in the task's context,
 //! so that the code that hashes needs no parameter for it.
 
 use std::time::{Duration, Instant};
 
-use super::{CallError, Gateway};
-use crate::error::RequestError;
+use super::Gateway;
 
 tokio::task_local! {
     static ORIGIN: ReceivingNode;
@@ -39,15 +38,5 @@ impl ReceivingNode {
 
     pub(super) fn left(&self) -> Duration {
         self.deadline.saturating_duration_since(Instant::now())
-    }
-
-    /// The error for a node that does not respond: nothing was proposed.
-    pub(super) fn unreachable(lost: CallError) -> RequestError {
-        match lost {
-            CallError::Busy => RequestError::Overloaded { retry_after: Duration::from_secs(1) },
-            CallError::Unreachable | CallError::Unknown => {
-                RequestError::unavailable("the node that received the request does not answer")
-            }
-        }
     }
 }

@@ -11,6 +11,7 @@ use tokio::sync::{Semaphore, mpsc};
 
 use super::*;
 use crate::fixture::start_directory;
+use crate::hashing::Plaintext;
 
 type Inbox = mpsc::UnboundedSender<(u64, Stream)>;
 
@@ -334,4 +335,16 @@ async fn a_call_with_lengths_beyond_its_end_is_rejected() {
             assert!(is_valid || answer == Err(CallError::Unknown), "{kind:?} after {zeros} zeros");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_leader_hashes_while_the_receiving_node_is_unreachable() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let directory = start_directory(folder.path()).await;
+    directory.connect(Pipes::default().node(901, &[], Arc::default())).await.expect("a gateway");
+    let gateway = directory.gateway().expect("a gateway").clone();
+    let unreachable = ReceivingNode::new(gateway, 902, Duration::from_secs(10));
+    let (pool, password) = (&directory.node().hashing, || Plaintext::new("a password"));
+    unreachable.clone().scope(pool.hash(password())).await.expect("a hash");
+    assert!(!unreachable.scope(pool.verify(password(), None)).await.expect("a result").matches);
 }

@@ -69,8 +69,10 @@ impl HashingPool {
 
     /// Returns the PHC string of a new password.
     pub async fn hash(&self, password: Plaintext) -> Result<String, RequestError> {
-        if let Some(origin) = ReceivingNode::current() {
-            return origin.hash(&password).await;
+        if let Some(origin) = ReceivingNode::current()
+            && let Some(phc) = origin.hash(&password).await?
+        {
+            return Ok(phc);
         }
         let (cost, salt) = (self.cost, self.clock.random());
         self.run(move |memory| cost.hash(&password, &salt, memory)).await
@@ -88,8 +90,10 @@ impl HashingPool {
         password: Plaintext,
         stored: Option<Password>,
     ) -> Result<PasswordCheck, RequestError> {
-        if let Some(origin) = ReceivingNode::current() {
-            return origin.verify(&password, stored).await;
+        if let Some(origin) = ReceivingNode::current()
+            && let Some(check) = origin.verify(&password, stored.clone()).await?
+        {
+            return Ok(check);
         }
         let (cost, salt) = (self.cost, self.clock.random());
         let is_foreign = stored.as_ref().is_some_and(|stored| !cost.wrote(stored));
