@@ -204,9 +204,6 @@ impl Shards {
 
     /// Returns the reasons why storage does not serve.
     pub fn health(&self) -> Health {
-        if let Some(reason) = self.fatal_state.reason() {
-            return Health { reasons: vec![format!("storage has stopped: {reason}")] };
-        }
         let stopped = self.scheduler.lock().as_ref().is_some_and(AbortOnDropHandle::is_finished);
         let stopped = stopped.then(|| "the heartbeats have stopped: start the node again".into());
         let disk = self.log.progress().stalled_for().map(|time| {
@@ -215,7 +212,12 @@ impl Shards {
         let problems = self.shards.iter().filter_map(|shard| {
             shard.problem().or_else(|| self.link.as_ref()?.leader_problem(shard))
         });
-        Health { reasons: stopped.into_iter().chain(disk).chain(problems).collect() }
+        let reasons = stopped.into_iter().chain(disk).chain(problems).collect();
+        // Checked last: the failure may have caused the other reasons a moment ago.
+        if let Some(reason) = self.fatal_state.reason() {
+            return Health { reasons: vec![format!("storage has stopped: {reason}")] };
+        }
+        Health { reasons }
     }
 
     /// Returns the bytes on disk of the log and of the state.
