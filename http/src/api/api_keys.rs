@@ -14,6 +14,7 @@ use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use crate::error::{Code, Detail, Error};
 use crate::input::{Empty, Json};
 use crate::limits::rate::Rate;
+use crate::openapi::Tag;
 use crate::output::{Created, Data, Done};
 use crate::page::{ListId, PageInfo, PageQuery};
 use crate::query::Query;
@@ -21,6 +22,10 @@ use crate::{json, schemas, serialize, validation};
 
 const READ: Access = Access::Permission(&Permission::new("api_keys:read"));
 const WRITE: Access = Access::Permission(&Permission::new("api_keys:write"));
+
+/// OpenAPI tag of these endpoints.
+pub(crate) const TAG: Tag =
+    Tag { name: "api-keys", description: "API keys of applications", segments: &["api-keys"] };
 
 /// The endpoints for API keys.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -24,6 +24,7 @@ use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
 use crate::error::{Code, Error};
 use crate::input::{Empty, OptionalJson, plain_text};
+use crate::openapi::Tag;
 use crate::output::{self, Data, Raw, Response};
 use crate::page::{ListId, PageInfo};
 use crate::query::Query;
@@ -37,6 +38,9 @@ const READ: Access = Access::TenantOrOrganization(&PERMISSION);
 const READ_ALL: Access = Access::Permission(&PERMISSION);
 
 const NDJSON: &str = "application/x-ndjson";
+
+/// OpenAPI tag of these endpoints.
+pub(crate) const TAG: Tag = Tag { name: "audit", description: "Audit log", segments: &["audit"] };
 
 /// The endpoints for the audit log.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -16,6 +16,7 @@ use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use crate::error::{Code, Detail, Error};
 use crate::input::{Empty, Json};
+use crate::openapi::Tag;
 use crate::output::{Data, Done};
 use crate::{schemas, validation};
 
@@ -23,6 +24,10 @@ use crate::{schemas, validation};
 const ONE_SECOND: Duration = Duration::from_secs(1);
 /// `Retry-After` for a change that requires all nodes to run a newer version.
 const ONE_MINUTE: Duration = Duration::from_secs(60);
+
+/// OpenAPI tag of all endpoints for operators.
+pub(crate) const TAG: Tag =
+    Tag { name: "admin", description: "For operators of the cluster", segments: &["admin"] };
 
 /// The endpoints for the cluster.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -20,6 +20,7 @@ use crate::endpoint::{Access, Endpoint, Limit, get};
 use crate::error::{Detail, Error};
 use crate::event_stream;
 use crate::input::{Empty, Schemas};
+use crate::openapi::Tag;
 use crate::output::{Data, Raw};
 use crate::query::Query;
 
@@ -27,6 +28,13 @@ const READ: Access = Access::TenantOrOrganization(&Permission::new("audit:read")
 
 /// Position from which a client continues a stream.
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
+
+/// OpenAPI tag of events and webhooks.
+pub(crate) const TAG: Tag = Tag {
+    name: "events",
+    description: "Events, webhooks and event streams",
+    segments: &["events", "webhooks"],
+};
 
 /// The endpoints for events.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -26,34 +26,49 @@ pub mod users;
 pub mod webhooks;
 
 use crate::endpoint::Endpoint;
+use crate::openapi::Tag;
+
+/// Registration of a capability in this crate.
+struct Capability {
+    endpoints: fn() -> Vec<Endpoint>,
+    /// OpenAPI tag that the capability introduces; `None` if existing tags cover its paths.
+    tag: Option<Tag>,
+}
+
+/// All capabilities, in the order of the API documents.
+const ALL: &[Capability] = &[
+    Capability { endpoints: passwords::endpoints, tag: Some(passwords::TAG) },
+    Capability { endpoints: password_reset::endpoints, tag: None },
+    Capability { endpoints: magic_links::endpoints, tag: None },
+    Capability { endpoints: sessions::endpoints, tag: Some(sessions::TAG) },
+    Capability { endpoints: users::endpoints, tag: Some(users::TAG) },
+    Capability { endpoints: phones::endpoints, tag: None },
+    Capability { endpoints: email_verification::endpoints, tag: None },
+    Capability { endpoints: mfa::endpoints, tag: None },
+    Capability { endpoints: passkeys::endpoints, tag: None },
+    Capability { endpoints: oauth::endpoints, tag: None },
+    Capability { endpoints: organizations::endpoints, tag: Some(organizations::TAG) },
+    Capability { endpoints: roles::endpoints, tag: Some(roles::TAG) },
+    Capability { endpoints: scim::endpoints, tag: Some(scim::TAG) },
+    Capability { endpoints: single_sign_on::endpoints, tag: None },
+    Capability { endpoints: tenants::endpoints, tag: Some(tenants::TAG) },
+    Capability { endpoints: outbox::endpoints, tag: None },
+    Capability { endpoints: api_keys::endpoints, tag: Some(api_keys::TAG) },
+    Capability { endpoints: audit::endpoints, tag: Some(audit::TAG) },
+    Capability { endpoints: events::endpoints, tag: Some(events::TAG) },
+    Capability { endpoints: webhooks::endpoints, tag: None },
+    Capability { endpoints: backups::endpoints, tag: None },
+    Capability { endpoints: cluster::endpoints, tag: Some(cluster::TAG) },
+    Capability { endpoints: service::endpoints, tag: Some(service::TAG) },
+    Capability { endpoints: crate::pages::endpoints, tag: Some(crate::pages::TAG) },
+];
 
 /// Returns all endpoints, in the order of the API documents.
 pub fn endpoints() -> Vec<Endpoint> {
-    let nouns = [
-        passwords::endpoints(),
-        password_reset::endpoints(),
-        magic_links::endpoints(),
-        sessions::endpoints(),
-        users::endpoints(),
-        phones::endpoints(),
-        email_verification::endpoints(),
-        mfa::endpoints(),
-        passkeys::endpoints(),
-        oauth::endpoints(),
-        organizations::endpoints(),
-        roles::endpoints(),
-        scim::endpoints(),
-        single_sign_on::endpoints(),
-        tenants::endpoints(),
-        outbox::endpoints(),
-        api_keys::endpoints(),
-        audit::endpoints(),
-        events::endpoints(),
-        webhooks::endpoints(),
-        backups::endpoints(),
-        cluster::endpoints(),
-        service::endpoints(),
-        crate::pages::endpoints(),
-    ];
-    nouns.into_iter().flatten().collect()
+    ALL.iter().flat_map(|capability| (capability.endpoints)()).collect()
+}
+
+/// Returns the OpenAPI tags of all capabilities.
+pub(crate) fn tags() -> impl Iterator<Item = Tag> {
+    ALL.iter().filter_map(|capability| capability.tag)
 }

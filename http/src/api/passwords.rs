@@ -19,6 +19,7 @@ use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, post};
 use crate::error::{Code, Error, NEW_PASSWORD};
 use crate::input::Json;
+use crate::openapi::Tag;
 use crate::output::{CreatedWith, Data};
 use crate::{json, serialize, validation};
 
@@ -31,6 +32,13 @@ const REGISTRATION_CLOSED: &str = "Registration is not open; ask an administrato
 
 /// Message after a failed login. It does not reveal which of the two is wrong.
 const LOGIN_FAILED: &str = "Invalid e-mail address or password";
+
+/// OpenAPI tag of all sign-in methods.
+pub(crate) const TAG: Tag = Tag {
+    name: "auth",
+    description: "Sign-in, registration and account recovery",
+    segments: &["auth", "passkeys"],
+};
 
 /// The endpoints for passwords.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -14,6 +14,7 @@ use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use crate::error::{Code, Error};
 use crate::input::{Empty, Json};
+use crate::openapi::Tag;
 use crate::output::{Created, Data, Done};
 use crate::{access, json, schemas, serialize, validation};
 
@@ -22,6 +23,13 @@ const WRITE_ROLES: &Permission = &Permission::new("roles:write");
 const READ: Access = Access::Organization(READ_ROLES);
 const WRITE: Access = Access::Organization(WRITE_ROLES);
 const CHECK: Access = Access::SessionOr(&Permission::new("users:read"));
+
+/// OpenAPI tag of these endpoints.
+pub(crate) const TAG: Tag = Tag {
+    name: "roles",
+    description: "Roles, permissions and permission checks",
+    segments: &["roles", "permissions"],
+};
 
 /// The endpoints for roles and permissions.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -17,10 +17,15 @@ use crate::endpoint::{Access, Endpoint, Limit, get};
 use crate::error::{Code, Error};
 use crate::input::{Empty, Schemas, plain_text, reference};
 use crate::openapi;
+use crate::openapi::Tag;
 use crate::output::{self, Raw, Response};
 use crate::stream::Body;
 
 const JSON: &str = "application/json";
+
+/// OpenAPI tag of all paths that have no other tag.
+pub(crate) const TAG: Tag =
+    Tag { name: "service", description: "Health, metrics, documents", segments: &[] };
 
 /// The endpoints of the service.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -17,9 +17,14 @@ use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use crate::error::{Code, Detail, Error};
 use crate::input::{Empty, Json, OptionalJson};
+use crate::openapi::Tag;
 use crate::output::{Data, Done};
 use crate::page::{ListId, PageInfo};
 use crate::{serialize, validation};
+
+/// OpenAPI tag of these endpoints.
+pub(crate) const TAG: Tag =
+    Tag { name: "sessions", description: "Sessions of the current user", segments: &["sessions"] };
 
 /// The endpoints for sessions.
 pub fn endpoints() -> Vec<Endpoint> {

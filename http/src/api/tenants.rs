@@ -20,10 +20,18 @@ use crate::cors;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use crate::error::{Code, Detail, Error};
 use crate::input::{Empty, Json, Schemas};
+use crate::openapi::Tag;
 use crate::output::{self, Created, Data, Done, Raw};
 use crate::page::{ListId, PageInfo, PageQuery};
 use crate::query::Query;
 use crate::validation;
+
+/// OpenAPI tag of the public keys.
+pub(crate) const TAG: Tag = Tag {
+    name: "keys",
+    description: "Public keys of access tokens",
+    segments: &["tenants", ".well-known"],
+};
 
 /// The endpoints for tenants.
 pub fn endpoints() -> Vec<Endpoint> {

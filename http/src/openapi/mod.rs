@@ -23,7 +23,7 @@ use utoipa::openapi::{
     Ref, RefOr, Required, ResponseBuilder, Schema, ServerBuilder,
 };
 
-use crate::api::scim;
+use crate::api::{self, scim};
 use crate::endpoint::{Access, Endpoint, Limit};
 use crate::error::{Code, Error};
 use crate::input::Schemas;
@@ -35,22 +35,14 @@ const REPOSITORY: &str = "https://github.com/madfam-io/janua";
 /// URL of the license text.
 const LICENSE: &str = "https://www.apache.org/licenses/LICENSE-2.0";
 
-/// Tags that group the endpoints.
-const TAGS: [(&str, &str); 13] = [
-    ("auth", "Sign-in, registration and account recovery"),
-    ("users", "The current user, and the users of a tenant"),
-    ("sessions", "Sessions of the current user"),
-    ("organizations", "Organizations, their members and invitations"),
-    ("roles", "Roles, permissions and permission checks"),
-    ("api-keys", "API keys of applications"),
-    ("audit", "Audit log"),
-    ("events", "Events, webhooks and event streams"),
-    ("keys", "Public keys of access tokens"),
-    ("scim", "Provisioning of users and groups by directories (SCIM 2.0)"),
-    ("admin", "For operators of the cluster"),
-    ("pages", "Hosted pages"),
-    ("service", "Health, metrics, documents"),
-];
+/// Group of endpoints in the API documents. A capability declares it beside its endpoints.
+#[derive(Clone, Copy)]
+pub(crate) struct Tag {
+    pub name: &'static str,
+    pub description: &'static str,
+    /// First segments of the paths that have this tag.
+    pub segments: &'static [&'static str],
+}
 
 /// The API document in all formats.
 pub struct Published {
@@ -93,12 +85,12 @@ fn document<'a>(endpoints: impl Iterator<Item = &'a Endpoint>, public_url: &str)
         let value = serde_json::to_value(Error::sample(*code).envelope()).ok();
         components.example(code.as_str(), ExampleBuilder::new().value(value).build())
     });
-    let described = |(name, description): (&str, &str)| {
+    let described = |Tag { name, description, .. }: Tag| {
         TagBuilder::new().name(name).description(Some(description)).build()
     };
     OpenApiBuilder::new()
         .info(info())
-        .tags(Some(TAGS.map(described)))
+        .tags(Some(api::tags().map(described)))
         // The relative server is first, so that the interactive documentation calls the server that
         // it was loaded from.
         .servers(Some([
@@ -300,19 +292,10 @@ fn operation_id(endpoint: &Endpoint) -> String {
     })
 }
 
-fn tag(path: &str) -> &str {
-    match path.split('/').nth(1).unwrap_or_default() {
-        known @ ("auth" | "users" | "sessions" | "organizations" | "roles" | "admin" | "audit"
-        | "events") => known,
-        "permissions" => "roles",
-        "webhooks" => "events",
-        "passkeys" => "auth",
-        "tenants" | ".well-known" => "keys",
-        "api-keys" => "api-keys",
-        "scim" => "scim",
-        "" | "ui" => "pages",
-        _ => "service",
-    }
+/// Returns the name of the tag of a path.
+fn tag(path: &str) -> &'static str {
+    let segment = path.split('/').nth(1).unwrap_or_default();
+    api::tags().find(|tag| tag.segments.contains(&segment)).unwrap_or(api::service::TAG).name
 }
 
 fn method(method: &Method) -> Option<HttpMethod> {

@@ -55,12 +55,17 @@ use crate::app::{App, Listener};
 use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
 use crate::input::plain_text;
+use crate::openapi::Tag;
 use crate::output::Response;
 use crate::request_head::RequestHead;
 use crate::schemas;
 
 /// Path prefix of the hosted pages.
 pub const PREFIX: &str = "/ui/";
+
+/// OpenAPI tag of these endpoints.
+pub(crate) const TAG: Tag =
+    Tag { name: "pages", description: "Hosted pages", segments: &["", "ui"] };
 
 /// Returns the endpoints of the pages, of their forms and of their static files.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -21,6 +21,7 @@ use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
 use crate::error::{Code, Error};
 use crate::input::{Empty, Json};
+use crate::openapi::Tag;
 use crate::output::{Created, Data, Done};
 use crate::page::{Filtered, ListId, PageInfo};
 use crate::{serialize, validation};
@@ -28,6 +29,13 @@ use crate::{serialize, validation};
 const READ: &Permission = &Permission::new("organizations:read");
 const WRITE: &Permission = &Permission::new("organizations:write");
 const DELETE: &Permission = &Permission::new("organizations:delete");
+
+/// OpenAPI tag of these endpoints.
+pub(crate) const TAG: Tag = Tag {
+    name: "organizations",
+    description: "Organizations, their members and invitations",
+    segments: &["organizations"],
+};
 
 /// The endpoints for organizations.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -26,6 +26,7 @@ use crate::call::Call;
 use crate::endpoint::{self, Access, Endpoint, Limit};
 use crate::error::{Code, Error};
 use crate::input::Empty;
+use crate::openapi::Tag;
 use crate::output::Response;
 use crate::query::Query;
 
@@ -48,6 +49,13 @@ const CHANGE: &[Code] = &[
     Code::PreconditionFailed,
     Code::ResourceNotFound,
 ];
+
+/// OpenAPI tag of these endpoints.
+pub(crate) const TAG: Tag = Tag {
+    name: "scim",
+    description: "Provisioning of users and groups by directories (SCIM 2.0)",
+    segments: &["scim"],
+};
 
 /// The endpoints for directories, and for their tokens.
 pub fn endpoints() -> Vec<Endpoint> {

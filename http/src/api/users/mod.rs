@@ -28,8 +28,16 @@ use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, post, put};
 use crate::error::{Code, Error, NEW_PASSWORD, REAUTHENTICATION};
 use crate::input::{Empty, Json};
+use crate::openapi::Tag;
 use crate::output::{Data, Done, DoneWith};
 use crate::{schemas, serialize, validation};
+
+/// OpenAPI tag of these endpoints.
+pub(crate) const TAG: Tag = Tag {
+    name: "users",
+    description: "The current user, and the users of a tenant",
+    segments: &["users"],
+};
 
 /// The endpoints for the current user.
 pub fn endpoints() -> Vec<Endpoint> {
