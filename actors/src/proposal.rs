@@ -205,7 +205,7 @@ impl TenantRef {
         }
         // Calls to other nodes are rare, and boxed to keep the future small.
         if on_any_leader {
-            let reply = Box::pin(node.write_anywhere(proposal)).await?.reply()??;
+            let reply = Box::pin(node.write_anywhere(proposal)).await?.reply()?;
             return Ok(AcceptedCommand { reply, secrets });
         }
         let may_forward = forward_if_not_leader && !first.idempotency_keys.is_empty();
@@ -224,7 +224,7 @@ impl TenantRef {
         let cached = if outcome.secrets.is_some() { Some(self.cached().await?) } else { None };
         match cached {
             Some(cached) => accepted(outcome, &first.idempotency_keys, &cached.key, secrets),
-            None => Ok(AcceptedCommand { reply: outcome.reply()??, secrets }),
+            None => Ok(AcceptedCommand { reply: outcome.reply()?, secrets }),
         }
     }
 
@@ -247,7 +247,7 @@ impl Node {
         command: &C,
     ) -> Result<C::Reply, RequestError> {
         let proposal = self.proposal(tenant, &Context::system(), EncodedCommand::new(command)?);
-        Ok(self.shards.of(tenant).write(proposal).await?.reply()??)
+        Ok(self.shards.of(tenant).write(proposal).await?.reply()?)
     }
 
     /// Proposes a command to the shard of a tenant, on any node. The command must be idempotent: it
@@ -259,7 +259,7 @@ impl Node {
         command: &C,
     ) -> Result<C::Reply, RequestError> {
         let proposal = self.proposal(tenant, context, EncodedCommand::new(command)?);
-        Ok(self.write_anywhere(proposal).await?.reply()??)
+        Ok(self.write_anywhere(proposal).await?.reply()?)
     }
 
     /// A command with the time and randomness that `apply` needs.
@@ -295,7 +295,7 @@ fn accepted<R: Reply>(
         }
         _ => None,
     };
-    Ok(AcceptedCommand { reply: outcome.reply()??, secrets: recorded.or(proposed) })
+    Ok(AcceptedCommand { reply: outcome.reply()?, secrets: recorded.or(proposed) })
 }
 
 /// The idempotency keys of a request: for its client, which may repeat it for a day, and for the node that has received it.

@@ -132,12 +132,9 @@ impl Outcome {
         Self { result, secrets: None }
     }
 
-    /// Decodes the reply of a command.
-    pub fn reply<R: Reply>(self) -> Result<Result<R, Rejection>, StorageError> {
-        Ok(match self.result {
-            Ok(content) => Ok(codec::decode(&content)?),
-            Err(rejection) => Err(rejection),
-        })
+    /// Decodes the reply of a command, or returns its rejection.
+    pub fn reply<R: Reply>(self) -> Result<R, ApplyError> {
+        Ok(codec::decode(&self.result?)?)
     }
 }
 

@@ -68,7 +68,7 @@ impl Sweeper {
             let remove = RemoveExpired { entries };
             let command = EncodedCommand::new(&remove)?;
             let proposal = self.node.proposal(TenantNumber::CLUSTER, &Context::system(), command);
-            let removed: Vec<bool> = shard.write(proposal).await?.reply()??;
+            let removed: Vec<bool> = shard.write(proposal).await?.reply()?;
             let removed = remove.entries.iter().zip(removed).filter(|(_, is_removed)| *is_removed);
             let kinds = removed.filter_map(|((_, key), _)| record::type_of(key));
             let erased = kinds.filter(|(_, kind)| *kind == Erasure::KIND).count();

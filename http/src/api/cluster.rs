@@ -8,7 +8,7 @@ use garde::Validate;
 use janua_storage::capability::cluster::{Node, NodeState, REPLICAS};
 use janua_storage::command::Rejection;
 use janua_storage::membership::node_identity::hex;
-use janua_storage::membership::{ShardStatus, Status};
+use janua_storage::membership::{ProposalError, ShardStatus, Status};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -166,8 +166,12 @@ async fn change(
 ) -> Result<Data<Cluster>, Error> {
     let membership = call.app.membership()?;
     if let Some(replicas) = body.replicas {
-        let changed = membership.set_replicas(replicas).await.map_err(unavailable)?;
-        changed.map_err(|not_yet| Error::unavailable(not_yet.to_string(), ONE_MINUTE))?;
+        membership.set_replicas(replicas).await.map_err(|error| match error {
+            ProposalError::Unsupported(command) => {
+                Error::unavailable(command.to_string(), ONE_MINUTE)
+            }
+            error => unavailable(error),
+        })?;
     }
     let status = membership.status().await.map_err(unavailable)?;
     Ok(Data(Cluster::of(&status)))
@@ -177,9 +181,11 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameters.get("id").and_then(|id| id.parse().ok());
     let id = id.ok_or_else(Error::not_found)?;
     match call.app.membership()?.remove(id).await {
-        Ok(Ok(())) => Ok(Done("The node is being drained")),
-        Ok(Err(Rejection::NotFound)) => Err(Error::not_found()),
-        Ok(Err(_)) => Err(Error::invalid(vec![Detail::new("id", "must not be the last node")])),
+        Ok(()) => Ok(Done("The node is being drained")),
+        Err(ProposalError::Rejected(Rejection::NotFound)) => Err(Error::not_found()),
+        Err(ProposalError::Rejected(_)) => {
+            Err(Error::invalid(vec![Detail::new("id", "must not be the last node")]))
+        }
         Err(why) => Err(unavailable(why)),
     }
 }

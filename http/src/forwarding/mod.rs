@@ -66,15 +66,29 @@ pub enum RetryReason {
     OutcomeUnknown(ShardId),
 }
 
-/// Result of an attempt without a response.
-struct AttemptResult {
+/// Reason why an attempt has ended without a response.
+enum AttemptError {
+    /// Another attempt may succeed.
+    Retry(Retry),
+    /// The request fails with this error.
+    Failed(Error),
+}
+
+impl From<Error> for AttemptError {
+    fn from(error: Error) -> Self {
+        Self::Failed(error)
+    }
+}
+
+/// Input of the next attempt.
+struct Retry {
     route: RetryReason,
     /// Id of the leader, as reported by the node that received the attempt.
     hint: Option<u64>,
 }
 
-impl AttemptResult {
-    fn here(route: RetryReason) -> Self {
+impl Retry {
+    fn local(route: RetryReason) -> Self {
         Self { route, hint: None }
     }
 }
@@ -130,7 +144,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
     /// Forwards the request to the leader of the required shard, until a node responds or the
     /// deadline passes.
     pub async fn run(mut self, route: RetryReason) -> Response {
-        let mut tried = AttemptResult::here(route);
+        let mut tried = Retry::local(route);
         let (mut outcome_unknown, mut pause) = (false, Duration::ZERO);
         let answered = loop {
             if let RetryReason::OutcomeUnknown(_) = tried.route {
@@ -146,10 +160,10 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
                 break Err(unknown());
             }
             match self.retry(&tried, pause).await {
-                Ok(Ok(response)) => break Ok(response),
-                Ok(Err(next)) => tried = next,
+                Ok(response) => break Ok(response),
+                Err(AttemptError::Retry(next)) => tried = next,
                 Err(_) if outcome_unknown && self.changes() => break Err(unknown()),
-                Err(error) => break Err(error),
+                Err(AttemptError::Failed(error)) => break Err(error),
             }
             metrics::counter!("janua_forwarding_retries_total").increment(1);
             pause = (pause * 2).clamp(PAUSES.0, PAUSES.1);
@@ -165,11 +179,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
     }
 
     /// Makes another attempt at the current leader.
-    async fn retry(
-        &mut self,
-        tried: &AttemptResult,
-        pause: Duration,
-    ) -> Result<Result<Response, AttemptResult>, Error> {
+    async fn retry(&mut self, tried: &Retry, pause: Duration) -> Result<Response, AttemptError> {
         let shard = match tried.route {
             RetryReason::NotLeader(not_leader) => {
                 self.context.add_credentials(not_leader.credentials);
@@ -179,21 +189,21 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         };
         let next_try = Instant::now() + pause;
         if next_try >= self.deadline {
-            return Err(leaderless());
+            return Err(leaderless().into());
         }
         sleep_until(next_try).await;
         let directory = self.app.directory()?;
         self.search.set_shard(shard);
         let place = directory.find_leader(shard, &self.search.contacted, tried.hint);
         let place = timeout_at(self.deadline, place).await.map_err(|_| leaderless())?;
-        Ok(match place? {
+        match place.map_err(Error::from)? {
             Leader::Local => {
                 let (app, request, deadline) = (self.app, self.request, self.deadline);
                 let here = pipeline::attempt(app, request, self.body, self.context, deadline).await;
-                here.map_err(AttemptResult::here)
+                here.map_err(|route| AttemptError::Retry(Retry::local(route)))
             }
-            Leader::Remote { node, term } => self.send(node, term, shard).await?,
-        })
+            Leader::Remote { node, term } => self.send(node, term, shard).await,
+        }
     }
 
     /// Sends the request to another node.
@@ -202,10 +212,10 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         peer: u64,
         term: u64,
         shard: ShardId,
-    ) -> Result<Result<Response, AttemptResult>, Error> {
+    ) -> Result<Response, AttemptError> {
         self.search.record_attempt(peer);
         let directory = self.app.directory()?;
-        let Some(gateway) = directory.gateway() else { return Err(leaderless()) };
+        let Some(gateway) = directory.gateway() else { return Err(leaderless().into()) };
         self.context.has_replica = directory.has_replica(shard);
         let wants_body = self.context.endpoint.is_some_and(|endpoint| endpoint.takes_body);
         let body = self.body.read_if(wants_body, &self.request.headers, &self.app.settings).await;
@@ -238,9 +248,9 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             }, if !lines => Err(CallError::Unknown),
             () = gateway.wait_for_silence(peer) => Err(CallError::Unknown),
         };
-        let tried = |route, hint| Ok(Err(AttemptResult { route, hint }));
+        let tried = |route, hint| Err(AttemptError::Retry(Retry { route, hint }));
         match replied.map(codec::reply) {
-            Ok(Some(Reply::Answer(response))) => Ok(Ok(response)),
+            Ok(Some(Reply::Answer(response))) => Ok(response),
             Ok(Some(Reply::NotLeader(reply))) => {
                 self.context.merge_reply(&reply);
                 tried(RetryReason::NotLeader(reply.not_leader), reply.hint)
@@ -250,11 +260,11 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             }
             Ok(None) => {
                 tracing::warn!(node = gateway.name_of(peer), "a node could not read a request");
-                Err(leaderless())
+                Err(leaderless().into())
             }
             Err(CallError::Busy) => {
                 let message = "The server is busy; try again shortly";
-                Err(Error::unavailable(message, Duration::from_secs(1)))
+                Err(Error::unavailable(message, Duration::from_secs(1)).into())
             }
             Err(CallError::Unreachable) => {
                 tried(RetryReason::NotLeader(NotLeader::to(shard)), None)

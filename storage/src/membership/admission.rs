@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::Inner;
 use super::control::{ControlResponse, Joined};
 use super::node_identity::hex;
+use super::{Inner, ProposalError};
 use crate::capability::cluster::{Join, Node, NodeState};
 use crate::command::Rejection;
 use crate::engine::link::wire::Hello;
@@ -84,15 +84,15 @@ impl Inner {
             return ControlResponse::Unavailable(problem);
         }
         let node = match self.propose(&join).await {
-            Ok(Ok(node)) => node,
-            Ok(Err(Rejection::AlreadyExists)) => {
+            Ok(node) => node,
+            Err(ProposalError::Rejected(Rejection::AlreadyExists)) => {
                 return ControlResponse::Rejected(format!(
                     "the cluster has a node {name}, which does not respond: if its data is lost, start \
                      this one with --replace, or run `janua cluster remove {name}` first; otherwise \
                      give this one another node.name"
                 ));
             }
-            Ok(Err(rejection)) => {
+            Err(ProposalError::Rejected(rejection)) => {
                 let problem = too_old().map(|problem| problem.to_string());
                 return ControlResponse::Rejected(
                     problem.unwrap_or_else(|| format!("{rejection:?}")),

@@ -37,7 +37,6 @@ pub use self::version_agreement::{ClusterSettings, StartError, UnsupportedComman
 use crate::capability::cluster::{self, Announce, Drain, Node, NodeState, Replicate, Version};
 use crate::capability::tenants::Cluster;
 use crate::codec;
-use crate::command::Rejection;
 use crate::engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
 use crate::engine::{Members, Shards};
 use crate::error::StorageError;
@@ -206,17 +205,9 @@ impl Membership {
     }
 
     /// Sets the number of replicas of each shard, one of [`cluster::REPLICAS`].
-    pub async fn set_replicas(
-        &self,
-        replicas: u8,
-    ) -> Result<Result<(), UnsupportedCommand>, ProposalError> {
-        if let Err(not_yet) = self.inner.check_supported::<Replicate>() {
-            return Ok(Err(not_yet));
-        }
-        match self.inner.propose(&Replicate { replicas, anew: true }).await? {
-            Ok(()) => Ok(Ok(())),
-            Err(rejection) => Err(ProposalError(format!("{rejection:?}"))),
-        }
+    pub async fn set_replicas(&self, replicas: u8) -> Result<(), ProposalError> {
+        self.inner.check_supported::<Replicate>().map_err(ProposalError::Unsupported)?;
+        self.inner.propose(&Replicate { replicas, anew: true }).await
     }
 
     /// Returns the state of the cluster. Requests a report from every node.
@@ -250,7 +241,7 @@ impl Membership {
     }
 
     /// Starts to move all replicas away from a node, which is then removed.
-    pub async fn remove(&self, node: u64) -> Result<Result<(), Rejection>, ProposalError> {
+    pub async fn remove(&self, node: u64) -> Result<(), ProposalError> {
         self.inner.propose(&Drain { node }).await
     }
 

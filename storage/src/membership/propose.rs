@@ -6,8 +6,8 @@ use std::time::Duration;
 use futures::FutureExt;
 use tokio::time::{Instant, sleep};
 
-use super::Inner;
 use super::control::{ControlRequest, ControlResponse};
+use super::{Inner, UnsupportedCommand};
 use crate::authorization::Principal;
 use crate::capability;
 use crate::codec;
@@ -25,27 +25,34 @@ const ASK_DEADLINE: Duration = Duration::from_secs(3);
 /// Pause between attempts.
 const RESPITE: Duration = Duration::from_millis(100);
 
-/// Error: a proposal was not decided in time. It may still be applied.
+/// Error of a proposal about nodes.
 #[derive(Debug, thiserror::Error)]
-#[error("the change was not committed in time: {0}")]
-pub struct ProposalError(pub String);
+pub enum ProposalError {
+    /// A rule rejects the command.
+    #[error("the change was rejected: {0:?}")]
+    Rejected(Rejection),
+    /// Some nodes do not support the command yet.
+    #[error("{0}")]
+    Unsupported(UnsupportedCommand),
+    /// The proposal was not committed in time. It may still be applied.
+    #[error("the change was not committed in time: {0}")]
+    OutcomeUnknown(String),
+}
 
 impl From<StorageError> for ProposalError {
     fn from(fault: StorageError) -> Self {
-        Self(fault.to_string())
+        Self::OutcomeUnknown(fault.to_string())
     }
 }
 
 impl Inner {
     /// Proposes a command about nodes, and returns its reply.
-    pub async fn propose<C: Command>(
-        &self,
-        command: &C,
-    ) -> Result<Result<C::Reply, Rejection>, ProposalError> {
+    pub async fn propose<C: Command>(&self, command: &C) -> Result<C::Reply, ProposalError> {
         let command = EncodedCommand::new(command)?;
         let outcome =
             self.propose_or_forward(command.clone(), &ControlRequest::Propose(command)).await?;
-        Ok(outcome.reply()?)
+        let content = outcome.result.map_err(ProposalError::Rejected)?;
+        Ok(codec::decode(&content)?)
     }
 
     /// Proposes a command on this node, or through `ask` on the leader of shard 0. All these
@@ -68,7 +75,7 @@ impl Inner {
                 Err(unavailable) => unavailable.to_string(),
             };
             if Instant::now() >= deadline {
-                return Err(ProposalError(problem));
+                return Err(ProposalError::OutcomeUnknown(problem));
             }
             sleep(RESPITE).await;
         }

@@ -200,14 +200,8 @@ impl Inner {
         if known.is_some_and(|known| known.state == NodeState::Removed) {
             return true;
         }
-        match self.propose(&announcement).await {
-            Ok(Ok(())) => {}
-            Ok(Err(rejection)) => {
-                tracing::debug!(?rejection, "the record of this node was not changed")
-            }
-            Err(undecided) => {
-                tracing::debug!(%undecided, "the record of this node was not changed")
-            }
+        if let Err(error) = self.propose(&announcement).await {
+            tracing::debug!(%error, "the record of this node was not changed");
         }
         false
     }
@@ -232,8 +226,8 @@ impl Inner {
             });
             if free {
                 tracing::info!(node = node.id, name = node.name, "a node has left the cluster");
-                if let Err(undecided) = self.propose(&Remove { node: node.id }).await {
-                    tracing::debug!(%undecided, "the removal of a node will be retried");
+                if let Err(error) = self.propose(&Remove { node: node.id }).await {
+                    tracing::debug!(%error, "the removal of a node will be retried");
                 }
             }
         }

@@ -170,8 +170,7 @@ async fn a_newer_command_waits_until_every_node_supports_it() {
     .await;
     for node in [&first, &second] {
         assert_eq!(node.membership.inner.check_supported::<LaterCommand>(), Ok(()));
-        let decided = node.membership.inner.propose(&LaterCommand).await;
-        assert_eq!(decided.expect("a decision"), Ok(()));
+        node.membership.inner.propose(&LaterCommand).await.expect("an accepted command");
     }
     // A node that was away meanwhile learns of it before it starts.
     let returning = identity(2, BTreeMap::from([(1, first.address.clone())]));

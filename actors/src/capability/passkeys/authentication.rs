@@ -7,7 +7,7 @@ use janua_storage::command::Rejection;
 use janua_storage::secret::Secret;
 use serde::{Deserialize, Serialize};
 
-use super::relying_party::{ClientData, TIMEOUT, decoy_credentials};
+use super::relying_party::{ClientData, TIMEOUT, VerificationError, decoy_credentials};
 use super::{PendingCeremony, options};
 use crate::capability::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};
@@ -160,9 +160,10 @@ impl TenantRef {
         let Some(passkey) = passkey else {
             return Err(self.fail(context, ceremony.challenge, None, "unknown_passkey").await);
         };
-        match self.check_assertion(&client, signed, &ceremony, &passkey).await? {
+        match self.check_assertion(&client, signed, &ceremony, &passkey).await {
             Ok(assertion) => Ok(VerifiedAssertion(assertion)),
-            Err(reason) => {
+            Err(VerificationError::Internal(error)) => Err(error),
+            Err(VerificationError::Rejected(reason)) => {
                 if reason == POSSIBLE_CLONE {
                     tracing::warn!(tenant = %self.id(), user = %passkey.user, passkey = %passkey.id,
                         "a passkey's counter went back: it may have been copied");
@@ -179,7 +180,7 @@ impl TenantRef {
         signed: &AssertionResponse,
         ceremony: &PendingCeremony,
         passkey: &Passkey,
-    ) -> Result<Result<Assertion, &'static str>, RequestError> {
+    ) -> Result<Assertion, VerificationError> {
         let others = match ceremony.purpose {
             CeremonyPurpose::LogIn(AllowedUser::User(user)) => user != passkey.user,
             CeremonyPurpose::LogIn(AllowedUser::None) => true,
@@ -189,19 +190,20 @@ impl TenantRef {
         let nameless =
             ceremony.purpose == CeremonyPurpose::LogIn(AllowedUser::Any) && handle.is_none();
         if others || nameless || handle.is_some_and(|handle| handle != passkey.user.as_bytes()) {
-            return Ok(Err("other_user"));
+            return Err(VerificationError::Rejected("other_user"));
         }
         if client.cross_origin {
-            return Ok(Err("cross_origin"));
+            return Err(VerificationError::Rejected("cross_origin"));
         }
         let party = self.relying_party().await?;
-        Ok(party.finish_authentication(signed, &ceremony.state, passkey)?.map(|kept| Assertion {
+        let verified = party.finish_authentication(signed, &ceremony.state, passkey)?;
+        Ok(Assertion {
             challenge: ceremony.challenge,
             user: passkey.user,
             id: passkey.id,
-            counter: kept.counter,
-            backed_up: kept.backed_up,
-            verifier: kept.verifier,
-        }))
+            counter: verified.counter,
+            backed_up: verified.backed_up,
+            verifier: verified.verifier,
+        })
     }
 }

@@ -6,7 +6,7 @@ use janua_storage::ids::{CredentialId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::options;
-use super::relying_party::{ClientData, TIMEOUT};
+use super::relying_party::{ClientData, TIMEOUT, VerificationError};
 use crate::context::Context;
 use crate::directory::Caller;
 use crate::error::RequestError;
@@ -119,10 +119,13 @@ impl TenantRef {
                 return Err(Rejection::InvalidToken.into());
             }
             let party = self.relying_party().await?;
-            let kept = match party.finish_registration(&attested, &ceremony.state)? {
+            let kept = match party.finish_registration(&attested, &ceremony.state) {
                 Ok(kept) if !client.cross_origin => kept,
                 Ok(_) => return Err(self.fail(context, challenge, None, "cross_origin").await),
-                Err(reason) => return Err(self.fail(context, challenge, None, reason).await),
+                Err(VerificationError::Internal(error)) => return Err(error),
+                Err(VerificationError::Rejected(reason)) => {
+                    return Err(self.fail(context, challenge, None, reason).await);
+                }
             };
             let (ms, random) = self.0.node.clock.id_bits();
             let passkey = Passkey {

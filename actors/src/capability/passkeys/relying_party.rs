@@ -50,6 +50,20 @@ pub(super) struct CredentialData {
     pub backed_up: bool,
 }
 
+/// Error of the verification of an authenticator's response.
+pub(super) enum VerificationError {
+    /// The response is invalid. Contains a short reason for the audit log.
+    Rejected(&'static str),
+    /// The server could not complete the verification.
+    Internal(RequestError),
+}
+
+impl From<RequestError> for VerificationError {
+    fn from(error: RequestError) -> Self {
+        Self::Internal(error)
+    }
+}
+
 /// Client data of a ceremony (WebAuthn §5.8.1).
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -111,7 +125,7 @@ impl RelyingParty {
         &self,
         attested: &AttestationResponse,
         state: &[u8],
-    ) -> Result<Result<CredentialData, &'static str>, RequestError> {
+    ) -> Result<CredentialData, VerificationError> {
         let state: PasskeyRegistration = from_json(state)?;
         let credential = json!({
             "id": encoded(&attested.credential),
@@ -126,9 +140,11 @@ impl RelyingParty {
         let credential: RegisterPublicKeyCredential =
             serde_json::from_value(credential).map_err(internal_error)?;
         match self.0.finish_passkey_registration(&credential, &state) {
-            Ok(passkey) if passkey.cred_id() != &attested.credential => Ok(Err("other_id")),
-            Ok(passkey) => CredentialData::of(&passkey).map(Ok),
-            Err(error) => Ok(Err(short_reason(&error))),
+            Ok(passkey) if passkey.cred_id() != &attested.credential => {
+                Err(VerificationError::Rejected("other_id"))
+            }
+            Ok(passkey) => Ok(CredentialData::of(&passkey)?),
+            Err(error) => Err(VerificationError::Rejected(short_reason(&error))),
         }
     }
 
@@ -146,7 +162,7 @@ impl RelyingParty {
         signed: &AssertionResponse,
         state: &[u8],
         passkey: &Passkey,
-    ) -> Result<Result<CredentialData, &'static str>, RequestError> {
+    ) -> Result<CredentialData, VerificationError> {
         let state: DiscoverableAuthentication = from_json(state)?;
         let mut verifier = verifier_for(passkey, &signed.authenticator_data)?;
         let credential = json!({
@@ -165,9 +181,9 @@ impl RelyingParty {
         match self.0.finish_discoverable_authentication_v2(&credential, state, &verifier) {
             Ok(result) => {
                 verifier.update_credential(&result);
-                CredentialData::of(&verifier).map(Ok)
+                Ok(CredentialData::of(&verifier)?)
             }
-            Err(error) => Ok(Err(short_reason(&error))),
+            Err(error) => Err(VerificationError::Rejected(short_reason(&error))),
         }
     }
 }

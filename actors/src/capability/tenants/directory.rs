@@ -153,7 +153,7 @@ impl Directory {
         proposal.secrets = Some(key.seal(node.clock.random(), &digest, &generated.to_bytes())?);
         let outcome = node.write_anywhere(proposal).await?;
         let recorded = outcome.secrets.clone();
-        let number = outcome.reply()??;
+        let number = outcome.reply()?;
         match recorded {
             None => Ok((generated, number)),
             Some(sealed) => {

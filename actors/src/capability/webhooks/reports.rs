@@ -93,7 +93,7 @@ async fn write(
 ) -> Result<(), RequestError> {
     let command = EncodedCommand::new(&ReportDeliveries { reports })?;
     let proposal = node.proposal(TenantNumber::CLUSTER, &Context::system(), command);
-    Ok(shard.write(proposal).await?.reply()??)
+    Ok(shard.write(proposal).await?.reply()?)
 }
 
 /// Adds a report to an earlier one of the same webhook.

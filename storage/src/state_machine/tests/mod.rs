@@ -41,7 +41,7 @@ use crate::capability::sessions::{
 };
 use crate::capability::test_commands::Register;
 use crate::capability::users::{NewUser, Registration, User};
-use crate::command::{ApplyError, Command, EncodedCommand, Outcome, Proposal, Rejection};
+use crate::command::{ApplyError, Command, EncodedCommand, Outcome, Proposal, Rejection, Reply};
 use crate::event::{Event, Origin};
 use crate::expiry::{self, RemoveExpired};
 use crate::idempotency::IdempotencyKey;
@@ -75,6 +75,10 @@ struct Request {
 
 fn request<C: Command>(principal: Principal, command: &C) -> Request {
     Request { principal, command: EncodedCommand::new(command).expect("a command") }
+}
+
+fn decode_reply<R: Reply>(outcome: Outcome) -> Result<R, Rejection> {
+    outcome.result.map(|content| crate::codec::decode(&content).expect("a reply of the command"))
 }
 
 struct World {
@@ -136,7 +140,7 @@ impl World {
         command: C,
     ) -> Result<C::Reply, Rejection> {
         let outcome = self.outcome(tenant, request(Principal::System, &command));
-        outcome.reply().expect("a reply of the command")
+        decode_reply(outcome)
     }
 
     fn propose<C: Command>(&mut self, command: C) -> Result<C::Reply, Rejection> {
@@ -149,7 +153,7 @@ impl World {
         command: C,
     ) -> Result<C::Reply, Rejection> {
         let outcome = self.outcome(TENANT, request(principal, &command));
-        outcome.reply().expect("a reply of the command")
+        decode_reply(outcome)
     }
 
     fn send(&mut self, request: Request) -> Result<(), Rejection> {

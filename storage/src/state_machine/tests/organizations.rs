@@ -122,7 +122,7 @@ impl World {
         let authorization =
             Authorization { principal, permission: None, organization: Some(org(1)) };
         let command = EncodedCommand::new(&command).expect("a command");
-        self.outcome_of(TENANT, authorization, command).reply().expect("a reply of the command")
+        decode_reply(self.outcome_of(TENANT, authorization, command))
     }
 
     fn member(&self, number: u8) -> Option<Member> {

@@ -46,7 +46,7 @@ impl World {
         let organization = Some(organization(number));
         let authorization = Authorization { principal, permission: None, organization };
         let command = EncodedCommand::new(&command).expect("a command");
-        self.outcome_of(TENANT, authorization, command).reply().expect("a reply of the command")
+        decode_reply(self.outcome_of(TENANT, authorization, command))
     }
 
     /// Creates an organization whose owner is a new user.

@@ -63,7 +63,7 @@ impl World {
     ) -> Result<C::Reply, Rejection> {
         let command = EncodedCommand::new(&command).expect("a command");
         let outcome = self.outcome_of(TENANT, authorization(principal, number), command);
-        outcome.reply().expect("a reply of the command")
+        decode_reply(outcome)
     }
 
     fn set_up<C: Command>(&mut self, number: u8, command: C) -> C::Reply {

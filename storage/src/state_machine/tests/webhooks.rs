@@ -195,7 +195,7 @@ fn an_organization_manages_its_own_webhooks_only() {
         Authorization { organization: Some(organization), ..Principal::Operator.into() };
     let inside = |command: EncodedCommand, world: &mut World| {
         let outcome = world.outcome_of(TENANT, authorization.clone(), command);
-        outcome.reply::<Webhook>().expect("a reply")
+        decode_reply::<Webhook>(outcome)
     };
     let created = inside(EncodedCommand::new(&create(own)).expect("a command"), &mut world);
     assert_eq!(created.expect("a webhook").organization, Some(organization));
