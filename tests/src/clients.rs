@@ -62,10 +62,10 @@ impl SharedState {
             {
                 let mut nodes = self.nodes.lock().expect("no holder panics");
                 let is_known = nodes.iter().any(|known| known.base() == node.base());
-                match is_ready {
-                    true if !is_known => nodes.push(node.clone()),
-                    false => nodes.retain(|known| known.base() != node.base()),
-                    true => {}
+                if !is_ready {
+                    nodes.retain(|known| known.base() != node.base());
+                } else if !is_known {
+                    nodes.push(node.clone());
                 }
             }
             tokio::time::sleep(HEALTH_CHECK).await;

@@ -110,10 +110,7 @@ impl Cluster {
         let address = self.address_for(number);
         let setup = self.setup(number).with("cluster.listen", &address);
         self.addresses.push(address);
-        match self.network.is_some() && number == 1 {
-            true => setup.creates_cluster(),
-            false => setup,
-        }
+        if self.network.is_some() && number == 1 { setup.creates_cluster() } else { setup }
     }
 
     /// Returns a new address for the cluster port of a node.
@@ -146,10 +143,7 @@ impl Cluster {
                 .with("http.listen", format!("{}:0", network.address(number))),
             None => (self.base)(),
         };
-        let setup = match setup.has_secrets() {
-            true => setup,
-            false => setup.with("cluster.secret", SECRET),
-        };
+        let setup = if setup.has_secrets() { setup } else { setup.with("cluster.secret", SECRET) };
         setup
             .with("node.name", format!("node-{number}"))
             .with("cluster.shards", self.shards)

@@ -80,10 +80,8 @@ impl MailServer {
     /// Starts a server, and waits until it listens.
     pub async fn start(setup: &Setup) -> Self {
         let folder = tempfile::tempdir().expect("a temporary folder");
-        let (certificate, key) = match setup.tls {
-            true => certified(folder.path()),
-            false => Default::default(),
-        };
+        let (certificate, key) =
+            if setup.tls { certified(folder.path()) } else { Default::default() };
         let arguments = json!({
             "port": setup.port,
             "certificate": certificate,

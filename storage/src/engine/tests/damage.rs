@@ -133,9 +133,10 @@ async fn a_damaged_log_is_reported_and_not_truncated() {
         for number in 0..50 {
             write(&shards, number..number + 1).await;
         }
-        match clean {
-            true => shards.close().await,
-            false => crash(shards, dir.path()).await,
+        if clean {
+            shards.close().await
+        } else {
+            crash(shards, dir.path()).await
         }
         fs::remove_dir_all(dir.path().join("state")).expect("a removed state");
         let (path, mut content) = log_file(dir.path());
