@@ -2,6 +2,8 @@
 //! deployment reads them, and the log mentions them.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -129,16 +131,23 @@ impl Node {
             Some(tenant) => vec![tenant],
             None => View::new(&records, TenantNumber::CLUSTER).tenants_here()?,
         };
-        let mut found: Vec<(TenantNumber, Message)> = Vec::new();
+        // Records can only be read oldest first, so a newer mail displaces the oldest selected one.
+        let mut newest: BTreeMap<MessageId, (TenantNumber, Message)> = BTreeMap::new();
+        let mut total = 0;
         for number in tenants {
-            let mails = View::new(&records, number).list::<Message>(Channel::Stored)?;
-            found.extend(mails.into_iter().map(|mail| (number, mail)));
+            View::new(&records, number).scan::<Message>(Channel::Stored, None, |mail| {
+                total += 1;
+                if selection.includes(mail.id) {
+                    newest.insert(mail.id, (number, mail));
+                }
+                if newest.len() > selection.most {
+                    newest.pop_first();
+                }
+                ControlFlow::Continue(())
+            })?;
         }
-        let total = found.len();
-        found.retain(|(_, mail)| selection.includes(mail.id));
-        found.sort_by_key(|(_, mail)| Reverse(mail.id));
         let mut mails = Vec::new();
-        for (number, mail) in found.into_iter().take(selection.most) {
+        for (number, mail) in newest.into_values().rev() {
             let Some(tenant) = View::new(&records, number).tenant()? else { continue };
             let id = tenant.id;
             let tenant = TenantRef(TenantInner::new(id.clone(), number, self.clone()));
