@@ -62,8 +62,8 @@ impl Detail {
     pub fn of_type<E: fmt::Display>(error: &serde_path_to_error::Error<E>) -> Self {
         let (path, text) = (error.path().to_string(), error.inner().to_string());
         let text = text.split(" at line ").next().unwrap_or_default();
-        let named = |fault| {
-            let name = text.strip_prefix(fault)?.strip_suffix('`')?;
+        let named = |prefix| {
+            let name = text.strip_prefix(prefix)?.strip_suffix('`')?;
             Some(if path == "." { name.to_owned() } else { format!("{path}.{name}") })
         };
         if let Some(field) = named("missing field `") {
@@ -205,7 +205,7 @@ impl From<Unavailable> for RequestError {
 }
 
 impl From<StorageError> for RequestError {
-    fn from(fault: StorageError) -> Self {
-        Self::unavailable(fault.to_string())
+    fn from(error: StorageError) -> Self {
+        Self::unavailable(error.to_string())
     }
 }

@@ -85,19 +85,19 @@ impl GeoIp {
         }
         let found = reader.lookup(address).ok()?.decode::<geoip2::City<'_>>().ok()??;
         let text = |text: Option<&str>| text.map(str::to_owned);
-        let place = GeoLocation {
+        let location = GeoLocation {
             country: text(found.country.iso_code.or(found.registered_country.iso_code)),
             city: text(found.city.names.english),
             region: text(found.subdivisions.first().and_then(|region| region.iso_code)),
         };
-        let known = place.country.is_some() || place.city.is_some();
-        known.then_some(place)
+        let known = location.country.is_some() || location.city.is_some();
+        known.then_some(location)
     }
 }
 
 impl Directory {
     /// Finds the location of an address, if the database contains it.
-    pub fn place(&self, address: &str) -> Option<GeoLocation> {
+    pub fn locate(&self, address: &str) -> Option<GeoLocation> {
         self.node().geoip.find(address)
     }
 }

@@ -75,10 +75,10 @@ mod tests {
 
     #[test]
     fn the_example_of_rfc_7636_verifies() {
-        let asked = challenge(Some(CHALLENGE), Some("S256")).unwrap().unwrap();
-        assert_eq!(written(&asked), CHALLENGE);
-        assert!(proof(Some(VERIFIER)).answers(Some(&asked)));
-        assert!(!proof(Some(CHALLENGE)).answers(Some(&asked)));
+        let parsed = challenge(Some(CHALLENGE), Some("S256")).unwrap().unwrap();
+        assert_eq!(written(&parsed), CHALLENGE);
+        assert!(proof(Some(VERIFIER)).answers(Some(&parsed)));
+        assert!(!proof(Some(CHALLENGE)).answers(Some(&parsed)));
     }
 
     #[test]

@@ -96,7 +96,7 @@ pub(crate) enum IdempotencyCheck<R> {
 /// The first attempt of a request. Others with the same idempotency key wait until it is dropped.
 pub(crate) struct FirstAttempt {
     idempotency_keys: Vec<IdempotencyKey>,
-    _turn: Option<Permit>,
+    _permit: Option<Permit>,
 }
 
 impl FirstAttempt {
@@ -139,7 +139,7 @@ impl TenantRef {
         let submit = async {
             let first = FirstAttempt {
                 idempotency_keys: self.idempotency_keys(context).await?,
-                _turn: None,
+                _permit: None,
             };
             self.submit(context, &first, PreparedCommand::new(command)?).await
         };
@@ -157,7 +157,7 @@ impl TenantRef {
     ) -> Result<IdempotencyCheck<R>, RequestError> {
         let idempotency_keys = self.idempotency_keys(context).await?;
         let Some(first) = idempotency_keys.first() else {
-            return Ok(IdempotencyCheck::New(FirstAttempt { idempotency_keys, _turn: None }));
+            return Ok(IdempotencyCheck::New(FirstAttempt { idempotency_keys, _permit: None }));
         };
         let permit = match first.retention {
             Retention::Client => Some(self.enter(LimitKey::Duplicates(first.digest), 1).await?),
@@ -169,7 +169,7 @@ impl TenantRef {
                 let key = &self.cached().await?.key;
                 Ok(IdempotencyCheck::Replay(accepted(outcome, &idempotency_keys, key, None)?))
             }
-            None => Ok(IdempotencyCheck::New(FirstAttempt { idempotency_keys, _turn: permit })),
+            None => Ok(IdempotencyCheck::New(FirstAttempt { idempotency_keys, _permit: permit })),
         }
     }
 
@@ -188,7 +188,7 @@ impl TenantRef {
         first: &FirstAttempt,
         prepared: PreparedCommand<R>,
     ) -> Result<AcceptedCommand<R>, RequestError> {
-        let PreparedCommand { command, secrets, permit: _turn, principal, .. } = prepared;
+        let PreparedCommand { command, secrets, permit: _permit, principal, .. } = prepared;
         let (forward_if_not_leader, on_any_leader) =
             (prepared.forward_if_not_leader, prepared.on_any_leader);
         let node = &self.0.node;

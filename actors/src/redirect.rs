@@ -40,10 +40,10 @@ impl ReturnUrl {
     /// Returns the URL with these query parameters.
     pub fn with_parameters<'a>(
         &self,
-        told: impl IntoIterator<Item = (&'a str, &'a str)>,
+        parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> String {
         let mut url = self.0.clone();
-        url.query_pairs_mut().extend_pairs(told);
+        url.query_pairs_mut().extend_pairs(parameters);
         url.into()
     }
 }
@@ -165,8 +165,8 @@ mod tests {
     #[test]
     fn parameters_are_escaped_in_the_query() {
         let url = ReturnUrl::find(LISTED, LISTED[0]).expect("it is listed");
-        let told = url.with_parameters([("state", "a&b=#\r\nc"), ("code", "x")]);
-        assert_eq!(told, format!("{}?state=a%26b%3D%23%0D%0Ac&code=x", LISTED[0]));
+        let extended = url.with_parameters([("state", "a&b=#\r\nc"), ("code", "x")]);
+        assert_eq!(extended, format!("{}?state=a%26b%3D%23%0D%0Ac&code=x", LISTED[0]));
     }
 
     #[test]

@@ -40,8 +40,8 @@ pub enum Leader {
     },
 }
 
-/// Delay before a node that does not lead is asked again, if no other leader is known.
-const ASK_AGAIN: Duration = Duration::from_millis(25);
+/// Delay before a node that does not lead is contacted again, if no other leader is known.
+const RETRY_DELAY: Duration = Duration::from_millis(25);
 
 /// Maximum number of remote tenants whose keys are cached.
 const MOST_FOLLOWED: usize = 1000;
@@ -82,15 +82,15 @@ impl Node {
     /// The leader of a shard in the latest term that this node has seen. The sources are its own
     /// replica, while that has a leader, and the reports of other nodes.
     pub fn leader_of(&self, shard: ShardId) -> Option<(u64, u64)> {
-        let heard = self.gateway.get().and_then(|gateway| gateway.leader_of(shard));
-        self.shards.get(shard)?.known_leader().max(heard)
+        let reported = self.gateway.get().and_then(|gateway| gateway.leader_of(shard));
+        self.shards.get(shard)?.known_leader().max(reported)
     }
 
     /// See [`Directory::find_leader`].
     pub async fn find_leader(
         &self,
         shard: ShardId,
-        asked: &BTreeSet<u64>,
+        contacted: &BTreeSet<u64>,
         hint: Option<u64>,
     ) -> Result<Leader, RequestError> {
         let no_such_shard = || RequestError::unavailable(format!("there is no shard {shard}"));
@@ -102,7 +102,7 @@ impl Node {
             return if leads { Ok(Leader::Local) } else { Err(stopped()) };
         };
         let (mut links, mut leaders) = (gateway.changes(), gateway.leader_changes());
-        let again = Instant::now() + ASK_AGAIN;
+        let again = Instant::now() + RETRY_DELAY;
         loop {
             {
                 let now = leadership.borrow_and_update();
@@ -121,7 +121,7 @@ impl Node {
             let reached =
                 |leader: &u64| *leader != gateway.node() && gateway.is_responsive(*leader);
             let candidates = || known.into_iter().chain(hint).filter(reached);
-            let untried = candidates().find(|leader| !asked.contains(leader));
+            let untried = candidates().find(|leader| !contacted.contains(leader));
             let tried = candidates().next();
             let in_turn = untried.or(tried.filter(|_| Instant::now() >= again));
             if let Some(node) = in_turn {
@@ -153,15 +153,15 @@ impl Directory {
     /// Returns the location of a shard's leader. Waits without a timeout until the leader is known
     /// and can be reached.
     ///
-    /// Nodes in `asked` have replied that they do not lead. They are asked again only if there is
+    /// Nodes in `contacted` have replied that they do not lead. They are contacted again only if there is
     /// no other candidate, and no `hint` from one of them.
     pub async fn find_leader(
         &self,
         shard: ShardId,
-        asked: &BTreeSet<u64>,
+        contacted: &BTreeSet<u64>,
         hint: Option<u64>,
     ) -> Result<Leader, RequestError> {
-        self.node().find_leader(shard, asked, hint).await
+        self.node().find_leader(shard, contacted, hint).await
     }
 
     /// The leader of a shard, as far as this node has seen.

@@ -255,13 +255,13 @@ impl Settings {
     /// `CODES_A_DAY`, because a code has only six digits.
     pub fn second_factor_policy(&self) -> LockoutPolicy {
         const CODES_A_DAY: u32 = 500;
-        let asked = self.lockout_policy();
-        let attempts = match asked.attempts {
+        let configured = self.lockout_policy();
+        let attempts = match configured.attempts {
             0 => CODES_A_DAY,
-            asked => asked.min(CODES_A_DAY),
+            configured => configured.min(CODES_A_DAY),
         };
         let least = Duration::from_secs(24 * 3600) * attempts / CODES_A_DAY;
-        let (window, duration) = (asked.window.max(least), asked.duration.max(least));
+        let (window, duration) = (configured.window.max(least), configured.duration.max(least));
         LockoutPolicy { attempts, window, duration }
     }
 }

@@ -82,18 +82,18 @@ impl Caller {
             (None, Credential::Operator) => TenantNumber::CLUSTER,
             (None, _) => TenantNumber::DEFAULT,
         };
-        let mut who = RateLimitSubject::anonymous(number.0, network);
+        let mut subject = RateLimitSubject::anonymous(number.0, network);
         if let Some(caller) = &self.api_key {
             let id = caller.key.id;
             let one = caller.is_secret();
-            who.api = if one { Key::SecretKey(id) } else { Key::PublishableKey(id, network) };
-            who.api_rate = caller.key.rate_limit;
+            subject.api = if one { Key::SecretKey(id) } else { Key::PublishableKey(id, network) };
+            subject.api_rate = caller.key.rate_limit;
         } else if let Credential::Session(session) = &self.credential {
-            who.api = Key::Session(session.session());
+            subject.api = Key::Session(session.session());
         } else if let Credential::Directory(directory) = &self.credential {
-            who.api = Key::Directory(directory.organization);
+            subject.api = Key::Directory(directory.organization);
         }
-        who
+        subject
     }
 
     /// True if the API key of the caller has a permission.

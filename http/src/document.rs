@@ -109,7 +109,7 @@ mod tests {
 
     use super::*;
 
-    fn asking(name: http::HeaderName, value: &str) -> HeaderMap {
+    fn headers_with(name: http::HeaderName, value: &str) -> HeaderMap {
         HeaderMap::from_iter([(name, HeaderValue::from_str(value).unwrap())])
     }
 
@@ -119,9 +119,9 @@ mod tests {
         let document = Document::new("text/plain", text.clone().into());
         let plain = document.respond(&HeaderMap::new());
         assert!(plain.headers().get(CONTENT_ENCODING).is_none());
-        let refused = document.respond(&asking(ACCEPT_ENCODING, "gzip;q=0, br"));
+        let refused = document.respond(&headers_with(ACCEPT_ENCODING, "gzip;q=0, br"));
         assert!(refused.headers().get(CONTENT_ENCODING).is_none());
-        let gzip = document.respond(&asking(ACCEPT_ENCODING, "br, gzip;q=0.5"));
+        let gzip = document.respond(&headers_with(ACCEPT_ENCODING, "br, gzip;q=0.5"));
         assert_eq!(gzip.headers()[CONTENT_ENCODING], "gzip");
         assert_ne!(gzip.headers()[ETAG], plain.headers()[ETAG]);
         let body = gzip.into_body().collect().await.unwrap().to_bytes();
@@ -134,7 +134,7 @@ mod tests {
     async fn a_cached_document_results_in_304() {
         let document = Document::new("text/plain", "text".into());
         let etag = document.respond(&HeaderMap::new()).headers()[ETAG].clone();
-        let again = document.respond(&asking(IF_NONE_MATCH, etag.to_str().unwrap()));
+        let again = document.respond(&headers_with(IF_NONE_MATCH, etag.to_str().unwrap()));
         assert_eq!(again.status(), StatusCode::NOT_MODIFIED);
         assert!(again.into_body().collect().await.unwrap().to_bytes().is_empty());
     }

@@ -33,7 +33,7 @@ struct Parts {
     details: Vec<Detail>,
     retry_after: Option<Duration>,
     allow: Option<HeaderValue>,
-    shown: Option<RateLimitStatus>,
+    limit_status: Option<RateLimitStatus>,
     closes: bool,
     retry_reason: Option<RetryReason>,
 }
@@ -47,7 +47,7 @@ impl Error {
             details: Vec::new(),
             retry_after: None,
             allow: None,
-            shown: None,
+            limit_status: None,
             closes: false,
             retry_reason: None,
         }))
@@ -160,8 +160,8 @@ impl Error {
     }
 
     /// Adds the status of the rate limit that counted the request, beside the caller's own limit.
-    pub fn counted(mut self, shown: Option<RateLimitStatus>) -> Self {
-        self.0.shown = shown;
+    pub fn counted(mut self, limit_status: Option<RateLimitStatus>) -> Self {
+        self.0.limit_status = limit_status;
         self
     }
 
@@ -227,8 +227,8 @@ impl Error {
         let parts = *self.0;
         let mut response = Response::new(stream::Body::from(body));
         *response.status_mut() = parts.code.status();
-        if let Some(shown) = parts.shown {
-            response.extensions_mut().insert(shown);
+        if let Some(limit_status) = parts.limit_status {
+            response.extensions_mut().insert(limit_status);
         }
         let headers = response.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));

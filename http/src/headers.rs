@@ -19,12 +19,12 @@ const RESET: HeaderName = HeaderName::from_static("x-ratelimit-reset");
 const BUCKET: HeaderName = HeaderName::from_static("x-ratelimit-bucket");
 
 /// Adds the state of a rate limit; nothing if the limit is off.
-pub fn rate_limit(headers: &mut HeaderMap, shown: Option<RateLimitStatus>) {
-    let Some(shown) = shown else { return };
-    headers.insert(LIMIT, HeaderValue::from(shown.limit));
-    headers.insert(REMAINING, HeaderValue::from(shown.remaining));
-    headers.insert(RESET, HeaderValue::from(shown.reset));
-    headers.insert(BUCKET, HeaderValue::from_static(shown.bucket));
+pub fn rate_limit(headers: &mut HeaderMap, limit_status: Option<RateLimitStatus>) {
+    let Some(limit_status) = limit_status else { return };
+    headers.insert(LIMIT, HeaderValue::from(limit_status.limit));
+    headers.insert(REMAINING, HeaderValue::from(limit_status.remaining));
+    headers.insert(RESET, HeaderValue::from(limit_status.reset));
+    headers.insert(BUCKET, HeaderValue::from_static(limit_status.bucket));
 }
 
 /// Adds security headers against caching, framing, referrers and content sniffing. A response may

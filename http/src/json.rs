@@ -109,16 +109,16 @@ fn inspect(body: &[u8]) -> Result<(), Error> {
     let mut json = serde_json::Deserializer::from_str(text);
     let strict = Strict { depth: DEPTH };
     strict.deserialize(&mut json).and_then(|()| json.end()).map_err(|error| {
-        let place = format!("at line {} column {}", error.line(), error.column());
+        let position = format!("at line {} column {}", error.line(), error.column());
         match error.classify() {
             serde_json::error::Category::Data => {
                 let text = error.to_string();
                 let why = text.split(" at line ").next().unwrap_or_default();
-                malformed(&format!("{why} {place}"))
+                malformed(&format!("{why} {position}"))
             }
             serde_json::error::Category::Eof if body.is_empty() => malformed("it is empty"),
             serde_json::error::Category::Eof => malformed("it ends too early"),
-            _ => malformed(&format!("syntax error {place}")),
+            _ => malformed(&format!("syntax error {position}")),
         }
     })
 }
@@ -265,7 +265,7 @@ mod tests {
         assert_eq!(decode::<Lifetime>(body).unwrap(), expected);
     }
 
-    async fn told(body: &[u8]) -> String {
+    async fn error_text(body: &[u8]) -> String {
         use http_body_util::BodyExt;
 
         let error = decode::<Sample>(body).unwrap_err();
@@ -289,9 +289,9 @@ mod tests {
             ),
         ];
         for (body, expected) in cases {
-            let told = told(body).await;
-            assert!(told.contains(expected), "{told}");
-            assert!(!told.contains("5150"), "{told}");
+            let message = error_text(body).await;
+            assert!(message.contains(expected), "{message}");
+            assert!(!message.contains("5150"), "{message}");
         }
     }
 
@@ -304,9 +304,9 @@ mod tests {
             (br#"{"email": "a", "deviceInfo": ["b"]}"#, "deviceInfo"),
         ];
         for (body, field) in cases {
-            let told = told(body).await;
+            let message = error_text(body).await;
             let expected = format!(r#"{{"field":"{field}","message":"expected an object"}}"#);
-            assert!(told.contains(&expected), "{told}");
+            assert!(message.contains(&expected), "{message}");
         }
         let null = decode::<Sample>(br#"{"email": "a", "deviceInfo": null}"#);
         assert_eq!(null.unwrap().device_info, None);
@@ -325,8 +325,8 @@ mod tests {
             (b"{\"email\": \"a\", \"n\": 1e999}", "syntax error"),
         ];
         for (body, expected) in cases {
-            let told = told(body).await;
-            assert!(told.contains(expected), "{told}");
+            let message = error_text(body).await;
+            assert!(message.contains(expected), "{message}");
         }
     }
 
@@ -336,7 +336,7 @@ mod tests {
             format!("{{\"email\":\"a\",\"x\":{}{}}}", "[".repeat(levels), "]".repeat(levels))
         };
         assert!(decode::<Sample>(nested(DEPTH - 1).as_bytes()).is_ok());
-        assert!(told(nested(DEPTH).as_bytes()).await.contains("nested too deeply"));
-        assert!(told(nested(100_000).as_bytes()).await.contains("nested too deeply"));
+        assert!(error_text(nested(DEPTH).as_bytes()).await.contains("nested too deeply"));
+        assert!(error_text(nested(100_000).as_bytes()).await.contains("nested too deeply"));
     }
 }

@@ -30,8 +30,8 @@ impl OfflineNode {
         wrapping: &WrappingKeys,
     ) -> Result<Self, Failure> {
         let shards = shards_of(folder).map_err(failed)?;
-        let home = NodeIdentity::read(folder).map_err(failed)?;
-        let options = wiring::storage_options(config, home.as_ref());
+        let node_identity = NodeIdentity::read(folder).map_err(failed)?;
+        let options = wiring::storage_options(config, node_identity.as_ref());
         let options = Options { data_dir: folder.into(), shards, ..options };
         let shards = Arc::new(Shards::open(options, Overrides::default()).await.map_err(failed)?);
         let clock: SharedClock = Arc::new(SystemClock::default());

@@ -61,8 +61,8 @@ async fn reset(config: &Config) -> Result<Secret, Failure> {
     let folder = &config.node.data_dir;
     let wrapping = wiring::wrapping_keys(config)?;
     match NodeIdentity::read(folder).map_err(failed)? {
-        Some(home) if !home.peers.is_empty() || is_in_use(folder) => {
-            reset_remotely(config, &wrapping, home).await
+        Some(node_identity) if !node_identity.peers.is_empty() || is_in_use(folder) => {
+            reset_remotely(config, &wrapping, node_identity).await
         }
         _ => {
             let offline = OfflineNode::open(config, folder, &wrapping).await?;
@@ -77,7 +77,7 @@ async fn reset(config: &Config) -> Result<Secret, Failure> {
 async fn reset_remotely(
     config: &Config,
     wrapping: &WrappingKeys,
-    home: NodeIdentity,
+    node_identity: NodeIdentity,
 ) -> Result<Secret, Failure> {
     let key = cluster_key::open(&config.node.data_dir, wrapping).map_err(failed)?;
     let secrets =
@@ -85,7 +85,8 @@ async fn reset_remotely(
     let clock: &dyn Clock = &SystemClock::default();
     let token =
         Secret::new(Purpose::OperatorToken, TenantNumber::CLUSTER, &Zeroizing::new(clock.random()));
-    let addresses: Vec<String> = home.address.into_iter().chain(home.peers.into_values()).collect();
+    let addresses: Vec<String> =
+        node_identity.address.into_iter().chain(node_identity.peers.into_values()).collect();
     reset::reset(&addresses, &secrets, clock.now(), &key, &token).await.map_err(failed)?;
     Ok(token)
 }

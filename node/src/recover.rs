@@ -80,12 +80,12 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
     // Incomplete files of an earlier run.
     drop(fs::remove_dir_all(folder.join(INCOMPLETE)));
     let done = block_on(async {
-        let survivor = RecoverySource::open(&options).map_err(failed)?;
-        let survived = inspect_shards(&survivor, options.shards).await?;
-        let home = NodeIdentity::read(folder).map_err(failed)?;
+        let source = RecoverySource::open(&options).map_err(failed)?;
+        let survived = inspect_shards(&source, options.shards).await?;
+        let node_identity = NodeIdentity::read(folder).map_err(failed)?;
         let wrapping = wiring::wrapping_keys(&config)?;
-        let living = responding_nodes(&config, &wrapping, home.as_ref()).await?;
-        let me = home.map_or(FOUNDER, |home| home.node);
+        let living = responding_nodes(&config, &wrapping, node_identity.as_ref()).await?;
+        let me = node_identity.map_or(FOUNDER, |identity| identity.node);
         print(&report(&survived, me, &living, command))?;
         if !command.yes {
             let not_confirmed = || Failure::Usage("nothing was changed: --yes is missing".into());
@@ -98,7 +98,7 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
         if !command.force {
             ensure_quorum_lost(me, &survived, &living)?;
         }
-        let recovered = recover(&config, &wrapping, &options, survivor).await?;
+        let recovered = recover(&config, &wrapping, &options, source).await?;
         print(&summary(folder, Some(&recovered), command.json))
     });
     keep_owner(folder);
@@ -107,12 +107,12 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
 
 /// Returns the state of every shard on this node.
 async fn inspect_shards(
-    survivor: &RecoverySource,
+    source: &RecoverySource,
     shards: u16,
 ) -> Result<Vec<RecoverableShard>, Failure> {
     let mut survived = Vec::new();
     for shard in (0..shards).map(ShardId) {
-        let found = survivor.inspect(shard).await.map_err(failed)?;
+        let found = source.inspect(shard).await.map_err(failed)?;
         let absent = || {
             failed(format!(
                 "this node has no replica of shard {shard}: recover another node, or restore a backup"
@@ -127,11 +127,11 @@ async fn inspect_shards(
 async fn responding_nodes(
     config: &Config,
     wrapping: &WrappingKeys,
-    home: Option<&NodeIdentity>,
+    node_identity: Option<&NodeIdentity>,
 ) -> Result<Vec<LiveMember>, Failure> {
-    let Some(home) = home else { return Ok(Vec::new()) };
+    let Some(node_identity) = node_identity else { return Ok(Vec::new()) };
     let secrets = known_secrets(config, wrapping).map_err(failed)?;
-    Ok(liveness::live_members(home, secrets.as_ref(), SystemClock::default().now()).await)
+    Ok(liveness::live_members(node_identity, secrets.as_ref(), SystemClock::default().now()).await)
 }
 
 /// Fails if this node and the responding ones could form a quorum of any shard.
@@ -164,20 +164,20 @@ async fn recover(
     config: &Config,
     wrapping: &WrappingKeys,
     options: &Options,
-    survivor: RecoverySource,
+    source: RecoverySource,
 ) -> Result<Recovered, Failure> {
     let folder = &options.data_dir;
     let unfinished = folder.join(INCOMPLETE);
     serve::make_private(&unfinished)?;
     let revived = Options { data_dir: unfinished.clone(), ..options.clone() };
-    let revival = RecoveryTarget::begin(&revived).map_err(failed)?;
+    let target = RecoveryTarget::begin(&revived).map_err(failed)?;
     let mut reached = Vec::new();
     for shard in (0..options.shards).map(ShardId) {
-        let shard = survivor.recover(shard, &revival).map_err(failed)?;
-        reached.push(revival.finish(shard).await.map_err(failed)?);
+        let shard = source.recover(shard, &target).map_err(failed)?;
+        reached.push(target.finish(shard).await.map_err(failed)?);
     }
-    revival.close().map_err(failed)?;
-    drop(survivor);
+    target.close().map_err(failed)?;
+    drop(source);
     let unusable = |error: std::io::Error| failed(format!("{}: {error}", folder.display()));
     fs::copy(folder.join("cluster.key"), unfinished.join("cluster.key")).map_err(unusable)?;
     let report = reset_cluster(config, &unfinished, wrapping, Cause::Recovered).await?;

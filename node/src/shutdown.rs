@@ -36,11 +36,11 @@ impl Signals {
 /// Watches SIGTERM and SIGINT on the current runtime.
 pub fn watch_signals() -> Result<Stop, Failure> {
     let mut signals = Signals::watch(&[SignalKind::terminate(), SignalKind::interrupt()])?;
-    let (ask, stop) = watch::channel(false);
+    let (sender, stop) = watch::channel(false);
     Handle::current().spawn(async move {
         signals.next().await;
         tracing::info!("stopping: requests in flight are finished, a second signal ends at once");
-        ask.send_replace(true);
+        sender.send_replace(true);
         signals.next().await;
         tracing::warn!("stopped at once by a second signal");
         process::exit(130);

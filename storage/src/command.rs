@@ -297,7 +297,7 @@ impl From<Rejection> for ApplyError {
 }
 
 impl From<StorageError> for ApplyError {
-    fn from(fault: StorageError) -> Self {
-        Self::Storage(fault)
+    fn from(error: StorageError) -> Self {
+        Self::Storage(error)
     }
 }

@@ -23,7 +23,7 @@ const TOLERANCE: i64 = 1_000;
 const FRESH: i64 = 2_000;
 /// Time after which a single node accepts a system clock that differs from its own time, in
 /// milliseconds.
-const LASTING: i64 = 10 * 60_000;
+const SETTLING_TIME: i64 = 10 * 60_000;
 
 /// A source of the time of day.
 pub type ReadTime = Arc<dyn Fn() -> Timestamp + Send + Sync>;
@@ -205,7 +205,7 @@ impl State {
                 self.apart.insert((system, uptime))
             }
         };
-        self.nodes == 1 && uptime - since >= LASTING
+        self.nodes == 1 && uptime - since >= SETTLING_TIME
     }
 
     /// Compares the clocks of a quorum, if as many were read. Returns the latest time that all clocks of

@@ -78,12 +78,12 @@ impl SecretFile {
         let content = match &keys.current {
             Some(key) => {
                 let sealed = key.seal(nonce, self.name.as_bytes(), secret);
-                Content::Wrapped(sealed.map_err(|fault| failed(fault.to_string()))?)
+                Content::Wrapped(sealed.map_err(|error| failed(error.to_string()))?)
             }
             None => Content::Bare(secret.to_vec()),
         };
         let bytes = codec::encode(&content).map(Zeroizing::new);
-        let bytes = bytes.map_err(|fault| failed(fault.to_string()))?;
+        let bytes = bytes.map_err(|error| failed(error.to_string()))?;
         let written = write_durably(&RealDisk, &self.path(data_dir), &bytes);
         written.map_err(|error| failed(error.to_string()))
     }

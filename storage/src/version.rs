@@ -34,7 +34,7 @@ pub struct TooNew {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error(
     "it supports version {supported} and the cluster has agreed on version {agreed}: start a newer version \
-     of the program, with no cluster.speak_as below {agreed}"
+     of the program, with no cluster.max_data_version below {agreed}"
 )]
 pub struct TooOld {
     /// The version that the node supports.

@@ -63,18 +63,18 @@ impl<'a> View<'a> {
     ) -> Result<(), StorageError> {
         let after = after.map(|after| record::key::<R>(self.tenant, after));
         let range = record::range::<R>(self.tenant, parts);
-        let mut fault = None;
+        let mut failure = None;
         self.records.scan(
             &range,
             after.as_deref(),
             &mut |_, value| match record::decode(value) {
                 Ok(record) => visit(record),
                 Err(error) => {
-                    fault = Some(error);
+                    failure = Some(error);
                     ControlFlow::Break(())
                 }
             },
         )?;
-        fault.map_or(Ok(()), Err)
+        failure.map_or(Ok(()), Err)
     }
 }

@@ -8,7 +8,7 @@ use janua_tests::program::workspace;
 
 const LONGEST_FILE: usize = 400;
 
-const FLOORS: [&str; 5] = ["node", "actors", "storage", "http", "tests"];
+const CRATES: [&str; 5] = ["node", "actors", "storage", "http", "tests"];
 
 fn sources(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).map(|entries| entries.flatten().collect::<Vec<_>>());
@@ -25,7 +25,7 @@ fn sources(folder: &Path) -> Vec<PathBuf> {
 }
 
 fn all_sources() -> Vec<PathBuf> {
-    FLOORS.iter().flat_map(|floor| sources(&workspace().join(floor))).collect()
+    CRATES.iter().flat_map(|name| sources(&workspace().join(name))).collect()
 }
 
 /// Returns the names of files and folders in a folder, without modules that connect them.

@@ -189,7 +189,7 @@ impl Browser {
     pub async fn focus(&self) -> String {
         let element = self.client.active_element().await.expect("something has the focus");
         let path = format!("/element/{}/computedlabel", element.element_id());
-        let label = self.ask(Method::GET, &path, Value::Null).await;
+        let label = self.call_driver(Method::GET, &path, Value::Null).await;
         label.as_str().unwrap_or_default().to_owned()
     }
 
@@ -208,14 +208,14 @@ impl Browser {
             "isUserConsenting": true,
             "isUserVerified": true,
         });
-        let id = self.ask(Method::POST, "/webauthn/authenticator", authenticator).await;
+        let id = self.call_driver(Method::POST, "/webauthn/authenticator", authenticator).await;
         id.as_str().expect("its id").to_owned()
     }
 
     /// Sets the result of user verification of an authenticator.
     pub async fn set_user_verified(&self, authenticator: &str, recognised: bool) {
         let path = format!("/webauthn/authenticator/{authenticator}/uv");
-        self.ask(Method::POST, &path, json!({ "isUserVerified": recognised })).await;
+        self.call_driver(Method::POST, &path, json!({ "isUserVerified": recognised })).await;
     }
 
     /// Takes a screenshot for visual checks.
@@ -239,12 +239,12 @@ impl Browser {
 
     async fn devtools(&self, command: &str, params: Value) {
         let body = json!({ "cmd": command, "params": params });
-        self.ask(Method::POST, "/goog/cdp/execute", body).await;
+        self.call_driver(Method::POST, "/goog/cdp/execute", body).await;
     }
 
     /// Returns new warnings and errors of the browser, such as blocked content or script errors.
     pub async fn console_errors(&self) -> Vec<String> {
-        let log = self.ask(Method::POST, "/se/log", json!({ "type": "browser" })).await;
+        let log = self.call_driver(Method::POST, "/se/log", json!({ "type": "browser" })).await;
         let entries = log.as_array().cloned().unwrap_or_default();
         let serious = entries.iter().filter(|entry| {
             entry["level"].as_str().is_some_and(|level| ["WARNING", "SEVERE"].contains(&level))
@@ -282,7 +282,7 @@ impl Browser {
     }
 
     /// Sends a WebDriver command that the client library does not support.
-    async fn ask(&self, method: Method, path: &str, body: Value) -> Value {
+    async fn call_driver(&self, method: Method, path: &str, body: Value) -> Value {
         let url = format!("{}/session/{}{path}", self.driver.address, self.driver.session);
         let mut request = client().request(method, url);
         if !body.is_null() {

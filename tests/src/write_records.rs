@@ -142,9 +142,9 @@ async fn verify_unacknowledged(api: &Api, email: &str) {
 }
 
 /// Repeats a request while password hashing is overloaded.
-async fn retry_while_busy(ask: impl AsyncFn() -> Response) -> Response {
+async fn retry_while_busy(try_once: impl AsyncFn() -> Response) -> Response {
     wait::until("the node has time to hash", async || {
-        let answer = ask().await;
+        let answer = try_once().await;
         (answer.status != 503).then_some(answer)
     })
     .await

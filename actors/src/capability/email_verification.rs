@@ -94,9 +94,9 @@ impl TenantRef {
         &self,
         context: &Context,
         token: &Secret,
-        shown: TokenHolder<'_>,
+        holder: TokenHolder<'_>,
     ) -> Result<Confirmation, RequestError> {
-        let own = match shown {
+        let own = match holder {
             TokenHolder::Session(caller) if self.was_sent_to(token, caller).await? => {
                 Some(caller.user())
             }

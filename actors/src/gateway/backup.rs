@@ -84,18 +84,18 @@ impl Node {
 
     /// Finds the leader of a shard and starts the transfer.
     async fn begin_part(self: &Arc<Self>, shard: &ShardHandle) -> Result<Pieces, RequestError> {
-        let (deadline, mut asked) = (Instant::now() + TIMEOUT, BTreeSet::new());
+        let (deadline, mut contacted) = (Instant::now() + TIMEOUT, BTreeSet::new());
         let question = Bytes::from(codec::encode(&shard.id())?);
         loop {
-            let place = self.find_leader_before(deadline, shard, &mut asked).await?;
-            let (Leader::Remote { node, .. }, Some(gateway)) = (place, self.gateway.get()) else {
+            let leader = self.find_leader_before(deadline, shard, &mut contacted).await?;
+            let (Leader::Remote { node, .. }, Some(gateway)) = (leader, self.gateway.get()) else {
                 return Err(RequestError::unavailable(
                     "this node has become the leader of the shard",
                 ));
             };
             let within = deadline.saturating_duration_since(Instant::now());
-            let asked = gateway.call(node, Kind::BackUp, question.clone(), Bytes::new(), within);
-            match asked.await {
+            let reply = gateway.call(node, Kind::BackUp, question.clone(), Bytes::new(), within);
+            match reply.await {
                 Ok(replied) => {
                     if let Some(pieces) = replied.rest
                         && codec::decode::<PartFollows>(&replied.bytes)?

@@ -69,19 +69,19 @@ mod tests {
     #[tokio::test]
     async fn a_reader_receives_the_error_that_ends_the_stream() {
         let (ours, mut theirs) = tokio::io::duplex(64);
-        let (sender, told) = oneshot::channel::<()>();
+        let (sender, receiver) = oneshot::channel::<()>();
         let end = async {
-            drop(told.await);
+            drop(receiver.await);
             io::Error::other("it is over")
         };
-        let mut lasting = CancellableStream::until(ours, end);
+        let mut stream = CancellableStream::until(ours, end);
         theirs.write_all(b"hello").await.expect("a write");
         let mut read = [0; 5];
-        lasting.read_exact(&mut read).await.expect("a read");
-        let (ended, ()) = tokio::join!(lasting.read(&mut read), async { drop(sender) });
+        stream.read_exact(&mut read).await.expect("a read");
+        let (ended, ()) = tokio::join!(stream.read(&mut read), async { drop(sender) });
         assert!(ended.expect_err("an end").to_string().contains("it is over"));
-        lasting.write_all(b"late").await.expect_err("nothing is sent any more");
+        stream.write_all(b"late").await.expect_err("nothing is sent any more");
         theirs.write_all(b"more").await.expect("a write");
-        lasting.read(&mut read).await.expect_err("it stays so");
+        stream.read(&mut read).await.expect_err("it stays so");
     }
 }

@@ -45,7 +45,7 @@ enum HashingReply {
 impl ReceivingNode {
     /// Returns the PHC string of a new password; `None` if the node cannot be reached.
     pub async fn hash(&self, password: &Plaintext) -> Result<Option<String>, RequestError> {
-        match self.ask(password, HashingTask::Hash).await? {
+        match self.delegate(password, HashingTask::Hash).await? {
             Some(HashingReply::Hashed(phc)) => Ok(Some(phc)),
             Some(reply) => Err(reply.error()),
             None => Ok(None),
@@ -58,7 +58,7 @@ impl ReceivingNode {
         password: &Plaintext,
         stored: Option<Password>,
     ) -> Result<Option<PasswordCheck>, RequestError> {
-        match self.ask(password, HashingTask::Comparison(stored)).await? {
+        match self.delegate(password, HashingTask::Comparison(stored)).await? {
             Some(HashingReply::Compared { matches, rehashed }) => {
                 Ok(Some(PasswordCheck { matches, rehashed }))
             }
@@ -67,7 +67,7 @@ impl ReceivingNode {
         }
     }
 
-    async fn ask(
+    async fn delegate(
         &self,
         password: &Plaintext,
         wanted: HashingTask,

@@ -68,7 +68,7 @@ pub(super) struct Link {
     /// Receivers of the pieces of replies.
     replies: Mutex<HashMap<u64, mpsc::UnboundedSender<Bytes>>>,
     since: Instant,
-    heard_ms: AtomicU64,
+    last_received_ms: AtomicU64,
     meters: Meters,
 }
 
@@ -117,7 +117,7 @@ impl Link {
             grants: Grants::default(),
             replies: Mutex::default(),
             since: Instant::now(),
-            heard_ms: AtomicU64::new(0),
+            last_received_ms: AtomicU64::new(0),
             meters: Meters::of(name),
         })
     }
@@ -207,13 +207,13 @@ impl Link {
     /// Records that the peer has sent something.
     pub fn record_message(&self) {
         let now = u64::try_from(self.since.elapsed().as_millis()).unwrap_or(u64::MAX);
-        self.heard_ms.store(now, Ordering::Relaxed);
+        self.last_received_ms.store(now, Ordering::Relaxed);
     }
 
     /// Time since the last message of the peer.
     pub fn idle_time(&self) -> Duration {
-        let heard = Duration::from_millis(self.heard_ms.load(Ordering::Relaxed));
-        self.since.elapsed().saturating_sub(heard)
+        let last_received = Duration::from_millis(self.last_received_ms.load(Ordering::Relaxed));
+        self.since.elapsed().saturating_sub(last_received)
     }
 
     /// Closes the session. The gateway then creates a new one.

@@ -54,7 +54,7 @@ use crate::error::RequestError;
 use crate::mail;
 
 /// Time for the last replies to be transmitted.
-const LINGER: Duration = Duration::from_millis(20);
+const DRAIN_DELAY: Duration = Duration::from_millis(20);
 
 /// Time after which a peer that does not respond counts as lost.
 const LOST: Duration = Duration::from_millis(1_500);
@@ -165,7 +165,7 @@ impl Gateway {
             tracing::warn!("cancelling unfinished calls of other nodes");
         }
         // Leave time for the last replies to be transmitted.
-        tokio::time::sleep(LINGER).await;
+        tokio::time::sleep(DRAIN_DELAY).await;
     }
 
     /// Counts a call as active until the returned guard is dropped.

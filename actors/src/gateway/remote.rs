@@ -50,9 +50,9 @@ impl Node {
     ) -> Result<Outcome, RequestError> {
         let shard = self.shards.of(proposal.tenant);
         let deadline = Instant::now() + TIMEOUT;
-        let mut asked = BTreeSet::new();
+        let mut contacted = BTreeSet::new();
         loop {
-            let written = match self.find_leader_before(deadline, shard, &mut asked).await? {
+            let written = match self.find_leader_before(deadline, shard, &mut contacted).await? {
                 Leader::Local => shard.write(proposal.clone()).await,
                 Leader::Remote { node, .. } => {
                     self.write_remotely(node, shard, &proposal, deadline).await
@@ -94,12 +94,12 @@ impl Node {
         there: impl Fn(Bytes) -> Result<T, RequestError>,
     ) -> Result<T, RequestError> {
         let deadline = Instant::now() + TIMEOUT;
-        let mut asked = BTreeSet::new();
+        let mut contacted = BTreeSet::new();
         loop {
-            let answer = match self.find_leader_before(deadline, shard, &mut asked).await? {
+            let answer = match self.find_leader_before(deadline, shard, &mut contacted).await? {
                 Leader::Local => here().await,
                 Leader::Remote { node, .. } => {
-                    match self.ask(node, kind, question.clone(), deadline).await {
+                    match self.call_peer(node, kind, question.clone(), deadline).await {
                         Ok(answer) => there(answer),
                         Err(CallError::Busy) => Err(busy()),
                         Err(CallError::Unreachable | CallError::Unknown) => Err(shard.not_leader()),
@@ -117,24 +117,24 @@ impl Node {
         &self,
         deadline: Instant,
         shard: &ShardHandle,
-        asked: &mut BTreeSet<u64>,
+        contacted: &mut BTreeSet<u64>,
     ) -> Result<Leader, RequestError> {
         // A node without peers reads from its own shard, which returns the exact error.
         if self.gateway.get().is_none() {
             return Ok(Leader::Local);
         }
-        let place = timeout_at(deadline, self.find_leader(shard.id(), asked, None)).await;
-        let place = place.map_err(|_| RequestError::unavailable("the shard has no leader"))?;
-        if let Ok(Leader::Remote { node: peer, .. }) = place
-            && !asked.insert(peer)
+        let leader = timeout_at(deadline, self.find_leader(shard.id(), contacted, None)).await;
+        let leader = leader.map_err(|_| RequestError::unavailable("the shard has no leader"))?;
+        if let Ok(Leader::Remote { node: peer, .. }) = leader
+            && !contacted.insert(peer)
         {
-            // This peer was asked before: start another round.
-            *asked = BTreeSet::from([peer]);
+            // This peer was contacted before: start another round.
+            *contacted = BTreeSet::from([peer]);
         }
-        place
+        leader
     }
 
-    async fn ask(
+    async fn call_peer(
         &self,
         peer: u64,
         kind: Kind,
@@ -155,7 +155,7 @@ impl Node {
         deadline: Instant,
     ) -> Result<Outcome, RequestError> {
         let question = codec::encode(&(shard.id(), proposal))?;
-        match self.ask(peer, Kind::Write, question, deadline).await {
+        match self.call_peer(peer, Kind::Write, question, deadline).await {
             Ok(written) => match codec::decode(&written)? {
                 WriteReply::Done(outcome) => Ok(outcome),
                 WriteReply::NotLeader => Err(shard.not_leader()),

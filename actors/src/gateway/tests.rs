@@ -82,7 +82,7 @@ fn pipe() -> (DuplexStream, DuplexStream) {
 /// Handler that returns the reversed request when the test permits it.
 struct Backwards {
     cancel_call: Semaphore,
-    asked: AtomicUsize,
+    received: AtomicUsize,
     given_up: AtomicUsize,
 }
 
@@ -108,7 +108,7 @@ impl RequestHandler for Echo {
     ) -> BoxFuture<'static, Answer> {
         let backwards = self.0.clone();
         Box::pin(async move {
-            backwards.asked.fetch_add(1, Ordering::SeqCst);
+            backwards.received.fetch_add(1, Ordering::SeqCst);
             assert_ne!(&request[..], b"panic", "as told");
             let mut begun = Begun(Some(backwards.clone()));
             drop(backwards.cancel_call.acquire().await);
@@ -148,7 +148,7 @@ async fn pair() -> Pair {
     let cancel_call = Semaphore::new(Semaphore::MAX_PERMITS);
     let worker = Arc::new(Backwards {
         cancel_call,
-        asked: AtomicUsize::default(),
+        received: AtomicUsize::default(),
         given_up: AtomicUsize::default(),
     });
     far.serve(Arc::new(Echo(worker.clone())));
@@ -166,7 +166,7 @@ async fn reaches(gateway: &Gateway, peer: u64) {
 const LONG: Duration = Duration::from_secs(20);
 
 impl Pair {
-    async fn ask(&self, body: impl Into<Bytes>, within: Duration) -> Result<Bytes, CallError> {
+    async fn call(&self, body: impl Into<Bytes>, within: Duration) -> Result<Bytes, CallError> {
         let answer = self.near.forward(2, Bytes::from_static(b"ab"), body.into(), within).await;
         answer.map(|answer| answer.bytes)
     }
@@ -178,7 +178,7 @@ async fn each_call_receives_its_own_reply() {
     let calls = (0..500).map(|number: u32| {
         let pair = &pair;
         async move {
-            let answer = pair.ask(number.to_string(), LONG).await.expect("an answer");
+            let answer = pair.call(number.to_string(), LONG).await.expect("an answer");
             let backwards: String = number.to_string().chars().rev().collect();
             assert_eq!(answer, format!("{backwards}ba."));
         }
@@ -195,7 +195,7 @@ async fn each_call_receives_its_own_reply() {
 async fn a_body_above_the_message_limit_arrives_complete() {
     let pair = pair().await;
     let large = vec![b'x'; 20 * 1024 * 1024];
-    let answer = pair.ask(large.clone(), LONG).await.expect("an answer");
+    let answer = pair.call(large.clone(), LONG).await.expect("an answer");
     assert_eq!(answer.len(), large.len() + 3);
     assert!(answer.starts_with(b"xx") && answer.ends_with(b"ba."));
 }
@@ -207,7 +207,7 @@ async fn a_panic_or_a_late_reply_leaves_the_outcome_unknown() {
     let panicked = near.forward(2, Bytes::from_static(b"panic"), Bytes::new(), LONG).await;
     assert_eq!(panicked.err(), Some(CallError::Unknown));
     pair.worker.cancel_call.forget_permits(Semaphore::MAX_PERMITS);
-    assert_eq!(pair.ask("late", Duration::from_millis(50)).await, Err(CallError::Unknown));
+    assert_eq!(pair.call("late", Duration::from_millis(50)).await, Err(CallError::Unknown));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -215,31 +215,31 @@ async fn excess_calls_are_rejected_immediately() {
     let pair = pair().await;
     pair.worker.cancel_call.forget_permits(Semaphore::MAX_PERMITS);
     let mut under_way: Vec<_> =
-        (0..link::MOST_CALLS).map(|_| Box::pin(pair.ask("x", LONG))).collect();
+        (0..link::MOST_CALLS).map(|_| Box::pin(pair.call("x", LONG))).collect();
     for call in &mut under_way {
         assert!(futures::poll!(call).is_pending());
     }
-    assert_eq!(pair.ask("x", LONG).await, Err(CallError::Busy));
+    assert_eq!(pair.call("x", LONG).await, Err(CallError::Busy));
     pair.worker.cancel_call.add_permits(1_000_000);
     for answer in join_all(under_way).await {
         assert_eq!(answer, Ok(Bytes::from_static(b"xba.")));
     }
-    assert!(pair.ask("x", LONG).await.is_ok());
+    assert!(pair.call("x", LONG).await.is_ok());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_broken_link_fails_pending_calls_and_reconnects() {
     let pair = pair().await;
     pair.worker.cancel_call.forget_permits(Semaphore::MAX_PERMITS);
-    let mut under_way = Box::pin(pair.ask("lost", LONG));
+    let mut under_way = Box::pin(pair.call("lost", LONG));
     assert!(futures::poll!(&mut under_way).is_pending());
-    comes_to(&pair.worker.asked, 1).await;
+    comes_to(&pair.worker.received, 1).await;
     pair.cut.notify_waiters();
     assert_eq!(under_way.await, Err(CallError::Unknown));
     reaches(&pair.near, 2).await;
-    let mut again = Box::pin(pair.ask("again", LONG));
+    let mut again = Box::pin(pair.call("again", LONG));
     assert!(futures::poll!(&mut again).is_pending());
-    comes_to(&pair.worker.asked, 2).await;
+    comes_to(&pair.worker.received, 2).await;
     assert_eq!(pair.worker.given_up.load(Ordering::SeqCst), 1, "before the next is begun");
     pair.worker.cancel_call.add_permits(1);
     assert_eq!(again.await, Ok(Bytes::from_static(b"niagaba.")));
@@ -249,9 +249,9 @@ async fn a_broken_link_fails_pending_calls_and_reconnects() {
 async fn an_abandoned_call_is_cancelled() {
     let pair = pair().await;
     pair.worker.cancel_call.forget_permits(Semaphore::MAX_PERMITS);
-    let mut under_way = Box::pin(pair.ask("gone", LONG));
+    let mut under_way = Box::pin(pair.call("gone", LONG));
     assert!(futures::poll!(&mut under_way).is_pending());
-    comes_to(&pair.worker.asked, 1).await;
+    comes_to(&pair.worker.received, 1).await;
     drop(under_way);
     comes_to(&pair.worker.given_up, 1).await;
 }
@@ -286,7 +286,7 @@ async fn a_streamed_body_is_sent_on_demand() {
     let head = Bytes::from_static(b"head");
     let mut under_way = Box::pin(pair.near.forward_pieces(2, head, &mut numbers, LONG));
     assert!(futures::poll!(&mut under_way).is_pending());
-    comes_to(&pair.worker.asked, 1).await;
+    comes_to(&pair.worker.received, 1).await;
     assert!(futures::poll!(&mut under_way).is_pending());
     assert_eq!(sent.load(Ordering::SeqCst), 0, "nothing is sent that nobody reads");
     pair.worker.cancel_call.add_permits(1);
@@ -300,17 +300,17 @@ async fn a_streamed_body_is_sent_on_demand() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_streamed_reply_is_read_as_it_arrives_or_cancelled() {
     let pair = pair().await;
-    let ask = || pair.near.forward(2, Bytes::new(), Bytes::new(), LONG);
-    let answer = ask().await.expect("an answer");
+    let call = || pair.near.forward(2, Bytes::new(), Bytes::new(), LONG);
+    let answer = call().await.expect("an answer");
     assert_eq!(answer.bytes, "numbers");
     let mut rest = answer.rest.expect("the rest");
     for number in 0..100 {
         assert_eq!(rest.next().await, Some(Bytes::copy_from_slice(&[number])));
     }
-    let mut rest = ask().await.expect("an answer").rest.expect("the rest");
+    let mut rest = call().await.expect("an answer").rest.expect("the rest");
     assert_eq!(rest.next().await, Some(Bytes::from_static(&[0])));
     drop(rest);
-    assert!(pair.ask("x", LONG).await.is_ok());
+    assert!(pair.call("x", LONG).await.is_ok());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

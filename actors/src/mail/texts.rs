@@ -220,11 +220,11 @@ mod tests {
 
     #[test]
     fn a_duration_is_written_in_its_largest_unit() {
-        let told = |minutes: u64| Language::English.validity(minutes * 60_000);
-        assert_eq!(told(15), "The link works once, for 15 minutes.");
-        assert_eq!(told(60), "The link works once, for 60 minutes.");
-        assert_eq!(told(48 * 60), "The link works once, for 48 hours.");
-        assert_eq!(told(7 * 24 * 60), "The link works once, for 7 days.");
+        let validity = |minutes: u64| Language::English.validity(minutes * 60_000);
+        assert_eq!(validity(15), "The link works once, for 15 minutes.");
+        assert_eq!(validity(60), "The link works once, for 60 minutes.");
+        assert_eq!(validity(48 * 60), "The link works once, for 48 hours.");
+        assert_eq!(validity(7 * 24 * 60), "The link works once, for 7 days.");
         assert!(Language::Spanish.validity(60_000).contains("1 minuto."));
     }
 }

@@ -137,15 +137,15 @@ impl Outbound {
         named: Option<&str>,
         trust: Option<&Trust>,
     ) -> Result<Response, NoAnswer> {
-        let place = request.uri().host().unwrap_or_default().to_owned();
-        let forbidden = |why| NoAnswer::Forbidden(place.clone(), why);
+        let host = request.uri().host().unwrap_or_default().to_owned();
+        let forbidden = |why| NoAnswer::Forbidden(host.clone(), why);
         let url = Url::parse(&request.uri().to_string()).map_err(|_| forbidden("no URL"))?;
         let free = self.private_allowed || named.is_some_and(|named| url.host_str() == Some(named));
         may_call(&url, free, self.private_allowed).map_err(forbidden)?;
         let client = trust.unwrap_or(&self.public).get(free);
         let silent = |error: reqwest::Error| {
             let cause = root(&error).to_string();
-            NoAnswer::Silent(place.clone(), cause)
+            NoAnswer::Silent(host.clone(), cause)
         };
         let _call = self.calls.try_acquire().map_err(|_| NoAnswer::Busy)?;
         let request = reqwest::Request::try_from(request).map_err(silent)?;
@@ -155,7 +155,7 @@ impl Outbound {
         *answer.headers_mut() = std::mem::take(response.headers_mut());
         while let Some(part) = response.chunk().await.map_err(silent)? {
             if answer.body().len() + part.len() > LARGEST {
-                return Err(NoAnswer::TooLarge(place));
+                return Err(NoAnswer::TooLarge(host));
             }
             answer.body_mut().extend_from_slice(&part);
         }
@@ -200,8 +200,8 @@ impl Outbound {
             .body(body.into_bytes());
         let request = request.map_err(|_| forbidden("it is not a URL"))?;
         let status = self.send(request, None).await?.status();
-        let place = || url.host_str().unwrap_or_default().to_owned();
-        if status.is_success() { Ok(()) } else { Err(NoAnswer::Status(place(), status.as_u16())) }
+        let host = || url.host_str().unwrap_or_default().to_owned();
+        if status.is_success() { Ok(()) } else { Err(NoAnswer::Status(host(), status.as_u16())) }
     }
 }
 

@@ -49,12 +49,12 @@ mod tests {
         let directory = start_directory(folder.path()).await;
         directory.create_cluster(Bootstrap::default()).await.expect("a cluster");
         let find = async || directory.tenant(TenantNumber::DEFAULT).await.expect("an answer");
-        let gate = || LimitKey::Registrations("user@example.com".into());
+        let limit_key = || LimitKey::Registrations("user@example.com".into());
         let tenant = find().await.expect("the tenant");
-        assert!(tenant.enter(gate(), 1).await.is_ok());
+        assert!(tenant.enter(limit_key(), 1).await.is_ok());
         tenant.0.forget().expect("an actor").stop(None);
-        let refused = tenant.enter(gate(), 1).await.err();
+        let refused = tenant.enter(limit_key(), 1).await.err();
         assert!(matches!(refused, Some(RequestError::NotLeader(_))), "{refused:?}");
-        assert!(find().await.expect("the tenant").enter(gate(), 1).await.is_ok());
+        assert!(find().await.expect("the tenant").enter(limit_key(), 1).await.is_ok());
     }
 }

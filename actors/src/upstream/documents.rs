@@ -63,7 +63,7 @@ pub struct IssuerDocuments {
 pub struct DocumentCache {
     /// By the issuer, and by whether the operator has configured it. Others learn nothing about
     /// private issuers.
-    kept: Cache<(String, bool), Arc<Mutex<Slot>>>,
+    cached: Cache<(String, bool), Arc<Mutex<Slot>>>,
     clock: SharedClock,
 }
 
@@ -88,7 +88,7 @@ impl Slot {
 
 impl DocumentCache {
     pub fn new(clock: SharedClock) -> Self {
-        Self { kept: Cache::new(MOST), clock }
+        Self { cached: Cache::new(MOST), clock }
     }
 
     /// Returns the documents of a provider, at most an hour old. Concurrent calls for one issuer
@@ -101,9 +101,9 @@ impl DocumentCache {
         let slot = self.slot(provider)?;
         let mut slot = slot.lock().await;
         let now = self.clock.now();
-        let kept = slot.documents.as_ref().filter(|kept| now.since(kept.fetched) < FRESH);
-        if let Some(kept) = kept {
-            return Ok(kept.clone());
+        let cached = slot.documents.as_ref().filter(|cached| now.since(cached.fetched) < FRESH);
+        if let Some(cached) = cached {
+            return Ok(cached.clone());
         }
         let found = Arc::new(fetch(provider, client, now).await?);
         slot.documents = Some(found.clone());
@@ -121,10 +121,10 @@ impl DocumentCache {
         let slot = self.slot(provider)?;
         let mut slot = slot.lock().await;
         let now = self.clock.now();
-        if let Some(kept) = &slot.documents
-            && !Arc::ptr_eq(kept, known)
+        if let Some(cached) = &slot.documents
+            && !Arc::ptr_eq(cached, known)
         {
-            return Ok(kept.clone());
+            return Ok(cached.clone());
         }
         if !slot.may_refresh(now) {
             return Ok(known.clone());
@@ -137,7 +137,7 @@ impl DocumentCache {
     fn slot(&self, provider: &Provider) -> Result<Arc<Mutex<Slot>>, RequestError> {
         let (issuer, _) = issuer(provider)?;
         let key = (issuer.to_owned(), provider.host.is_some());
-        self.kept.get_or_insert_with(&key, || Ok::<_, RequestError>(Arc::default()))
+        self.cached.get_or_insert_with(&key, || Ok::<_, RequestError>(Arc::default()))
     }
 }
 

@@ -153,10 +153,10 @@ impl Upstream {
 
     /// Sends a request to a provider.
     async fn call(&self, provider: &Provider, request: Request) -> Result<Response, RequestError> {
-        let place = request.uri().host().unwrap_or_default().to_owned();
+        let target_host = request.uri().host().unwrap_or_default().to_owned();
         let (host, trust) = (provider.host.as_deref(), provider.trust.as_ref());
         let answer = self.outbound.send_as(request, host, trust).await?;
-        Ok(check_status(answer, place)?)
+        Ok(check_status(answer, target_host)?)
     }
 }
 
@@ -189,10 +189,10 @@ fn build_authorization_url(
 
 /// Rejects responses of an overloaded or failed server, regardless of their body. The request can
 /// be retried.
-fn check_status(answer: Response, place: String) -> Result<Response, NoAnswer> {
+fn check_status(answer: Response, target_host: String) -> Result<Response, NoAnswer> {
     let status = answer.status();
     let is_none = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
-    if is_none { Err(NoAnswer::Status(place, status.as_u16())) } else { Ok(answer) }
+    if is_none { Err(NoAnswer::Status(target_host, status.as_u16())) } else { Ok(answer) }
 }
 
 async fn with_timeout<T>(

@@ -250,14 +250,14 @@ async fn userinfo(
         .header("authorization", format!("Bearer {}", access.expose()))
         .body(Vec::new())
         .map_err(|error| RequestError::unavailable(format!("{url}: {error}")))?;
-    let told = match upstream.call(provider, request).await {
+    let user_info = match upstream.call(provider, request).await {
         Ok(answer) if answer.status() == StatusCode::OK => read_userinfo(found, answer.body()),
         Ok(answer) => Err(format!("status {}", answer.status())),
         Err(error) if has_address => Err(error.to_string()),
         Err(error) => return Err(error),
     };
-    let told = match told {
-        Ok(told) => Claims::new(&provider.name, told),
+    let user_info = match user_info {
+        Ok(user_info) => Claims::new(&provider.name, user_info),
         Err(reason) if has_address => {
             tracing::warn!(provider = %provider.name, reason, "userinfo cannot be read");
             return Ok(Claims::default());
@@ -267,8 +267,8 @@ async fn userinfo(
             return Err(RequestError::unavailable(reason));
         }
     };
-    if told.text("sub") == claims.text("sub") {
-        Ok(told)
+    if user_info.text("sub") == claims.text("sub") {
+        Ok(user_info)
     } else {
         Err(invalid_response(provider, "userinfo has another subject than the ID token"))
     }

@@ -30,7 +30,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .tenant_from_body()
             .errors(&[Code::TokenUsed]),
-        post("/auth/verify-email/send", Access::Public, Limit::Authentication, ask)
+        post("/auth/verify-email/send", Access::Public, Limit::Authentication, send_link)
             .describes("Send a verification mail to an unverified address, without a login"),
     ]
 }
@@ -70,7 +70,7 @@ async fn confirm(call: Call, Json(body): Json<VerifyEmailRequest>) -> Result<Don
     Ok(VERIFIED)
 }
 
-async fn ask(
+async fn send_link(
     call: Call,
     Json(body): Json<SendVerificationRequest>,
 ) -> Result<Counted<Done>, Error> {
@@ -85,7 +85,7 @@ async fn confirm_unsigned(call: Call, Json(body): Json<VerifyEmailRequest>) -> R
     let token = Secret::given(&body.token);
     let tenant = call.tenant_of(&token, Purpose::EmailToken).await?;
     let session = call.optional_session().await?;
-    let shown = session.as_ref().map_or(TokenHolder::Nothing, TokenHolder::Session);
-    tenant.confirm_email(&call.context(), &token, shown).await?;
+    let holder = session.as_ref().map_or(TokenHolder::Nothing, TokenHolder::Session);
+    tenant.confirm_email(&call.context(), &token, holder).await?;
     Ok(VERIFIED)
 }

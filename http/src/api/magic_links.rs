@@ -245,12 +245,12 @@ impl From<LoginResult> for LinkLogIn {
                 session: Some(signed_in.tokens.into()),
                 ..Self::default()
             },
-            LoginResult::MfaRequired(challenged) => {
-                let methods = challenged.methods.into_iter().map(|method| method.name());
+            LoginResult::MfaRequired(required) => {
+                let methods = required.methods.into_iter().map(|method| method.name());
                 Self {
-                    user: Some(challenged.profile.into()),
+                    user: Some(required.profile.into()),
                     requires_mfa: Some(true),
-                    temp_token: Some(challenged.temp_token),
+                    temp_token: Some(required.temp_token),
                     mfa_methods: Some(methods.collect()),
                     ..Self::default()
                 }

@@ -217,7 +217,7 @@ impl Session {
             id: session.id,
             device_id: session.device,
             user_agent: session.origin.user_agent,
-            location: address.as_deref().and_then(|it| directory.place(it)).map(Location::from),
+            location: address.as_deref().and_then(|it| directory.locate(it)).map(Location::from),
             ip_address: address,
             created_at: session.created,
             last_active_at: session.last_active,
@@ -240,8 +240,8 @@ pub struct Location {
 }
 
 impl From<GeoLocation> for Location {
-    fn from(place: GeoLocation) -> Self {
-        Self { country: place.country, city: place.city, region: place.region }
+    fn from(location: GeoLocation) -> Self {
+        Self { country: location.country, city: location.city, region: location.region }
     }
 }
 

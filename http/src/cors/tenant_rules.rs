@@ -53,14 +53,14 @@ pub(crate) async fn apply(
         super::allow_all_origins(headers);
         return Ok(());
     }
-    let asks = is_preflight(&request.method, &request.headers);
+    let is_preflight_request = is_preflight(&request.method, &request.headers);
     let rules = rules(app, request, context).await;
     match &rules {
         Ok(Some(settings)) => allow_origin(headers, origin, &settings.allowed_origins),
-        Err(_) if !asks => {}
+        Err(_) if !is_preflight_request => {}
         Ok(None) | Err(_) => add_replica_headers(app, request, headers),
     }
-    if asks && !allows_an_origin(headers) && may_concern_any_tenant(app, request) {
+    if is_preflight_request && !allows_an_origin(headers) && may_concern_any_tenant(app, request) {
         allow_preflight(headers, origin);
     }
     if let (Err(route), false) = (rules, allows_an_origin(headers)) {

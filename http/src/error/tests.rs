@@ -22,8 +22,8 @@ fn every_401_has_a_challenge_header() {
         let is_401 = code.status() == StatusCode::UNAUTHORIZED;
         assert_eq!(challenge.is_some(), is_401, "{code:?}");
     }
-    let asked = Error::authentication_required().into_response();
-    assert_eq!(asked.headers()[WWW_AUTHENTICATE], "Bearer");
+    let unauthenticated = Error::authentication_required().into_response();
+    assert_eq!(unauthenticated.headers()[WWW_AUTHENTICATE], "Bearer");
     let bad = Error::invalid_token().into_response();
     assert_eq!(bad.headers()[WWW_AUTHENTICATE], "Bearer error=\"invalid_token\"");
 }

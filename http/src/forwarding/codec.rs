@@ -77,7 +77,7 @@ pub(super) enum Reply {
 const HAS_TOKEN: u8 = 1;
 const IS_OPERATOR: u8 = 2;
 const IS_COUNTED: u8 = 4;
-const IS_SHOWN: u8 = 8;
+const HAS_LIMIT_STATUS: u8 = 8;
 const IS_ADMITTED: u8 = 16;
 
 /// Encodes a request without its body, which is sent separately.
@@ -196,13 +196,13 @@ fn known(
     counted: Option<Option<RateLimitStatus>>,
     admitted: bool,
 ) {
-    let shown = counted.flatten();
+    let limit_status = counted.flatten();
     let flag = |set: bool, flag: u8| if set { flag } else { 0 };
     out.put_u8(
         flag(credentials.token.is_some(), HAS_TOKEN)
             | flag(credentials.operator, IS_OPERATOR)
             | flag(counted.is_some(), IS_COUNTED)
-            | flag(shown.is_some(), IS_SHOWN)
+            | flag(limit_status.is_some(), HAS_LIMIT_STATUS)
             | flag(admitted, IS_ADMITTED),
     );
     if let Some(token) = credentials.token {
@@ -211,11 +211,11 @@ fn known(
         out.put_slice(token.session.as_bytes());
         out.put_u64(token.expires.0);
     }
-    if let Some(shown) = shown {
-        short(out, shown.bucket.as_bytes());
-        out.put_u32(shown.limit);
-        out.put_u32(shown.remaining);
-        out.put_u64(shown.reset);
+    if let Some(limit_status) = limit_status {
+        short(out, limit_status.bucket.as_bytes());
+        out.put_u32(limit_status.limit);
+        out.put_u32(limit_status.remaining);
+        out.put_u64(limit_status.reset);
     }
 }
 
@@ -225,8 +225,8 @@ fn read_known(from: &mut Bytes) -> Option<Known> {
     let flags = from.try_get_u8().ok()?;
     let has = |flag: u8| flags & flag != 0;
     let token = if has(HAS_TOKEN) { Some(read_token(from)?) } else { None };
-    let shown = if has(IS_SHOWN) { Some(read_shown(from)?) } else { None };
-    let counted = has(IS_COUNTED).then_some(shown);
+    let limit_status = if has(HAS_LIMIT_STATUS) { Some(read_limit_status(from)?) } else { None };
+    let counted = has(IS_COUNTED).then_some(limit_status);
     Some((VerifiedCredentials { token, operator: has(IS_OPERATOR) }, counted, has(IS_ADMITTED)))
 }
 
@@ -243,7 +243,7 @@ fn read_token(from: &mut Bytes) -> Option<VerifiedToken> {
     })
 }
 
-fn read_shown(from: &mut Bytes) -> Option<RateLimitStatus> {
+fn read_limit_status(from: &mut Bytes) -> Option<RateLimitStatus> {
     let bucket = read_short(from)?;
     Some(RateLimitStatus {
         bucket: RateLimitStatus::bucket_named(std::str::from_utf8(&bucket).ok()?),

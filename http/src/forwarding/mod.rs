@@ -82,14 +82,14 @@ impl From<Error> for AttemptError {
 
 /// Input of the next attempt.
 struct Retry {
-    route: RetryReason,
+    reason: RetryReason,
     /// Id of the leader, as reported by the node that received the attempt.
     hint: Option<u64>,
 }
 
 impl Retry {
-    fn local(route: RetryReason) -> Self {
-        Self { route, hint: None }
+    fn local(reason: RetryReason) -> Self {
+        Self { reason, hint: None }
     }
 }
 
@@ -143,11 +143,11 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
 
     /// Forwards the request to the leader of the required shard, until a node responds or the
     /// deadline passes.
-    pub async fn run(mut self, route: RetryReason) -> Response {
-        let mut tried = Retry::local(route);
+    pub async fn run(mut self, reason: RetryReason) -> Response {
+        let mut retry = Retry::local(reason);
         let (mut outcome_unknown, mut pause) = (false, Duration::ZERO);
         let answered = loop {
-            if let RetryReason::OutcomeUnknown(_) = tried.route {
+            if let RetryReason::OutcomeUnknown(_) = retry.reason {
                 if !self.can_retry() {
                     break Err(unknown());
                 }
@@ -159,9 +159,9 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             if !self.body.is_whole() {
                 break Err(unknown());
             }
-            match self.retry(&tried, pause).await {
+            match self.retry(&retry, pause).await {
                 Ok(response) => break Ok(response),
-                Err(AttemptError::Retry(next)) => tried = next,
+                Err(AttemptError::Retry(next)) => retry = next,
                 Err(_) if outcome_unknown && self.changes() => break Err(unknown()),
                 Err(AttemptError::Failed(error)) => break Err(error),
             }
@@ -179,8 +179,8 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
     }
 
     /// Makes another attempt at the current leader.
-    async fn retry(&mut self, tried: &Retry, pause: Duration) -> Result<Response, AttemptError> {
-        let shard = match tried.route {
+    async fn retry(&mut self, retry: &Retry, pause: Duration) -> Result<Response, AttemptError> {
+        let shard = match retry.reason {
             RetryReason::NotLeader(not_leader) => {
                 self.context.add_credentials(not_leader.credentials);
                 not_leader.shard
@@ -194,13 +194,13 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         sleep_until(next_try).await;
         let directory = self.app.directory()?;
         self.search.set_shard(shard);
-        let place = directory.find_leader(shard, &self.search.contacted, tried.hint);
-        let place = timeout_at(self.deadline, place).await.map_err(|_| leaderless())?;
-        match place.map_err(Error::from)? {
+        let leader = directory.find_leader(shard, &self.search.contacted, retry.hint);
+        let leader = timeout_at(self.deadline, leader).await.map_err(|_| leaderless())?;
+        match leader.map_err(Error::from)? {
             Leader::Local => {
                 let (app, request, deadline) = (self.app, self.request, self.deadline);
                 let here = pipeline::attempt(app, request, self.body, self.context, deadline).await;
-                here.map_err(|route| AttemptError::Retry(Retry::local(route)))
+                here.map_err(|reason| AttemptError::Retry(Retry::local(reason)))
             }
             Leader::Remote { node, term } => self.send(node, term, shard).await,
         }
@@ -248,15 +248,15 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             }, if !lines => Err(CallError::Unknown),
             () = gateway.wait_for_silence(peer) => Err(CallError::Unknown),
         };
-        let tried = |route, hint| Err(AttemptError::Retry(Retry { route, hint }));
+        let retry = |reason, hint| Err(AttemptError::Retry(Retry { reason, hint }));
         match replied.map(codec::reply) {
             Ok(Some(Reply::Answer(response))) => Ok(response),
             Ok(Some(Reply::NotLeader(reply))) => {
                 self.context.merge_reply(&reply);
-                tried(RetryReason::NotLeader(reply.not_leader), reply.hint)
+                retry(RetryReason::NotLeader(reply.not_leader), reply.hint)
             }
             Ok(Some(Reply::OutcomeUnknown(shard))) => {
-                tried(RetryReason::OutcomeUnknown(shard), None)
+                retry(RetryReason::OutcomeUnknown(shard), None)
             }
             Ok(None) => {
                 tracing::warn!(node = gateway.name_of(peer), "a node could not read a request");
@@ -267,12 +267,12 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
                 Err(Error::unavailable(message, Duration::from_secs(1)).into())
             }
             Err(CallError::Unreachable) => {
-                tried(RetryReason::NotLeader(NotLeader::to(shard)), None)
+                retry(RetryReason::NotLeader(NotLeader::to(shard)), None)
             }
             Err(CallError::Unknown) if !self.changes() => {
-                tried(RetryReason::NotLeader(NotLeader::to(shard)), None)
+                retry(RetryReason::NotLeader(NotLeader::to(shard)), None)
             }
-            Err(CallError::Unknown) => tried(RetryReason::OutcomeUnknown(shard), None),
+            Err(CallError::Unknown) => retry(RetryReason::OutcomeUnknown(shard), None),
         }
     }
 

@@ -39,7 +39,9 @@ pub fn nearest(
     one: Option<RateLimitStatus>,
     other: Option<RateLimitStatus>,
 ) -> Option<RateLimitStatus> {
-    let nearness = |shown: &RateLimitStatus| (shown.remaining, std::cmp::Reverse(shown.reset));
+    let nearness = |limit_status: &RateLimitStatus| {
+        (limit_status.remaining, std::cmp::Reverse(limit_status.reset))
+    };
     [one, other].into_iter().flatten().min_by_key(nearness)
 }
 
@@ -49,13 +51,13 @@ mod tests {
 
     #[test]
     fn the_limit_with_fewer_remaining_requests_is_reported() {
-        let shown =
+        let limit_status =
             |bucket, remaining, reset| RateLimitStatus { bucket, limit: 10, remaining, reset };
-        let (auth, reset) = (shown("auth", 9, 6), shown("password_reset", 2, 1200));
+        let (auth, reset) = (limit_status("auth", 9, 6), limit_status("password_reset", 2, 1200));
         assert_eq!(nearest(Some(auth), Some(reset)), Some(reset));
-        let spent = shown("auth", 1, 60);
+        let spent = limit_status("auth", 1, 60);
         assert_eq!(nearest(Some(spent), Some(reset)), Some(spent));
-        let even = shown("auth", 2, 60);
+        let even = limit_status("auth", 2, 60);
         assert_eq!(nearest(Some(even), Some(reset)), Some(reset));
         assert_eq!(nearest(None, Some(reset)), Some(reset));
         assert_eq!(nearest(Some(auth), None), Some(auth));

@@ -158,8 +158,8 @@ impl Limits {
     /// Returns the state of the `api` limit without counting a request.
     pub fn peek(&self, subject: &RateLimitSubject) -> Option<RateLimitStatus> {
         match self.own_meter(subject) {
-            Some(own) => own.map(|meter| self.shown("api", meter.level(&subject.api))),
-            None => self.api.as_ref().map(|meter| self.shown("api", meter.level(&subject.api))),
+            Some(own) => own.map(|meter| self.status("api", meter.level(&subject.api))),
+            None => self.api.as_ref().map(|meter| self.status("api", meter.level(&subject.api))),
         }
     }
 
@@ -179,10 +179,10 @@ impl Limits {
     ) -> (Option<RateLimitStatus>, Result<(), Error>) {
         let Some(meter) = meter else { return (None, Ok(())) };
         let taken = meter.take(key).map_err(|exhausted| Error::rate_limited(exhausted.0));
-        (Some(self.shown(bucket, meter.level(key))), taken)
+        (Some(self.status(bucket, meter.level(key))), taken)
     }
 
-    fn shown(&self, bucket: &'static str, level: Level) -> RateLimitStatus {
+    fn status(&self, bucket: &'static str, level: Level) -> RateLimitStatus {
         let full_at = self.ticks.now() + level.full_in;
         let reset = full_at.as_secs() + u64::from(full_at.subsec_nanos() > 0);
         RateLimitStatus { bucket, limit: level.limit, remaining: level.remaining, reset }
@@ -231,9 +231,9 @@ mod tests {
     fn each_tenant_and_each_client_has_its_own_bucket() {
         let (limits, _) = limits("1/min", "5/min");
         assert!(limits.take(Limit::Authentication, &subject(1, 1)).1.is_ok());
-        let (shown, refused) = limits.take(Limit::Authentication, &subject(1, 1));
+        let (status, refused) = limits.take(Limit::Authentication, &subject(1, 1));
         assert_eq!(refused.unwrap_err().code(), Code::RateLimitExceeded);
-        assert_eq!(shown.map(|shown| (shown.bucket, shown.remaining)), Some(("auth", 0)));
+        assert_eq!(status.map(|status| (status.bucket, status.remaining)), Some(("auth", 0)));
         assert!(limits.take(Limit::Authentication, &subject(1, 2)).1.is_ok());
         assert!(limits.take(Limit::Authentication, &subject(2, 1)).1.is_ok());
         assert!(limits.take(Limit::Api, &subject(1, 1)).1.is_ok());
@@ -245,15 +245,15 @@ mod tests {
         let takes = |tenant, client| limits.take(Limit::Authentication, &subject(tenant, client));
         for tenant in 1..=3 {
             for left in [1, 0] {
-                let (shown, taken) = takes(tenant, 1);
+                let (status, taken) = takes(tenant, 1);
                 assert!(taken.is_ok());
-                assert_eq!(shown.map(|shown| (shown.limit, shown.remaining)), Some((2, left)));
+                assert_eq!(status.map(|status| (status.limit, status.remaining)), Some((2, left)));
             }
             assert!(takes(tenant, 1).1.is_err(), "refused by the tenant's own limit");
         }
-        let (shown, refused) = takes(4, 1);
+        let (status, refused) = takes(4, 1);
         assert_eq!(refused.unwrap_err().code(), Code::RateLimitExceeded);
-        assert_eq!(shown.map(|shown| (shown.limit, shown.remaining)), Some((6, 0)));
+        assert_eq!(status.map(|status| (status.limit, status.remaining)), Some((6, 0)));
         assert!(takes(4, 2).1.is_ok());
     }
 
@@ -261,22 +261,22 @@ mod tests {
     fn reset_is_the_time_at_which_the_limit_is_full() {
         let (limits, advance) = limits("10/min", "5/min");
         let now = limits.ticks.now().as_secs();
-        let (shown, _) = limits.take(Limit::Api, &subject(1, 1));
+        let (status, _) = limits.take(Limit::Api, &subject(1, 1));
         assert_eq!(
-            shown,
+            status,
             Some(RateLimitStatus { bucket: "api", limit: 5, remaining: 4, reset: now + 12 })
         );
         advance(Duration::from_millis(500));
-        let (shown, _) = limits.take(Limit::Api, &subject(1, 1));
-        assert_eq!(shown.map(|shown| shown.reset), Some(now + 24));
+        let (status, _) = limits.take(Limit::Api, &subject(1, 1));
+        assert_eq!(status.map(|status| status.reset), Some(now + 24));
     }
 
     #[test]
     fn a_disabled_limit_has_no_headers_and_rejects_nothing() {
         let (limits, _) = limits("0", "0");
         for _ in 0..100 {
-            let (shown, taken) = limits.take(Limit::Authentication, &subject(1, 1));
-            assert!(shown.is_none() && taken.is_ok());
+            let (status, taken) = limits.take(Limit::Authentication, &subject(1, 1));
+            assert!(status.is_none() && taken.is_ok());
         }
         assert_eq!(limits.peek(&subject(1, 1)), None);
     }
@@ -287,9 +287,9 @@ mod tests {
         let own = RateLimitSubject { api_rate: Some("3/min".parse().unwrap()), ..subject(1, 1) };
         let unlimited = RateLimitSubject { api_rate: Some(Rate::OFF), ..subject(1, 2) };
         for left in [2, 1, 0] {
-            let (shown, taken) = limits.take(Limit::Api, &own);
+            let (status, taken) = limits.take(Limit::Api, &own);
             assert!(taken.is_ok());
-            assert_eq!(shown.map(|shown| (shown.limit, shown.remaining)), Some((3, left)));
+            assert_eq!(status.map(|status| (status.limit, status.remaining)), Some((3, left)));
         }
         assert!(limits.take(Limit::Api, &own).1.is_err());
         assert!((0..50).all(|_| limits.take(Limit::Api, &unlimited).1.is_ok()));
@@ -302,14 +302,14 @@ mod tests {
         for number in [1, 2] {
             let directory = RateLimitSubject { api: organization(number), ..subject(1, 1) };
             for left in [2, 1, 0] {
-                let (shown, taken) = limits.take(Limit::Scim, &directory);
+                let (status, taken) = limits.take(Limit::Scim, &directory);
                 assert!(taken.is_ok());
-                let shown = shown.map(|shown| (shown.bucket, shown.remaining));
-                assert_eq!(shown, Some(("scim", left)));
+                let status = status.map(|status| (status.bucket, status.remaining));
+                assert_eq!(status, Some(("scim", left)));
             }
             assert!(limits.take(Limit::Scim, &directory).1.is_err());
         }
-        let (shown, _) = limits.take(Limit::Scim, &subject(1, 1));
-        assert_eq!(shown.map(|shown| (shown.bucket, shown.remaining)), Some(("api", 0)));
+        let (status, _) = limits.take(Limit::Scim, &subject(1, 1));
+        assert_eq!(status.map(|status| (status.bucket, status.remaining)), Some(("api", 0)));
     }
 }

@@ -92,8 +92,8 @@ fn url(path: &str, operation: &Value) -> Value {
     };
     let parts: Vec<_> = path.trim_start_matches('/').split('/').map(part).collect();
     let parameters = operation["parameters"].as_array().into_iter().flatten();
-    let of = |place: &'static str| {
-        parameters.clone().filter(move |parameter| parameter["in"] == place).map(|parameter| {
+    let of = |location: &'static str| {
+        parameters.clone().filter(move |parameter| parameter["in"] == location).map(|parameter| {
             let described = json!({
                 "key": parameter["name"],
                 "value": "",

@@ -52,21 +52,21 @@ pub fn theme(colour: Colour) -> String {
 
 struct Asset {
     path: String,
-    lasting: Document,
+    immutable: Document,
     /// Same content without permanent caching. It serves requests with the file name of another
     /// version during a rolling upgrade.
-    passing: Document,
+    fallback: Document,
 }
 
 impl Asset {
     fn new(extension: &str, content_type: &'static str, text: &'static str) -> Self {
         let document = || Document::new(content_type, Bytes::from_static(text.as_bytes()));
         let path = format!("/ui/assets/pages-{}.{extension}", document().tag());
-        Self { path, lasting: document().immutable(), passing: document() }
+        Self { path, immutable: document().immutable(), fallback: document() }
     }
 
     fn named(&self, file: &str) -> &Document {
-        if self.path.ends_with(&format!("/{file}")) { &self.lasting } else { &self.passing }
+        if self.path.ends_with(&format!("/{file}")) { &self.immutable } else { &self.fallback }
     }
 }
 

@@ -94,8 +94,8 @@ impl HostedFlow {
     /// Returns the redirect URL of the application with the code and `state`.
     pub fn end(&self, code: &Secret) -> Option<String> {
         let state = self.state.iter().map(|state| ("state", state.as_str()));
-        let told = [("code", code.expose())].into_iter().chain(state);
-        Some(self.redirect.as_ref()?.with_parameters(told))
+        let parameters = [("code", code.expose())].into_iter().chain(state);
+        Some(self.redirect.as_ref()?.with_parameters(parameters))
     }
 
     /// Returns the parameters of the flow for a mailed link.

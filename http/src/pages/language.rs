@@ -41,12 +41,12 @@ impl Language {
     /// Selects the language of a visitor. The order is the visitor's choice, the browser's
     /// preference, the tenant's default, English.
     pub fn of(chosen: Option<Self>, headers: &HeaderMap, locale: &str) -> Self {
-        let asked = || Self::asked_for(headers);
-        chosen.or_else(asked).or_else(|| Self::of_tag(locale)).unwrap_or(Self::English)
+        let requested = || Self::from_headers(headers);
+        chosen.or_else(requested).or_else(|| Self::of_tag(locale)).unwrap_or(Self::English)
     }
 
     /// Returns the supported language that the browser prefers (RFC 9110 §12.5.4).
-    fn asked_for(headers: &HeaderMap) -> Option<Self> {
+    fn from_headers(headers: &HeaderMap) -> Option<Self> {
         let lines = headers.get_all(ACCEPT_LANGUAGE).iter().filter_map(|line| line.to_str().ok());
         let mut best = None;
         for range in lines.flat_map(|line| line.split(',')) {
@@ -68,13 +68,13 @@ mod tests {
 
     use super::*;
 
-    fn asking(text: &'static str) -> HeaderMap {
+    fn headers_with(text: &'static str) -> HeaderMap {
         HeaderMap::from_iter([(ACCEPT_LANGUAGE, HeaderValue::from_static(text))])
     }
 
     #[test]
     fn the_language_is_chosen_by_visitor_then_browser_then_tenant() {
-        let of = |chosen, asked, locale| Language::of(chosen, &asking(asked), locale);
+        let of = |chosen, requested, locale| Language::of(chosen, &headers_with(requested), locale);
         assert_eq!(of(Some(Language::English), "es", "es"), Language::English);
         assert_eq!(of(None, "es-MX,es;q=0.9,en;q=0.8", "en"), Language::Spanish);
         assert_eq!(of(None, "de, en;q=0.3, es;q=0.7", "en"), Language::Spanish);

@@ -6,7 +6,7 @@ use janua_storage::secret::{Purpose, Secret};
 
 use super::form::Form;
 use super::hosted_flow::parameter;
-use super::mailed::{AddressForm, AskAddress, Confirm, TokenForm, incomplete};
+use super::mailed::{AddressForm, AddressPage, Confirm, TokenForm, incomplete};
 use super::page::Page;
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
@@ -39,7 +39,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
             let page = Page::of_token(&call, &Secret::given(&token), Purpose::MagicLink).await?;
             confirm(&page, StatusCode::OK, &token)
         }
-        None => ask(&Page::of(&call, PATH).await?, StatusCode::OK, ""),
+        None => show_address_form(&Page::of(&call, PATH).await?, StatusCode::OK, ""),
     }
 }
 
@@ -49,7 +49,7 @@ async fn send(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
         Ok(()) => page.go_to("/ui/done/mail-sent").map(Raw),
         Err(error) => {
             let status = page.add_error(error)?;
-            ask(&page, status, &form.email)
+            show_address_form(&page, status, &form.email)
         }
     }
 }
@@ -81,9 +81,9 @@ async fn follow(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
     }
 }
 
-fn ask(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
+fn show_address_form(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
     let t = page.frame.t;
-    let ask = AskAddress {
+    let template = AddressPage {
         page: &page.frame,
         title: t.magic_link_title,
         lead: t.magic_link_lead,
@@ -91,7 +91,7 @@ fn ask(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
         submit: t.magic_link_send,
         email,
     };
-    page.show(status, &ask)
+    page.show(status, &template)
 }
 
 fn confirm(page: &Page, status: StatusCode, token: &str) -> Result<Raw, Error> {

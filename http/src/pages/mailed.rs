@@ -16,7 +16,7 @@ use crate::output::Raw;
 /// Page with a form for the address that receives a link.
 #[derive(Template)]
 #[template(path = "address.html")]
-pub struct AskAddress<'a> {
+pub struct AddressPage<'a> {
     /// Common template data.
     pub page: &'a Frame,
     /// The heading.

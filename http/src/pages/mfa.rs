@@ -180,8 +180,8 @@ async fn begin(
 ) -> Result<Data<RequestOptions>, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
     let pending = Pending::of(&call).ok_or_else(Error::invalid_token)?;
-    let asked = PasskeyOwner::SecondFactor(pending.token);
-    Ok(Data(page.owner.begin_passkey_login(&call.context(), asked).await?.into()))
+    let owner = PasskeyOwner::SecondFactor(pending.token);
+    Ok(Data(page.owner.begin_passkey_login(&call.context(), owner).await?.into()))
 }
 
 async fn render(

@@ -34,7 +34,7 @@ const FORM_TTL: u64 = 12 * 3600;
 
 /// Steps of a browser that a mailed link can identify: it requested the link, or it registered the
 /// account.
-const ASKED: &str = "asked";
+const REQUEST_MARK: &str = "asked";
 const REGISTERED: &str = "registered";
 
 /// A hosted page that responds to a request.
@@ -64,8 +64,8 @@ impl Page {
     pub async fn of_token(call: &Call, token: &Secret, purpose: Purpose) -> Result<Self, Error> {
         let mut page = Self::of_secret(call, token, purpose, &call.query).await?;
         let mark = parameter(&call.query, "browser");
-        let asked_here = mark.is_some_and(|mark| page.has_mark(ASKED, &mark));
-        if !asked_here {
+        let is_requested_here = mark.is_some_and(|mark| page.has_mark(REQUEST_MARK, &mark));
+        if !is_requested_here {
             page.frame.flow = std::mem::take(&mut page.frame.flow).for_other_browser();
         }
         Ok(page)
@@ -152,7 +152,8 @@ impl Page {
     /// Returns the parameters of the flow for a mailed link, with the marker of this browser.
     pub fn post_login_redirect(&self) -> PostLoginRedirect {
         let flow = &self.frame.flow;
-        let mark = flow.expects_response().then(|| form::mark(ASKED, &self.frame.form_token));
+        let mark =
+            flow.expects_response().then(|| form::mark(REQUEST_MARK, &self.frame.form_token));
         PostLoginRedirect { browser: mark, ..flow.post_login_redirect() }
     }
 

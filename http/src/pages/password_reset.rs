@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 use super::form::Form;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
-use super::mailed::{AddressForm, AskAddress, incomplete};
+use super::mailed::{AddressForm, AddressPage, incomplete};
 use super::page::Page;
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
@@ -58,7 +58,7 @@ pub struct ResetForm {
 }
 
 async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
-    ask(&Page::of(&call, FORGOT).await?, StatusCode::OK, "")
+    show_address_form(&Page::of(&call, FORGOT).await?, StatusCode::OK, "")
 }
 
 async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
@@ -67,7 +67,7 @@ async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error>
         Ok(()) => page.go_to("/ui/done/mail-sent").map(Raw),
         Err(error) => {
             let status = page.add_error(error)?;
-            ask(&page, status, &form.email)
+            show_address_form(&page, status, &form.email)
         }
     }
 }
@@ -104,9 +104,9 @@ async fn set(page: &Page, call: &Call, form: &ResetForm) -> Result<(), Error> {
     Ok(())
 }
 
-fn ask(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
+fn show_address_form(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
     let t = page.frame.t;
-    let ask = AskAddress {
+    let template = AddressPage {
         page: &page.frame,
         title: t.forgot_title,
         lead: t.forgot_lead,
@@ -114,7 +114,7 @@ fn ask(page: &Page, status: StatusCode, email: &str) -> Result<Raw, Error> {
         submit: t.forgot_send,
         email,
     };
-    page.show(status, &ask)
+    page.show(status, &template)
 }
 
 fn render(page: &Page, status: StatusCode, token: &str) -> Result<Raw, Error> {

@@ -41,13 +41,13 @@ async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     page.frame.path = None;
     let session = page.session(&call).await?;
-    let shown = match &session {
+    let holder = match &session {
         _ if page.was_registered_here(&form.registered) => TokenHolder::Registration,
         Some(caller) => TokenHolder::Session(caller),
         None => TokenHolder::Nothing,
     };
     let token = Secret::given(&form.token);
-    match page.owner.confirm_email(&call.context(), &token, shown).await {
+    match page.owner.confirm_email(&call.context(), &token, holder).await {
         Ok(Confirmation::Verified) => page.go_to("/ui/done/verified").map(Raw),
         Ok(Confirmation::Changed) => page.go_to("/ui/done/address-changed").map(Raw),
         Ok(Confirmation::Restored) => page.go_to("/ui/done/address-restored").map(Raw),

@@ -5,7 +5,7 @@ use http::request::Builder;
 use http::{Method, Request};
 use serde_json::{Value, json};
 
-use crate::support::{Answer, ask};
+use crate::support::{Answer, send};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 const TOOL: &str = "Admin-Tool/1.0";
@@ -21,7 +21,7 @@ impl TestServer {
     async fn by_key(&self, key: &str, method: Method, path: &str, body: Value) -> Answer {
         let request = request(method, path).header("x-api-key", key);
         if body.is_null() {
-            return ask(&self.app, request, "").await;
+            return send(&self.app, request, "").await;
         }
         self.send(request, &body).await
     }
@@ -81,7 +81,7 @@ async fn a_rotation_that_is_sent_again_with_its_idempotency_key_gives_the_same_s
     let (path, old) = server.new_key(body).await;
     let rotate = async || {
         let request = request(Method::POST, &format!("{path}/rotate")).header("x-api-key", &old);
-        ask(&server.app, request.header("idempotency-key", "0b7ad0fc"), "").await
+        send(&server.app, request.header("idempotency-key", "0b7ad0fc"), "").await
     };
     let first = rotate().await;
     assert_eq!(first.status, 200, "{first:?}");
@@ -130,7 +130,7 @@ async fn an_export_shows_nothing_of_administrators_and_other_users() {
             }
             let request = request(method, &format!("{user}{path}")).header(*header, credential);
             let request = request.header("content-type", "application/json");
-            let done = ask(&server.app, request, body).await;
+            let done = send(&server.app, request, body).await;
             assert_eq!(done.status, 200, "{done:?}");
         }
     }

@@ -4,7 +4,7 @@ use http::Request;
 use http::request::Builder;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, ask};
+use crate::support::{Answer, send};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 impl TestServer {
@@ -59,7 +59,7 @@ async fn origins_of_web_views_are_accepted_and_wildcards_rejected() {
     assert_eq!(server.set(json!({ "allowedOrigins": origins })).await.status, 200);
     for origin in origins {
         let me = Request::get("/users/me").header("origin", origin);
-        let answer = ask(&server.app, me, "").await;
+        let answer = send(&server.app, me, "").await;
         assert_eq!(answer.header("access-control-allow-origin"), origin);
     }
     for origin in ["https://*.example.com", "https://a.example/", "null", "localhost"] {
@@ -78,13 +78,13 @@ async fn a_preflight_allows_the_headers_that_it_announces() {
             .header("access-control-request-method", "POST")
             .header("access-control-request-headers", "content-type,sentry-trace, baggage,b@d")
     };
-    let allowed = ask(&server.app, preflight("https://app.example"), "").await;
+    let allowed = send(&server.app, preflight("https://app.example"), "").await;
     let names = allowed.header("access-control-allow-headers").to_owned();
     for name in ["content-type", "sentry-trace", "baggage", "x-api-key"] {
         assert_eq!(names.split(", ").filter(|known| *known == name).count(), 1, "{names}");
     }
     assert!(!names.contains("b@d"), "{names}");
-    let foreign = ask(&server.app, preflight("https://evil.example"), "").await;
+    let foreign = send(&server.app, preflight("https://evil.example"), "").await;
     assert_eq!(foreign.header("access-control-allow-headers"), "");
 }
 
@@ -172,13 +172,13 @@ async fn a_new_address_is_confirmed_by_its_reader_and_the_old_one_can_undo_it() 
     let (subject, undo) = server.mail_to("old@example.com").await;
     assert!(subject.contains("changed"), "{subject}");
     let page = format!("/ui/verify?token={undo}&change=undo");
-    let page = ask(&server.app, Request::get(page).header("accept", "text/html"), "").await;
+    let page = send(&server.app, Request::get(page).header("accept", "text/html"), "").await;
     assert!(String::from_utf8_lossy(&page.body).contains("Undo the change"), "{page:?}");
     let undone = server.post("/auth/verify-email", json!({ "token": undo })).await;
     assert_eq!(undone.status, 200, "{undone:?}");
     server.get("/users/me", &access).await.expect_error(401, "session_revoked");
     let old = bearing(Request::get("/users?email=old@example.com"), &server.operator);
-    let found = ask(&server.app, old, "").await.json();
+    let found = send(&server.app, old, "").await.json();
     assert_eq!(found["data"]["totalCount"], 1, "{found}");
 }
 
@@ -196,11 +196,11 @@ async fn a_bearer_token_is_enough_to_log_out() {
     let server = TestServer::new().await;
     let access = token(&server.register("a@example.com").await);
     let log_out = || bearing(Request::post("/auth/logout"), &access);
-    let ended = ask(&server.app, log_out(), "").await;
+    let ended = send(&server.app, log_out(), "").await;
     assert_eq!(ended.status, 200, "{ended:?}");
     server.get("/users/me", &access).await.expect_error(401, "session_revoked");
-    ask(&server.app, log_out(), "").await.expect_error(401, "session_revoked");
-    let nothing = ask(&server.app, Request::post("/auth/logout"), "").await;
+    send(&server.app, log_out(), "").await.expect_error(401, "session_revoked");
+    let nothing = send(&server.app, Request::post("/auth/logout"), "").await;
     nothing.expect_error(400, "validation_error");
     let other = server.log_in("a@example.com").await;
     let body = json!({ "refreshToken": other["session"]["refreshToken"] });
@@ -236,7 +236,7 @@ async fn addresses_are_trimmed_and_shown_in_unicode() {
         "email=m%C3%BCller@xn--exmple-cua.org",
     ] {
         let request = bearing(Request::get(format!("/users?{query}")), &server.operator);
-        let found = ask(&server.app, request, "").await.json();
+        let found = send(&server.app, request, "").await.json();
         assert_eq!(found["data"]["users"][0]["email"], address, "{query}: {found}");
     }
 }
@@ -249,10 +249,10 @@ async fn what_a_page_says_about_passwords_is_what_counts() {
         let body = json!({ "email": format!("a{at}@example.com"), "password": password });
         assert_eq!(server.post("/auth/register", body).await.status, 201, "{password}");
     }
-    let page = ask(&server.app, Request::get("/ui/sign-up"), "").await;
+    let page = send(&server.app, Request::get("/ui/sign-up"), "").await;
     assert!(String::from_utf8_lossy(&page.body).contains("At least 8 characters"));
     server.set(json!({ "passwords": { "minScore": 3 } })).await;
-    let page = ask(&server.app, Request::get("/ui/sign-up"), "").await;
+    let page = send(&server.app, Request::get("/ui/sign-up"), "").await;
     assert!(String::from_utf8_lossy(&page.body).contains("At least 9 characters"));
     for (password, status) in [("kq7vz2mx", 422), ("kq7vz2mx9", 201)] {
         let body = json!({ "email": "b@example.com", "password": password });
@@ -283,7 +283,7 @@ async fn a_repeated_logout_succeeds() {
     let access = token(&server.register("user@example.com").await);
     for (key, status) in [("one", 200), ("one", 200), ("two", 401)] {
         let log_out = bearing(Request::post("/auth/logout"), &access);
-        let answer = ask(&server.app, log_out.header("idempotency-key", key), "").await;
+        let answer = send(&server.app, log_out.header("idempotency-key", key), "").await;
         assert_eq!(answer.status, status, "{answer:?}");
     }
 }
@@ -327,7 +327,7 @@ async fn a_removed_member_reads_no_user_through_a_repeated_request() {
     assert_eq!(provision().await.status, 201);
     let path = format!("{members}/{}", bob["user"]["id"].as_str().unwrap());
     let remove = bearing(Request::delete(path), &server.operator);
-    assert_eq!(ask(&server.app, remove, "").await.status, 200);
+    assert_eq!(send(&server.app, remove, "").await.status, 200);
     assert_eq!(provision().await.status, 404);
 }
 
@@ -363,7 +363,7 @@ async fn a_login_at_a_built_in_provider_starts_without_a_request_to_it() {
         ("github", "https://github.com/login/oauth/authorize?"),
     ] {
         let path = format!("/auth/oauth/{name}?redirect_uri={page}");
-        let started = ask(&server.app, Request::get(path), "").await;
+        let started = send(&server.app, Request::get(path), "").await;
         assert_eq!(started.status, 302, "{started:?}");
         assert!(started.header("location").starts_with(endpoint), "{started:?}");
     }

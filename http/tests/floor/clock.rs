@@ -10,7 +10,7 @@ use janua_storage::node_clock::NodeClock;
 use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
-use crate::support::ask;
+use crate::support::send;
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 const START: u64 = 1_736_937_000_000;
@@ -96,7 +96,7 @@ async fn sensitive_changes_on_pages_require_a_recent_login() {
     let post = async |path: &str, fields: &str| {
         let request = Request::post(path).header("cookie", &cookies);
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        let answer = ask(&server.app, request, &format!("formToken=f&{fields}")).await;
+        let answer = send(&server.app, request, &format!("formToken=f&{fields}")).await;
         answer.header("location").to_owned()
     };
     let provider = json!({ "clientId": "a", "clientSecret": "b", "enabled": true });
@@ -111,7 +111,7 @@ async fn sensitive_changes_on_pages_require_a_recent_login() {
     let link = post("/ui/link?provider=github", "").await;
     assert_eq!(link, "/ui/sign-in?provider=github&return_page=%2Fui%2Flink");
     assert_eq!(post("/ui/profile", "action=save&firstName=A").await, "/ui/profile?done=saved");
-    let page = ask(&server.app, Request::get(again), "").await;
+    let page = send(&server.app, Request::get(again), "").await;
     assert!(String::from_utf8_lossy(&page.body).contains("For your safety, sign in again."));
     let login = format!("email=alice%40example.com&password={PASSWORD}");
     assert_eq!(post(again, &login).await, "/ui/profile");

@@ -40,10 +40,10 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
-use crate::support::{Answer, ask, services};
+use crate::support::{Answer, send, services};
 use crate::test_server::{PASSWORD, bearing, token};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_LIMIT: Duration = Duration::from_secs(60);
 const SHARDS: u16 = 2;
 
 /// A node whose HTTP layer accepts requests. Its directory may not be open yet.
@@ -164,7 +164,7 @@ impl Cluster {
                 sleep(Duration::from_millis(1)).await;
             }
         };
-        timeout(PATIENCE, found).await.expect("a leader")
+        timeout(WAIT_LIMIT, found).await.expect("a leader")
     }
 
     /// Transfers the leadership of a shard to another node and back at once. Actors of the first
@@ -184,7 +184,7 @@ impl Cluster {
 
 async fn post(app: &Arc<App>, path: &str, body: Value) -> Answer {
     let request = Request::post(path).header("content-type", "application/json");
-    ask(app, request, &body.to_string()).await
+    send(app, request, &body.to_string()).await
 }
 
 /// Concurrent requests of several clients.
@@ -223,10 +223,10 @@ async fn use_every_node(apps: Vec<Arc<App>>, email: String, traffic: Traffic) {
     while !traffic.is_over.load(Ordering::Relaxed) {
         let session = expect(200, post(next(), "/auth/login", user.clone()).await);
         let me = || bearing(Request::get("/users/me"), &token(&session));
-        expect(200, ask(next(), me(), "").await);
+        expect(200, send(next(), me(), "").await);
         let change = bearing(Request::put("/users/me"), &token(&session));
         let change = change.header("content-type", "application/json");
-        expect(200, ask(next(), change, r#"{"firstName":"Ada"}"#).await);
+        expect(200, send(next(), change, r#"{"firstName":"Ada"}"#).await);
         let refresh = json!({ "refreshToken": session["session"]["refreshToken"] });
         expect(200, post(next(), "/auth/refresh", refresh).await);
     }

@@ -4,7 +4,7 @@ use http::Request;
 use http::request::Builder;
 use serde_json::json;
 
-use crate::support::{Answer, ask};
+use crate::support::{Answer, send};
 use crate::test_server::{PASSWORD, TestServer, bearing};
 
 const PAGE: &str = "https://app.example";
@@ -50,14 +50,14 @@ async fn tenant_allows(server: &TestServer, id: &str, origins: serde_json::Value
 async fn pages_of_allowed_origins_read_the_answers() {
     let server = TestServer::new().await;
     allow_origins(&server, json!([PAGE])).await;
-    let allowed = ask(&server.app, preflight(PAGE, "authorization"), "").await;
+    let allowed = send(&server.app, preflight(PAGE, "authorization"), "").await;
     expect_preflight(&allowed, PAGE);
     assert_eq!(allowed.header("access-control-allow-credentials"), "true");
     assert!(allowed.header("access-control-allow-headers").contains("authorization"));
     assert!(allowed.header("vary").contains("origin"));
-    let foreign = ask(&server.app, preflight("https://evil.example", "content-type"), "").await;
+    let foreign = send(&server.app, preflight("https://evil.example", "content-type"), "").await;
     expect_no_cors_headers(&foreign);
-    let refused = ask(&server.app, from(Request::get("/users/me"), PAGE), "").await;
+    let refused = send(&server.app, from(Request::get("/users/me"), PAGE), "").await;
     refused.expect_error(401, "authentication_required");
     assert_eq!(refused.header("access-control-allow-origin"), PAGE);
     assert!(refused.header("access-control-expose-headers").contains("x-ratelimit-reset"));
@@ -68,17 +68,17 @@ async fn without_a_default_tenant_every_preflight_is_accepted() {
     let server = TestServer::with(|settings| settings.default_tenant = None).await;
     allow_origins(&server, json!([PAGE])).await;
     for origin in [PAGE, "https://evil.example"] {
-        let asked = ask(&server.app, preflight(origin, "content-type, X-API-Key"), "").await;
+        let asked = send(&server.app, preflight(origin, "content-type, X-API-Key"), "").await;
         expect_preflight(&asked, origin);
         assert_eq!(asked.header("access-control-allow-credentials"), "");
     }
     let call = |origin| {
         from(Request::get("/users/me"), origin).header("x-api-key", server.publishable.as_str())
     };
-    let page = ask(&server.app, call(PAGE), "").await;
+    let page = send(&server.app, call(PAGE), "").await;
     assert_eq!(page.header("access-control-allow-origin"), PAGE);
-    expect_no_cors_headers(&ask(&server.app, call("https://evil.example"), "").await);
-    let nameless = ask(&server.app, from(Request::get("/users/me"), PAGE), "").await;
+    expect_no_cors_headers(&send(&server.app, call("https://evil.example"), "").await);
+    let nameless = send(&server.app, from(Request::get("/users/me"), PAGE), "").await;
     expect_no_cors_headers(&nameless);
 }
 
@@ -87,15 +87,15 @@ async fn a_preflight_with_a_tenant_header_ignores_the_default_tenant() {
     let server = TestServer::new().await;
     allow_origins(&server, json!([PAGE])).await;
     for headers in ["x-api-key", "content-type,X-Tenant-ID", "authorization"] {
-        let asked = ask(&server.app, preflight("https://other.example", headers), "").await;
+        let asked = send(&server.app, preflight("https://other.example", headers), "").await;
         expect_preflight(&asked, "https://other.example");
         assert_eq!(asked.header("access-control-allow-credentials"), "");
     }
     let named = preflight("https://other.example", "x-api-key").header("x-tenant-id", "default");
-    expect_no_cors_headers(&ask(&server.app, named, "").await);
+    expect_no_cors_headers(&send(&server.app, named, "").await);
     let call = from(Request::get("/users/me"), "https://other.example");
     let call = call.header("x-api-key", server.publishable.as_str());
-    expect_no_cors_headers(&ask(&server.app, call, "").await);
+    expect_no_cors_headers(&send(&server.app, call, "").await);
 }
 
 /// Creates a second tenant with the origin `https://acme.example` and one user. Returns the data of
@@ -123,11 +123,11 @@ async fn a_token_in_a_body_names_the_tenant_whose_pages_may_read() {
             .header("access-control-request-headers", "content-type")
     };
     for path in ["/auth/refresh", "/auth/logout", "/auth/oauth/exchange", "/auth/login/mfa"] {
-        let asked = ask(&server.app, asks(path), "").await;
+        let asked = send(&server.app, asks(path), "").await;
         assert_eq!(asked.header("access-control-allow-origin"), "https://acme.example", "{path}");
         assert_eq!(asked.header("access-control-allow-credentials"), "", "{path}");
     }
-    expect_no_cors_headers(&ask(&server.app, asks("/auth/login"), "").await);
+    expect_no_cors_headers(&send(&server.app, asks("/auth/login"), "").await);
     let body = json!({ "refreshToken": session["refreshToken"] });
     let refresh = |origin| from(Request::post("/auth/refresh"), origin);
     let foreign = server.send(refresh(PAGE), &body).await;
@@ -137,7 +137,7 @@ async fn a_token_in_a_body_names_the_tenant_whose_pages_may_read() {
     assert_eq!(own.header("access-control-allow-origin"), "https://acme.example");
     let token = session["accessToken"].as_str().unwrap();
     let me = from(Request::get("/users/me"), "https://acme.example");
-    let me = ask(&server.app, bearing(me, token), "").await;
+    let me = send(&server.app, bearing(me, token), "").await;
     assert_eq!(me.header("access-control-allow-origin"), "https://acme.example");
 }
 
@@ -147,7 +147,7 @@ async fn every_page_may_read_the_public_keys_of_a_tenant() {
     allow_origins(&server, json!([PAGE])).await;
     let path = "/tenants/default/.well-known/jwks.json";
     for request in [Request::get(path), from(Request::get(path), "https://any.example")] {
-        let keys = ask(&server.app, request, "").await;
+        let keys = send(&server.app, request, "").await;
         assert_eq!(keys.header("access-control-allow-origin"), "*");
         assert_eq!(keys.header("access-control-allow-credentials"), "");
     }
@@ -157,10 +157,10 @@ async fn every_page_may_read_the_public_keys_of_a_tenant() {
 async fn no_other_origin_may_read_hosted_pages() {
     let server = TestServer::new().await;
     allow_origins(&server, json!([PAGE])).await;
-    let page = ask(&server.app, from(Request::get("/ui/sign-in"), PAGE), "").await;
+    let page = send(&server.app, from(Request::get("/ui/sign-in"), PAGE), "").await;
     assert_eq!(page.status, 200);
     expect_no_cors_headers(&page);
     let asks = from(Request::options("/ui/sign-in"), PAGE);
     let asks = asks.header("access-control-request-method", "POST");
-    expect_no_cors_headers(&ask(&server.app, asks, "").await);
+    expect_no_cors_headers(&send(&server.app, asks, "").await);
 }

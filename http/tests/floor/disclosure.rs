@@ -4,7 +4,7 @@ use http::Request;
 use http::request::Builder;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, ask};
+use crate::support::{Answer, send};
 use crate::test_server::{PASSWORD, TestServer, bearing};
 
 const ACME: &str = "https://acme.example";
@@ -64,7 +64,7 @@ fn invented(number: &str) -> Vec<(Builder, Value)> {
 }
 
 /// Returns a response without the parts that differ between requests.
-fn told(answer: &Answer, number: &str) -> (u16, String, Vec<(String, String)>) {
+fn observable(answer: &Answer, number: &str) -> (u16, String, Vec<(String, String)>) {
     let changing = ["x-request-id", "x-ratelimit-remaining", "x-ratelimit-reset"];
     let headers = answer.headers.iter().filter(|(name, _)| !changing.contains(&name.as_str()));
     let headers = headers.map(|(name, value)| (name.to_string(), format!("{value:?}")));
@@ -78,7 +78,7 @@ async fn asks_with_invented_secrets(server: &TestServer) {
         let path = known.uri_ref().unwrap().to_string();
         let known = server.send(known.header("origin", ACME), &body).await;
         let unknown = server.send(unknown.header("origin", ACME), &other).await;
-        assert_eq!(told(&known, &number), told(&unknown, "zz"), "{path}");
+        assert_eq!(observable(&known, &number), observable(&unknown, "zz"), "{path}");
         assert!(!String::from_utf8_lossy(&known.body).contains("Acme"), "{path}");
     }
 }
@@ -99,7 +99,7 @@ async fn an_invented_api_key_does_not_select_the_cors_rules_of_a_tenant() {
     let server = TestServer::with(|settings| settings.default_tenant = None).await;
     let key = format!("jpk_{}_{}", create_acme(&server).await, "x".repeat(43));
     let request = Request::get("/auth/oauth/providers").header("x-api-key", key);
-    let refused = ask(&server.app, request.header("origin", ACME), "").await;
+    let refused = send(&server.app, request.header("origin", ACME), "").await;
     refused.expect_error(401, "invalid_token");
     assert_eq!(refused.header("access-control-allow-origin"), "");
 }
@@ -117,7 +117,7 @@ async fn a_mailed_link_opens_the_page_of_its_tenant() {
     let broken = path.replace("rst_", "rst_1_");
     // The token alone identifies the tenant. So does the tenant's name if the token is unknown.
     for path in [path, token, &broken] {
-        let page = ask(&server.app, Request::get(format!("/ui/{path}")), "").await;
+        let page = send(&server.app, Request::get(format!("/ui/{path}")), "").await;
         assert!(String::from_utf8_lossy(&page.body).contains("Acme"), "{path}");
     }
 }

@@ -7,11 +7,11 @@ use http::{Method, Request};
 use janua_http::endpoint::{Access, Endpoint};
 use serde_json::{Map, Value, json};
 
-use crate::support::ask;
+use crate::support::send;
 use crate::test_server::{TestServer, bearing, token};
 
 async fn openapi(server: &TestServer) -> Value {
-    ask(&server.app, Request::get("/openapi.json"), "").await.json()
+    send(&server.app, Request::get("/openapi.json"), "").await.json()
 }
 
 /// Visits every object of a document, with its key.
@@ -66,13 +66,13 @@ async fn every_successful_response_has_a_documented_content() {
     for endpoint in server.app.endpoints() {
         let operation = &document["paths"][endpoint.path][endpoint.method.as_str().to_lowercase()];
         let responses = operation["responses"].as_object().unwrap();
-        let is_yes = |(status, _): &(&String, &Value)| status.starts_with(['2', '3']);
-        let (status, yes) = responses.iter().find(is_yes).unwrap();
+        let is_success = |(status, _): &(&String, &Value)| status.starts_with(['2', '3']);
+        let (status, success) = responses.iter().find(is_success).unwrap();
         if status.starts_with('3') || *status == "204" {
             // A redirect has no content of its own.
             continue;
         }
-        let content = yes["content"].as_object().into_iter().flatten();
+        let content = success["content"].as_object().into_iter().flatten();
         let schemas: Vec<_> = content.map(|(_, content)| &content["schema"]).collect();
         assert!(!schemas.is_empty(), "{} {}", endpoint.method, endpoint.path);
         assert!(schemas.iter().all(|schema| schema.is_object()), "{operation}");
@@ -86,7 +86,7 @@ async fn every_redirect_to_the_login_page_is_documented() {
     let needs_session = |endpoint: &&Endpoint| endpoint.access == Access::Session;
     for endpoint in server.app.endpoints().filter(needs_session).filter(|page| page.is_page()) {
         let request = Request::builder().method(endpoint.method.clone()).uri(endpoint.path);
-        let answer = ask(&server.app, request.header("accept", "text/html"), "").await;
+        let answer = send(&server.app, request.header("accept", "text/html"), "").await;
         assert_eq!(answer.status, 303, "{} {}", endpoint.method, endpoint.path);
         let operation = &document["paths"][endpoint.path][endpoint.method.as_str().to_lowercase()];
         assert!(operation["responses"]["303"].is_object(), "{} {}", endpoint.method, endpoint.path);
@@ -99,7 +99,7 @@ async fn the_error_pages_of_links_are_documented() {
     let document = openapi(&server).await;
     for path in ["/auth/magic-link/verify", "/auth/oauth/{provider}/callback"] {
         let request = Request::get(path.replace("{provider}", "google"));
-        let answer = ask(&server.app, request.header("accept", "text/html"), "").await;
+        let answer = send(&server.app, request.header("accept", "text/html"), "").await;
         assert!(answer.header("content-type").starts_with("text/html"), "{path}: {answer:?}");
         let response = &document["paths"][path]["get"]["responses"][answer.status.to_string()];
         let reference = response["$ref"].as_str().map(|name| name.trim_start_matches('#'));
@@ -149,7 +149,7 @@ async fn a_check_of_no_permission_is_rejected_as_documented() {
 async fn the_document_has_a_size_limit() {
     let server = TestServer::new().await;
     let document = openapi(&server).await;
-    let yaml = ask(&server.app, Request::get("/openapi.yaml"), "").await;
+    let yaml = send(&server.app, Request::get("/openapi.yaml"), "").await;
     let each = yaml.body.len() / server.app.endpoints().count();
     assert!(each < 5120, "an endpoint takes {each} bytes");
     assert!(document["components"]["responses"].as_object().unwrap().len() > 10);

@@ -7,7 +7,7 @@ use janua_storage::authorization::Principal;
 use janua_storage::command::Rejection;
 use janua_storage::page::PageRequest;
 
-use crate::support::ask;
+use crate::support::send;
 use crate::test_server::{TestServer, bearing, token};
 
 fn context() -> Context {
@@ -28,7 +28,7 @@ async fn a_session_that_has_ended_gets_neither_mails_nor_ceremonies() {
     tenant.begin_passkey_registration(&context(), &caller, None, None).await.unwrap();
     let before = mails().await;
     let revoke = bearing(Request::delete("/sessions"), &token(&second));
-    assert_eq!(ask(&server.app, revoke, "").await.status, 200);
+    assert_eq!(send(&server.app, revoke, "").await.status, 200);
     let sent = tenant.send_verification(&context(), &caller).await;
     assert!(
         matches!(sent, Err(RequestError::Rejected(Rejection::SessionRevoked, _))),

@@ -10,7 +10,7 @@ use janua_http::app::App;
 use janua_http::settings::Settings;
 use serde_json::{Value, json};
 
-use crate::support::{ask, services};
+use crate::support::{send, services};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 #[track_caller]
@@ -73,7 +73,7 @@ async fn the_life_of_an_account() {
     ];
     has_exactly(&sessions[0], &fields);
     assert_eq!(sessions[0]["ipAddress"], "192.0.2.1");
-    let revoked = ask(&server.app, bearing(Request::delete("/sessions"), &token), "").await;
+    let revoked = send(&server.app, bearing(Request::delete("/sessions"), &token), "").await;
     assert_eq!(revoked.json(), json!({ "success": true, "data": { "revokedCount": 1 } }));
 
     let body = json!({ "password": PASSWORD, "confirmation": "DELETE" });
@@ -188,20 +188,20 @@ async fn keys_and_tokens_must_name_one_tenant() {
     let token = token(&server.register("user@example.com").await);
     let me = || bearing(Request::get("/users/me"), &token);
     for key in [&server.publishable, &server.secret, "your-api-key"] {
-        assert_eq!(ask(&server.app, me().header("x-api-key", key), "").await.status, 200);
+        assert_eq!(send(&server.app, me().header("x-api-key", key), "").await.status, 200);
     }
     let elsewhere = me().header("x-tenant-id", "ten_other");
-    ask(&server.app, elsewhere, "").await.expect_error(403, "tenant_mismatch");
+    send(&server.app, elsewhere, "").await.expect_error(403, "tenant_mismatch");
     let unknown = me().header("x-api-key", "jpk_1_unknown");
-    ask(&server.app, unknown, "").await.expect_error(401, "invalid_token");
+    send(&server.app, unknown, "").await.expect_error(401, "invalid_token");
     server.get("/users/me", "nonsense").await.expect_error(401, "invalid_token");
     server.get("/users/me", &server.operator).await.expect_error(401, "authentication_required");
     let nowhere = || Request::get("/users/me").header("x-tenant-id", "ten_other");
-    ask(&server.app, nowhere(), "").await.expect_error(401, "authentication_required");
+    send(&server.app, nowhere(), "").await.expect_error(401, "authentication_required");
     let request = nowhere().header("x-api-key", &server.secret);
-    ask(&server.app, request, "").await.expect_error(403, "tenant_mismatch");
+    send(&server.app, request, "").await.expect_error(403, "tenant_mismatch");
     let key_alone = Request::get("/users/me").header("x-api-key", &server.secret);
-    ask(&server.app, key_alone, "").await.expect_error(401, "authentication_required");
+    send(&server.app, key_alone, "").await.expect_error(401, "authentication_required");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -229,7 +229,7 @@ async fn only_the_operator_configures_a_tenant() {
 #[tokio::test(flavor = "multi_thread")]
 async fn keys_are_published_and_rotate() {
     let server = TestServer::new().await;
-    let keys = ask(&server.app, Request::get("/.well-known/jwks.json"), "").await;
+    let keys = send(&server.app, Request::get("/.well-known/jwks.json"), "").await;
     assert!(keys.header("cache-control").contains("max-age"), "{keys:?}");
     let vary = keys.headers.get_all("vary").iter().map(|value| value.to_str().unwrap());
     let vary = vary.collect::<Vec<_>>().join(", ");
@@ -238,14 +238,14 @@ async fn keys_are_published_and_rotate() {
     }
     assert_eq!(keys.json()["keys"].as_array().unwrap().len(), 1);
     let path = "/admin/tenants/default/signing-keys/rotate";
-    let rotated = ask(&server.app, bearing(Request::post(path), &server.operator), "").await;
+    let rotated = send(&server.app, bearing(Request::post(path), &server.operator), "").await;
     let kid = rotated.json()["data"]["kid"].clone();
     let of_tenant = Request::get("/tenants/default/.well-known/jwks.json");
-    let keys = ask(&server.app, of_tenant, "").await.json()["keys"].clone();
+    let keys = send(&server.app, of_tenant, "").await.json()["keys"].clone();
     assert_eq!(keys.as_array().unwrap().len(), 2);
     assert!(keys.as_array().unwrap().iter().any(|key| key["kid"] == kid), "{keys}");
     let unknown = Request::get("/tenants/ten_other/.well-known/jwks.json");
-    ask(&server.app, unknown, "").await.expect_error(404, "resource_not_found");
+    send(&server.app, unknown, "").await.expect_error(404, "resource_not_found");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -267,11 +267,11 @@ async fn a_node_that_does_not_start_in_time_answers_503() {
     let mut settings = Settings::default();
     settings.timeouts.request = Duration::from_millis(100);
     let app = App::new(settings, services()).unwrap();
-    assert_eq!(ask(&app, Request::get("/health/live"), "").await.status, 200);
-    let ready = ask(&app, Request::get("/health/ready"), "").await;
+    assert_eq!(send(&app, Request::get("/health/live"), "").await.status, 200);
+    let ready = send(&app, Request::get("/health/ready"), "").await;
     assert_eq!(ready.status, 503);
     assert_eq!(ready.json()["reasons"], json!(["the node is starting"]));
-    let me = ask(&app, bearing(Request::get("/users/me"), "a.b.c"), "").await;
+    let me = send(&app, bearing(Request::get("/users/me"), "a.b.c"), "").await;
     me.expect_error(503, "service_unavailable");
     assert_eq!(me.header("retry-after"), "1");
 }

@@ -17,7 +17,7 @@ use janua_storage::ids::TenantNumber;
 use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, ask, complete};
+use crate::support::{Answer, complete, send};
 use crate::test_server::{TestServer, bearing, token};
 
 const ORGANIZATION: &str = "x-organization-id";
@@ -71,7 +71,8 @@ impl TestServer {
 
     /// Sends a request with the secret key.
     async fn read(&self, path: &str) -> Value {
-        let answer = ask(&self.app, Request::get(path).header("x-api-key", &self.secret), "").await;
+        let answer =
+            send(&self.app, Request::get(path).header("x-api-key", &self.secret), "").await;
         assert_eq!(answer.status, 200, "{path}: {answer:?}");
         answer.json()["data"].clone()
     }
@@ -194,7 +195,7 @@ async fn a_member_sees_only_events_of_the_selected_organization() {
     let types = values(&found, "eventType");
     assert!(types.contains("user.login") && types.contains("organization.created"), "{types:?}");
     server.find_as(&token(&john), Some(&second)).await.expect_error(404, "organization_not_found");
-    ask(&server.app, bearing(Request::get("/audit/export"), &token(&john)), "")
+    send(&server.app, bearing(Request::get("/audit/export"), &token(&john)), "")
         .await
         .expect_error(403, "insufficient_permissions");
     // A server may select an organization, in the header or in the query, or read the whole tenant.
@@ -259,10 +260,10 @@ async fn a_position_behind_the_last_event_is_rejected() {
     for path in ["/events", "/events/stream"] {
         let path = format!("{path}?after={}", last + 1);
         let request = Request::get(path).header("x-api-key", &server.secret);
-        ask(&server.app, request, "").await.expect_error(400, "validation_error");
+        send(&server.app, request, "").await.expect_error(400, "validation_error");
     }
     let request = Request::get("/events/stream").header("x-api-key", &server.secret);
-    let refused = ask(&server.app, request.header("last-event-id", last + 1), "").await;
+    let refused = send(&server.app, request.header("last-event-id", last + 1), "").await;
     assert_eq!(refused.json()["error"]["details"][0]["field"], "Last-Event-ID");
 }
 
@@ -308,7 +309,7 @@ async fn an_event_stream_ends_with_its_session() {
     assert_eq!(stream.event().await.1["type"], "auth.login");
     assert_eq!(stream.event().await.1["type"], "session.created");
     let ended =
-        ask(&server.app, bearing(Request::delete("/sessions"), &server.second_token().await), "")
+        send(&server.app, bearing(Request::delete("/sessions"), &server.second_token().await), "")
             .await;
     assert_eq!(ended.status, 200, "{ended:?}");
     while let Some(message) = stream.next().await {

@@ -118,19 +118,19 @@ impl Node {
         Self { app, _folder: folder }
     }
 
-    async fn ask(&self, request: http::request::Builder, body: &str) -> Answer {
+    async fn send(&self, request: http::request::Builder, body: &str) -> Answer {
         let peer = IpAddr::from([192, 0, 2, 1]);
         let request = complete(request, body);
         Answer::of(pipeline::answer(&self.app, Listener::Public, peer, request).await).await
     }
 
     async fn get(&self, path: &str, token: &str) -> Answer {
-        self.ask(Request::get(path).header("authorization", format!("Bearer {token}")), "").await
+        self.send(Request::get(path).header("authorization", format!("Bearer {token}")), "").await
     }
 
     async fn post(&self, path: &str, body: Value) -> Answer {
         let request = Request::post(path).header("content-type", "application/json");
-        self.ask(request, &body.to_string()).await
+        self.send(request, &body.to_string()).await
     }
 
     async fn register(&self, name: &str) -> Answer {
@@ -212,7 +212,7 @@ async fn a_node_without_leaderships_serves_all_requests() {
     let request = Request::post("/auth/logout")
         .header("content-type", "application/json")
         .header("authorization", format!("Bearer {}", next.text("/data/accessToken")));
-    receiver.ask(request, &body).await.is(200, "owner");
+    receiver.send(request, &body).await.is(200, "owner");
     let over = receiver.get("/users/me", &token).await.is(401, "owner");
     assert_eq!(over.text("/error/code"), "session_revoked");
     receiver.login("alice", "not this one").await.is(401, "owner");
@@ -238,9 +238,9 @@ async fn a_key_of_the_configuration_finds_its_tenant_from_any_node() {
             .header("x-api-key", key)
     };
     let body = json!({ "email": "nobody@example.com", "password": PASSWORD }).to_string();
-    let known = receiver.ask(login(SECRET_KEY), &body).await.is(401, "owner");
+    let known = receiver.send(login(SECRET_KEY), &body).await.is(401, "owner");
     assert_eq!(known.text("/error/code"), "invalid_credentials");
-    let unknown = receiver.ask(login("jsk_another"), &body).await.is(401, "owner");
+    let unknown = receiver.send(login("jsk_another"), &body).await.is(401, "owner");
     assert_eq!(unknown.text("/error/code"), "invalid_token");
 }
 
@@ -254,7 +254,7 @@ async fn a_server_names_the_address_of_its_user_at_any_node() {
             .header("x-forwarded-for", address);
         let email = format!("{}@example.com", address.replace('.', "-"));
         let body = json!({ "email": email, "password": PASSWORD }).to_string();
-        let registered = node.ask(register, &body).await.is(201, "owner");
+        let registered = node.send(register, &body).await.is(201, "owner");
         let token = registered.text("/data/session/accessToken");
         let sessions = node.get("/sessions", &token).await.is(200, "owner");
         assert_eq!(sessions.text("/data/sessions/0/ipAddress"), address);
@@ -266,7 +266,7 @@ async fn an_invalid_link_shows_a_page_at_any_node() {
     let Two { owner, receiver } = Two::start().await;
     for node in [&owner, &receiver] {
         let link = Request::get("/auth/magic-link/verify?token=x").header("accept", "text/html");
-        let page = node.ask(link.header("x-tenant-id", "default"), "").await.is(401, "owner");
+        let page = node.send(link.header("x-tenant-id", "default"), "").await.is(401, "owner");
         assert!(page.header("content-type").starts_with("text/html"), "{page:?}");
     }
 }
@@ -275,9 +275,9 @@ async fn an_invalid_link_shows_a_page_at_any_node() {
 async fn a_request_without_a_tenant_is_served_locally() {
     let Two { receiver, owner: _owner } = Two::start().await;
     receiver.get("/nowhere", "").await.is(404, "receiver");
-    receiver.ask(Request::delete("/auth/login"), "").await.is(405, "receiver");
+    receiver.send(Request::delete("/auth/login"), "").await.is(405, "receiver");
     receiver.get("/health/live", "").await.is(200, "receiver");
-    receiver.ask(Request::options("/auth/login"), "").await.is(204, "receiver");
+    receiver.send(Request::options("/auth/login"), "").await.is(204, "receiver");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -304,16 +304,16 @@ async fn the_cors_rules_of_a_tenant_apply_on_every_node() {
         .header("content-type", "application/json")
         .header("authorization", format!("Bearer {OPERATOR}"));
     let body = json!({ "settings": { "allowedOrigins": ["https://app.example"] } }).to_string();
-    receiver.ask(patch, &body).await.is(200, "owner");
+    receiver.send(patch, &body).await.is(200, "owner");
     let preflight = |origin: &str| {
         Request::options("/auth/login")
             .header("origin", origin)
             .header("access-control-request-method", "POST")
     };
-    let admitted = receiver.ask(preflight("https://app.example"), "").await.is(204, "owner");
+    let admitted = receiver.send(preflight("https://app.example"), "").await.is(204, "owner");
     assert_eq!(admitted.header("access-control-allow-origin"), "https://app.example");
     assert_eq!(admitted.headers.get_all("vary").iter().count(), 1, "{admitted:?}");
-    let refused = receiver.ask(preflight("https://evil.example"), "").await.is(204, "owner");
+    let refused = receiver.send(preflight("https://evil.example"), "").await.is(204, "owner");
     assert!(!refused.headers.contains_key("access-control-allow-origin"));
 }
 
@@ -322,8 +322,8 @@ async fn an_invalid_body_is_rejected_as_by_the_leader() {
     let Two { receiver, owner: _owner } = Two::start().await;
     let large = format!("{{\"email\": \"{}\"}}", "x".repeat(2 * 1024 * 1024));
     let post = || Request::post("/auth/login").header("content-type", "application/json");
-    let refused = receiver.ask(post(), &large).await.is(413, "owner");
+    let refused = receiver.send(post(), &large).await.is(413, "owner");
     assert_eq!(refused.header("connection"), "close");
-    receiver.ask(post(), "{").await.is(400, "owner");
-    receiver.ask(Request::post("/auth/login"), "{}").await.is(415, "owner");
+    receiver.send(post(), "{").await.is(400, "owner");
+    receiver.send(Request::post("/auth/login"), "{}").await.is(415, "owner");
 }

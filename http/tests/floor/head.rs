@@ -76,19 +76,19 @@ async fn a_large_head_results_in_an_error_response_over_http_2_too() {
 #[tokio::test]
 async fn options_without_a_path_concerns_the_whole_server() {
     let server = Running::of(floor(|_| {})).await;
-    let ask = async |head: &str| {
+    let send = async |head: &str| {
         let request = format!("{head}\r\nhost: a\r\nconnection: close\r\n\r\n0\r\n\r\n");
         server.send(request.as_bytes()).await
     };
-    let options = ask("OPTIONS * HTTP/1.1").await;
+    let options = send("OPTIONS * HTTP/1.1").await;
     assert!(options.starts_with("HTTP/1.1 204"), "{options}");
     assert!(options.contains("\r\nallow: GET, HEAD, POST, "), "{options}");
-    let tunnel = ask("CONNECT a:443 HTTP/1.1").await;
+    let tunnel = send("CONNECT a:443 HTTP/1.1").await;
     assert!(tunnel.starts_with("HTTP/1.1 405"), "{tunnel}");
     assert!(tunnel.contains("\r\nallow: GET, "), "{tunnel}");
     let head = "POST /notes HTTP/1.1\r\ncontent-type: application/json\r\ntransfer-encoding: ";
     for codings in ["gzip, chunked", "chunked, chunked", "chunked\r\ntransfer-encoding: chunked"] {
-        let coded = ask(&format!("{head}{codings}")).await;
+        let coded = send(&format!("{head}{codings}")).await;
         assert!(coded.starts_with("HTTP/1.1 415"), "{codings}: {coded}");
         assert!(coded.contains("\"unsupported_media_type\""), "{codings}: {coded}");
         assert!(coded.contains("\r\nconnection: close\r\n"), "{codings}: {coded}");

@@ -3,21 +3,21 @@
 use http::Request;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, ask};
+use crate::support::{Answer, send};
 use crate::test_server::TestServer;
 
 async fn import(server: &TestServer, lines: &[Value]) -> Value {
     let lines: Vec<_> = lines.iter().map(Value::to_string).collect();
     let request = Request::post("/users/import").header("x-api-key", server.secret.as_str());
     let request = request.header("content-type", "application/x-ndjson");
-    let answer = ask(&server.app, request, &lines.join("\n")).await;
+    let answer = send(&server.app, request, &lines.join("\n")).await;
     assert_eq!(answer.status, 200, "{answer:?}");
     answer.json()["data"].clone()
 }
 
 async fn get(server: &TestServer, path: &str) -> Answer {
     let request = Request::get(path).header("x-api-key", server.secret.as_str());
-    ask(&server.app, request, "").await
+    send(&server.app, request, "").await
 }
 
 #[tokio::test(flavor = "multi_thread")]

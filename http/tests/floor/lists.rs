@@ -3,7 +3,7 @@
 use http::{Method, Request};
 use serde_json::{Value, json};
 
-use crate::support::ask;
+use crate::support::send;
 use crate::test_server::{TestServer, bearing};
 
 /// Reads a list by its cursor, one item at a time.
@@ -53,7 +53,7 @@ async fn every_list_is_read_page_by_page_with_a_cursor() {
         assert_eq!(by_offset["data"][name], json!([all[name][1]]), "{path}");
         let request = bearing(Request::builder().method(Method::GET), credential);
         let request = request.uri(format!("{path}?cursor=invalid"));
-        ask(&server.app, request, "").await.expect_error(400, "validation_error");
+        send(&server.app, request, "").await.expect_error(400, "validation_error");
     }
 }
 

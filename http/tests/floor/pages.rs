@@ -4,13 +4,13 @@ use http::Request;
 use http::request::Builder;
 use serde_json::json;
 
-use crate::support::{Answer, ask};
+use crate::support::{Answer, send};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 /// Submits a form. The request must have the cookie `janua-form=f`.
 async fn submit(server: &TestServer, request: Builder, fields: &str) -> Answer {
     let request = request.header("content-type", "application/x-www-form-urlencoded");
-    ask(&server.app, request, &format!("formToken=f&{fields}")).await
+    send(&server.app, request, &format!("formToken=f&{fields}")).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -20,19 +20,19 @@ async fn pages_work_below_a_path() {
     })
     .await;
     for path in ["/ui/sign-in", "/idp/ui/sign-in"] {
-        let page = ask(&server.app, Request::get(path), "").await;
+        let page = send(&server.app, Request::get(path), "").await;
         let html = String::from_utf8_lossy(&page.body).into_owned();
         assert_eq!(page.status, 200, "{path}");
         assert!(html.contains("action=\"/idp/ui/sign-in\""), "{html}");
         assert!(!html.contains("=\"/ui/"), "{html}");
         let style = html.split('"').find(|text| text.ends_with(".css")).unwrap();
-        assert_eq!(ask(&server.app, Request::get(style), "").await.status, 200, "{style}");
+        assert_eq!(send(&server.app, Request::get(style), "").await.status, 200, "{style}");
     }
     let request = Request::get("/idp/ui/account").header("accept", "text/html");
-    let answer = ask(&server.app, request, "").await;
+    let answer = send(&server.app, request, "").await;
     assert_eq!((answer.status, answer.header("location")), (303, "/idp/ui/sign-in"));
     for path in ["/", "/ui", "/ui/", "/idp", "/idp/", "/idp/ui", "/idp/ui/"] {
-        let answer = ask(&server.app, Request::get(format!("{path}?lang=es")), "").await;
+        let answer = send(&server.app, Request::get(format!("{path}?lang=es")), "").await;
         assert_eq!(answer.header("location"), "/idp/ui/account?lang=es", "{path}");
     }
     let body = json!({ "email": "a@example.com", "password": PASSWORD });
@@ -48,7 +48,7 @@ async fn a_page_of_another_tenant_redirects_to_the_login_page() {
     let tenant = created["data"]["id"].as_str().unwrap();
     let request = Request::get(format!("/ui/account?tenant={tenant}"));
     let request = request.header("accept", "text/html").header("cookie", cookie);
-    let answer = ask(&server.app, request, "").await;
+    let answer = send(&server.app, request, "").await;
     assert_eq!(answer.status, 303, "{answer:?}");
     assert_eq!(answer.header("location"), format!("/ui/sign-in?tenant={tenant}"));
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::support::{ask, floor};
+use crate::support::{floor, send};
 use http::Request;
 use janua_http::limits::rate::Rate;
 use serde_json::Value;
@@ -21,7 +21,7 @@ const NOTE: &str = r#"{"firstLine": "hello"}"#;
 
 #[tokio::test]
 async fn a_valid_request_receives_the_envelope() {
-    let answer = ask(&floor(|_| {}), post("/notes"), NOTE).await;
+    let answer = send(&floor(|_| {}), post("/notes"), NOTE).await;
     assert_eq!(answer.status, 200, "{answer:?}");
     assert_eq!(answer.json(), serde_json::json!({"success": true, "data": {"firstLine": "hello"}}));
 }
@@ -30,12 +30,12 @@ async fn a_valid_request_receives_the_envelope() {
 async fn every_response_has_the_common_headers() {
     let app = floor(|_| {});
     let answers = [
-        ask(&app, post("/notes"), NOTE).await,
-        ask(&app, post("/notes"), "{").await,
-        ask(&app, get("/nowhere"), "").await,
-        ask(&app, Request::delete("/notes"), "").await,
-        ask(&app, get("/health/live"), "").await,
-        ask(&app, get("/notes/1"), "").await,
+        send(&app, post("/notes"), NOTE).await,
+        send(&app, post("/notes"), "{").await,
+        send(&app, get("/nowhere"), "").await,
+        send(&app, Request::delete("/notes"), "").await,
+        send(&app, get("/health/live"), "").await,
+        send(&app, get("/notes/1"), "").await,
     ];
     for answer in answers {
         assert!(answer.header("x-request-id").starts_with("req_01"), "{answer:?}");
@@ -56,7 +56,7 @@ async fn every_response_has_the_common_headers() {
 #[tokio::test]
 async fn only_https_responses_have_strict_transport_security() {
     let app = floor(|settings| settings.public_url = "https://id.example".into());
-    let answer = ask(&app, get("/health/live"), "").await;
+    let answer = send(&app, get("/health/live"), "").await;
     assert!(answer.header("strict-transport-security").starts_with("max-age="));
 }
 
@@ -64,11 +64,11 @@ async fn only_https_responses_have_strict_transport_security() {
 async fn only_requests_with_a_limit_are_counted() {
     let app = floor(|_| {});
     for _ in 0..3 {
-        assert_eq!(ask(&app, get("/nowhere"), "").await.header("x-ratelimit-remaining"), "1000");
-        let live = ask(&app, get("/health/live"), "").await;
+        assert_eq!(send(&app, get("/nowhere"), "").await.header("x-ratelimit-remaining"), "1000");
+        let live = send(&app, get("/health/live"), "").await;
         assert_eq!(live.header("x-ratelimit-remaining"), "1000");
     }
-    let answer = ask(&app, get("/notes"), "").await;
+    let answer = send(&app, get("/notes"), "").await;
     assert_eq!(answer.header("x-ratelimit-bucket"), "auth");
     assert_eq!(answer.header("x-ratelimit-remaining"), "9");
 }
@@ -76,19 +76,19 @@ async fn only_requests_with_a_limit_are_counted() {
 #[tokio::test]
 async fn a_disabled_limit_reports_no_other_limit() {
     let app = floor(|settings| settings.rates.authentication = Rate::OFF);
-    let answer = ask(&app, get("/notes"), "").await;
+    let answer = send(&app, get("/notes"), "").await;
     assert!(!answer.headers.contains_key("x-ratelimit-bucket"), "{answer:?}");
-    assert_eq!(ask(&app, post("/notes"), NOTE).await.header("x-ratelimit-bucket"), "api");
-    assert_eq!(ask(&app, get("/nowhere"), "").await.header("x-ratelimit-bucket"), "api");
+    assert_eq!(send(&app, post("/notes"), NOTE).await.header("x-ratelimit-bucket"), "api");
+    assert_eq!(send(&app, get("/nowhere"), "").await.header("x-ratelimit-bucket"), "api");
 }
 
 #[tokio::test]
 async fn the_eleventh_login_attempt_in_a_minute_is_rejected() {
     let app = floor(|_| {});
     for _ in 0..10 {
-        assert_eq!(ask(&app, get("/notes"), "").await.status, 200);
+        assert_eq!(send(&app, get("/notes"), "").await.status, 200);
     }
-    let answer = ask(&app, get("/notes"), "").await;
+    let answer = send(&app, get("/notes"), "").await;
     answer.expect_error(429, "rate_limit_exceeded");
     assert_eq!(answer.json()["error"]["retryAfter"], 6);
     assert_eq!(answer.header("retry-after"), "6");
@@ -101,9 +101,9 @@ async fn an_invented_forwarded_address_does_not_avoid_the_limit() {
     let app = floor(|_| {});
     let from = |address| get("/notes").header("x-forwarded-for", address);
     for last in 1..=10 {
-        ask(&app, from(format!("198.51.100.{last}")), "").await;
+        send(&app, from(format!("198.51.100.{last}")), "").await;
     }
-    ask(&app, from("198.51.100.77".into()), "").await.expect_error(429, "rate_limit_exceeded");
+    send(&app, from("198.51.100.77".into()), "").await.expect_error(429, "rate_limit_exceeded");
 }
 
 #[tokio::test]
@@ -111,7 +111,7 @@ async fn the_forwarded_address_of_a_trusted_proxy_is_used() {
     let app = floor(|settings| settings.trusted_proxies = vec!["192.0.2.0/24".parse().unwrap()]);
     let from = |address| get("/notes").header("x-forwarded-for", address);
     for last in 1..=20 {
-        let answer = ask(&app, from(format!("198.51.100.{last}")), "").await;
+        let answer = send(&app, from(format!("198.51.100.{last}")), "").await;
         assert_eq!(answer.header("x-ratelimit-remaining"), "9");
     }
 }
@@ -119,12 +119,12 @@ async fn the_forwarded_address_of_a_trusted_proxy_is_used() {
 #[tokio::test]
 async fn unknown_paths_and_methods_result_in_404_and_405() {
     let app = floor(|_| {});
-    ask(&app, get("/nowhere"), "").await.expect_error(404, "resource_not_found");
-    ask(&app, get("/notes/"), "").await.expect_error(404, "resource_not_found");
-    let answer = ask(&app, Request::delete("/notes"), "").await;
+    send(&app, get("/nowhere"), "").await.expect_error(404, "resource_not_found");
+    send(&app, get("/notes/"), "").await.expect_error(404, "resource_not_found");
+    let answer = send(&app, Request::delete("/notes"), "").await;
     answer.expect_error(405, "method_not_allowed");
     assert_eq!(answer.header("allow"), "POST, GET, HEAD, OPTIONS");
-    let options = ask(&app, Request::options("/notes"), "").await;
+    let options = send(&app, Request::options("/notes"), "").await;
     assert_eq!((options.status, options.header("allow")), (204, "POST, GET, HEAD, OPTIONS"));
     assert_eq!(options.header("access-control-allow-methods"), "");
 }
@@ -132,22 +132,22 @@ async fn unknown_paths_and_methods_result_in_404_and_405() {
 #[tokio::test]
 async fn head_is_get_without_the_body() {
     let app = floor(|_| {});
-    let get = ask(&app, get("/health/live"), "").await;
-    let head = ask(&app, Request::head("/health/live"), "").await;
+    let get = send(&app, get("/health/live"), "").await;
+    let head = send(&app, Request::head("/health/live"), "").await;
     assert_eq!(head.status, 200);
     assert!(head.body.is_empty());
     assert_eq!(head.header("content-length"), get.body.len().to_string());
-    ask(&app, Request::head("/panics"), "").await;
+    send(&app, Request::head("/panics"), "").await;
 }
 
 #[tokio::test]
 async fn head_has_only_a_length_that_get_would_have() {
     let app = floor(|_| {});
-    let streamed = ask(&app, Request::head("/streams"), "").await;
+    let streamed = send(&app, Request::head("/streams"), "").await;
     assert_eq!((streamed.status, streamed.header("content-length")), (200, ""));
-    let etag = ask(&app, get("/docs"), "").await.header("etag").to_owned();
+    let etag = send(&app, get("/docs"), "").await.header("etag").to_owned();
     let known = Request::head("/docs").header("if-none-match", etag);
-    let known = ask(&app, known, "").await;
+    let known = send(&app, known, "").await;
     assert_eq!((known.status, known.header("content-length")), (304, ""));
 }
 
@@ -155,10 +155,10 @@ async fn head_has_only_a_length_that_get_would_have() {
 async fn a_duplicate_idempotency_key_header_is_rejected() {
     let app = floor(|_| {});
     let keyed = |key: &str| post("/notes").header("idempotency-key", key);
-    assert_eq!(ask(&app, keyed("one"), NOTE).await.status, 200);
+    assert_eq!(send(&app, keyed("one"), NOTE).await.status, 200);
     let twice = keyed("one").header("idempotency-key", "two");
     for request in [twice, keyed(""), keyed(&"x".repeat(256))] {
-        let answer = ask(&app, request, NOTE).await;
+        let answer = send(&app, request, NOTE).await;
         answer.expect_error(400, "validation_error");
         assert_eq!(answer.json()["error"]["details"][0]["field"], "Idempotency-Key");
     }
@@ -167,7 +167,7 @@ async fn a_duplicate_idempotency_key_header_is_rejected() {
 #[tokio::test]
 async fn the_collection_for_postman_has_the_endpoints() {
     let app = floor(|settings| settings.public_url = "https://id.example".into());
-    let answer = ask(&app, get("/postman/collection.json"), "").await;
+    let answer = send(&app, get("/postman/collection.json"), "").await;
     assert_eq!(answer.header("content-type"), "application/json");
     let collection = answer.json();
     assert_eq!(collection["info"]["name"], "Janua API");
@@ -195,7 +195,7 @@ async fn invalid_bodies_are_rejected() {
         (&deep, "nested too deeply"),
     ];
     for (body, why) in cases {
-        let answer = ask(&app, post("/notes"), body).await;
+        let answer = send(&app, post("/notes"), body).await;
         answer.expect_error(400, "validation_error");
         let error = answer.json()["error"].clone();
         assert!(error["message"].as_str().unwrap().contains(why), "{error}");
@@ -203,14 +203,14 @@ async fn invalid_bodies_are_rejected() {
         assert!(error["details"][0]["message"].as_str().unwrap().contains(why), "{error}");
     }
     let large = format!("{{\"firstLine\": \"{}\"}}", "x".repeat(1000));
-    ask(&app, post("/notes"), &large).await.expect_error(413, "payload_too_large");
+    send(&app, post("/notes"), &large).await.expect_error(413, "payload_too_large");
 }
 
 #[tokio::test]
 async fn an_array_is_not_accepted_as_an_object() {
     let app = floor(|_| {});
     for body in [r#"["hello"]"#, "[]", "null", "7"] {
-        let answer = ask(&app, post("/notes"), body).await;
+        let answer = send(&app, post("/notes"), body).await;
         answer.expect_error(400, "validation_error");
         let detail = &answer.json()["error"]["details"][0];
         assert_eq!(detail["message"], "expected an object", "{body}: {detail}");
@@ -227,7 +227,7 @@ async fn invalid_fields_are_named() {
         ("{\"firstLine\": \"longer than ten\"}", "must have a length of at most 10"),
     ];
     for (body, message) in cases {
-        let answer = ask(&app, post("/notes"), body).await;
+        let answer = send(&app, post("/notes"), body).await;
         answer.expect_error(400, "validation_error");
         let detail = &answer.json()["error"]["details"][0];
         assert_eq!(detail["field"], "firstLine", "{detail}");
@@ -240,40 +240,40 @@ async fn a_body_must_be_json() {
     let app = floor(|_| {});
     for content_type in ["text/plain", "application/jsonx", "application/x-www-form-urlencoded"] {
         let request = Request::post("/notes").header("content-type", content_type);
-        ask(&app, request, NOTE).await.expect_error(415, "unsupported_media_type");
+        send(&app, request, NOTE).await.expect_error(415, "unsupported_media_type");
     }
-    ask(&app, Request::post("/notes"), NOTE).await.expect_error(415, "unsupported_media_type");
+    send(&app, Request::post("/notes"), NOTE).await.expect_error(415, "unsupported_media_type");
     let two = Request::post("/notes").header("content-type", "application/json");
     let two = two.header("content-type", "text/plain");
-    ask(&app, two, NOTE).await.expect_error(415, "unsupported_media_type");
+    send(&app, two, NOTE).await.expect_error(415, "unsupported_media_type");
     let with_charset =
         Request::post("/notes").header("content-type", "Application/JSON; charset=utf-8");
-    assert_eq!(ask(&app, with_charset, NOTE).await.status, 200);
+    assert_eq!(send(&app, with_charset, NOTE).await.status, 200);
     let zipped = post("/notes").header("content-encoding", "gzip");
-    ask(&app, zipped, NOTE).await.expect_error(415, "unsupported_media_type");
+    send(&app, zipped, NOTE).await.expect_error(415, "unsupported_media_type");
 }
 
 #[tokio::test]
 async fn too_many_or_too_large_headers_are_rejected() {
     let app = floor(|_| {});
     let many = (0..70).fold(get("/notes"), |request, n| request.header(format!("x-{n}"), "1"));
-    ask(&app, many, "").await.expect_error(431, "headers_too_large");
+    send(&app, many, "").await.expect_error(431, "headers_too_large");
     let large = get("/notes").header("x-large", "x".repeat(17_000));
-    ask(&app, large, "").await.expect_error(431, "headers_too_large");
+    send(&app, large, "").await.expect_error(431, "headers_too_large");
 }
 
 #[tokio::test]
 async fn a_panic_results_in_an_error_response() {
     let app = floor(|_| {});
-    ask(&app, post("/panics"), "").await.expect_error(500, "internal_error");
-    assert_eq!(ask(&app, post("/notes"), NOTE).await.status, 200);
+    send(&app, post("/panics"), "").await.expect_error(500, "internal_error");
+    assert_eq!(send(&app, post("/notes"), NOTE).await.status, 200);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_request_ends_at_its_deadline() {
     let app = floor(|settings| settings.timeouts.request = Duration::from_secs(3));
     let asked = tokio::time::Instant::now();
-    let answer = ask(&app, get("/hangs"), "").await;
+    let answer = send(&app, get("/hangs"), "").await;
     answer.expect_error(503, "service_unavailable");
     assert!(!answer.header("retry-after").is_empty());
     assert_eq!(asked.elapsed().as_secs(), 3);
@@ -282,28 +282,28 @@ async fn a_request_ends_at_its_deadline() {
 #[tokio::test]
 async fn the_clients_request_id_comes_back() {
     let app = floor(|_| {});
-    let answer = ask(&app, get("/nowhere").header("x-request-id", "mine-1"), "").await;
+    let answer = send(&app, get("/nowhere").header("x-request-id", "mine-1"), "").await;
     assert_eq!(answer.header("x-request-id"), "mine-1");
-    let answer = ask(&app, get("/nowhere").header("x-request-id", "not mine"), "").await;
+    let answer = send(&app, get("/nowhere").header("x-request-id", "not mine"), "").await;
     assert!(answer.header("x-request-id").starts_with("req_01"));
 }
 
 #[tokio::test]
 async fn only_operators_may_use_operator_endpoints() {
-    ask(&floor(|_| {}), get("/notes/1"), "").await.expect_error(401, "authentication_required");
+    send(&floor(|_| {}), get("/notes/1"), "").await.expect_error(401, "authentication_required");
 }
 
 #[tokio::test]
 async fn administration_moves_to_the_admin_listener() {
     let app = floor(|settings| settings.separate_admin = true);
-    ask(&app, get("/metrics"), "").await.expect_error(404, "resource_not_found");
-    assert_eq!(ask(&floor(|_| {}), get("/metrics"), "").await.body, "janua_up 1\n");
+    send(&app, get("/metrics"), "").await.expect_error(404, "resource_not_found");
+    assert_eq!(send(&floor(|_| {}), get("/metrics"), "").await.body, "janua_up 1\n");
 }
 
 #[tokio::test]
 async fn the_documents_describe_what_is_declared() {
     let app = floor(|_| {});
-    let answer = ask(&app, get("/openapi.json"), "").await;
+    let answer = send(&app, get("/openapi.json"), "").await;
     let openapi = answer.json();
     assert_eq!(openapi["openapi"], "3.0.3");
     for endpoint in app.endpoints() {
@@ -323,24 +323,24 @@ async fn the_documents_describe_what_is_declared() {
     }
     let note = &openapi["components"]["schemas"]["Note"]["properties"]["firstLine"];
     assert_eq!(note["type"], "string");
-    let yaml = ask(&app, get("/openapi.yaml"), "").await;
+    let yaml = send(&app, get("/openapi.yaml"), "").await;
     assert!(yaml.body.starts_with(b"openapi: "), "{yaml:?}");
 }
 
 #[tokio::test]
 async fn responses_without_an_envelope_are_documented() {
     let app = floor(|_| {});
-    let openapi = ask(&app, get("/openapi.json"), "").await.json();
+    let openapi = send(&app, get("/openapi.json"), "").await.json();
     let paths = ["/health/live", "/metrics", "/openapi.json", "/openapi.yaml", "/docs"];
     for (path, declared) in
         paths.map(|path| (path, path)).into_iter().chain([("/docs/start.js", "/docs/{file}")])
     {
-        let answer = ask(&app, get(path), "").await;
+        let answer = send(&app, get(path), "").await;
         let content = &openapi["paths"][declared]["get"]["responses"]["200"]["content"];
         let media_type = answer.header("content-type").split(';').next().unwrap();
         assert!(content[media_type]["schema"].is_object(), "{path}: {media_type}: {content}");
     }
-    let ready = ask(&app, get("/health/ready"), "").await;
+    let ready = send(&app, get("/health/ready"), "").await;
     assert_eq!(ready.status, 503, "no directory is open here");
     let described = &openapi["paths"]["/health/ready"]["get"]["responses"]["503"]["content"];
     let schemas = &described["application/json"]["schema"]["oneOf"];
@@ -353,7 +353,7 @@ async fn responses_without_an_envelope_are_documented() {
 #[tokio::test]
 async fn the_documents_need_no_other_server() {
     let app = floor(|_| {});
-    let page = ask(&app, get("/docs"), "").await;
+    let page = send(&app, get("/docs"), "").await;
     let html = String::from_utf8(page.body.to_vec()).unwrap();
     assert!(!html.contains("http://") && !html.contains("https://"), "{html}");
     assert!(!html.contains("<style") && !html.contains("<script>"), "nothing inline: {html}");
@@ -361,12 +361,12 @@ async fn the_documents_need_no_other_server() {
     assert!(policy.contains("script-src 'self'") && !policy.contains("unsafe"), "{policy}");
     for linked in html.split('"').filter(|text| text.starts_with("docs/")) {
         let request = get(&format!("/{linked}")).header("accept-encoding", "gzip");
-        let file = ask(&app, request, "").await;
+        let file = send(&app, request, "").await;
         assert_eq!(file.status, 200, "{linked}");
         assert!(!file.body.is_empty());
     }
     let script = get("/docs/swagger-ui-bundle.js").header("accept-encoding", "gzip");
-    let script = ask(&app, script, "").await;
+    let script = send(&app, script, "").await;
     assert_eq!(script.header("content-encoding"), "gzip");
-    ask(&app, get("/docs/secrets"), "").await.expect_error(404, "resource_not_found");
+    send(&app, get("/docs/secrets"), "").await.expect_error(404, "resource_not_found");
 }

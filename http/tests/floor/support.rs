@@ -106,7 +106,7 @@ pub fn floor_with(change: impl FnOnce(&mut Settings), endpoints: Vec<Endpoint>) 
 }
 
 /// Sends a request from 192.0.2.1 through the pipeline, without a socket.
-pub async fn ask(app: &Arc<App>, request: http::request::Builder, body: &str) -> Answer {
+pub async fn send(app: &Arc<App>, request: http::request::Builder, body: &str) -> Answer {
     let peer = IpAddr::from([192, 0, 2, 1]);
     Answer::of(pipeline::answer(app, Listener::Public, peer, complete(request, body)).await).await
 }

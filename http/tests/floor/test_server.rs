@@ -16,7 +16,7 @@ use janua_storage::version::NEWEST;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::support::{Answer, ask, services};
+use crate::support::{Answer, send, services};
 
 /// A password that every policy accepts.
 pub const PASSWORD: &str = "SecurePassword123!";
@@ -80,7 +80,7 @@ impl TestServer {
 
     pub async fn send(&self, request: Builder, body: &Value) -> Answer {
         let request = request.header("content-type", "application/json");
-        ask(&self.app, request, &body.to_string()).await
+        send(&self.app, request, &body.to_string()).await
     }
 
     pub async fn register(&self, email: &str) -> Value {
@@ -98,7 +98,7 @@ impl TestServer {
     }
 
     pub async fn get(&self, path: &str, token: &str) -> Answer {
-        ask(&self.app, bearing(Request::get(path), token), "").await
+        send(&self.app, bearing(Request::get(path), token), "").await
     }
 }
 

@@ -3,7 +3,7 @@
 use http::Request;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, ask};
+use crate::support::{Answer, send};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 const JSON: &str = "application/json";
@@ -11,7 +11,7 @@ const JSON: &str = "application/json";
 async fn log_in(server: &TestServer, email: &str, media_type: &str, mark: &str) -> Answer {
     let body = json!({ "email": email, "password": PASSWORD, "deviceInfo": null });
     let request = Request::post("/auth/login").header("content-type", media_type);
-    ask(&server.app, request, &format!("{mark}{body}")).await
+    send(&server.app, request, &format!("{mark}{body}")).await
 }
 
 async fn set(server: &TestServer, settings: Value) -> u16 {
@@ -26,7 +26,7 @@ async fn headers_and_bodies_may_deviate() {
     for scheme in ["bearer ", "BEARER ", "Bearer  "] {
         let request = Request::get("/users/me");
         let request = request.header("authorization", format!("{scheme}{access_token}"));
-        assert_eq!(ask(&server.app, request, "").await.status, 200, "{scheme}");
+        assert_eq!(send(&server.app, request, "").await.status, 200, "{scheme}");
     }
     for (media_type, mark) in [
         ("application/json; charset=UTF-8", ""),
@@ -56,7 +56,7 @@ async fn copied_addresses_may_have_invisible_characters() {
         assert_eq!(log_in(&server, email, JSON, "").await.status, 200, "{email:?}");
     }
     let search = Request::get("/users?search=%20a@example.com%20");
-    let found = ask(&server.app, bearing(search, &server.operator), "").await.json();
+    let found = send(&server.app, bearing(search, &server.operator), "").await.json();
     assert_eq!(found["data"]["totalCount"], 1, "{found}");
 }
 
@@ -107,14 +107,14 @@ async fn urls_and_header_names_are_compared_by_their_meaning() {
         .header("origin", "https://app.example.com")
         .header("access-control-request-method", "POST")
         .header("access-control-request-headers", "Content-Type, TraceParent");
-    let answer = ask(&server.app, preflight, "").await;
+    let answer = send(&server.app, preflight, "").await;
     let names = answer.header("access-control-allow-headers").to_lowercase();
     for name in ["content-type", "traceparent"] {
         assert_eq!(names.split(", ").filter(|known| *known == name).count(), 1, "{names}");
     }
     // Some mail programs show the source text of a link.
     let page = "/ui/magic-link?token=ml_1_x&amp;lang=es";
-    let page = ask(&server.app, Request::get(page), "").await;
+    let page = send(&server.app, Request::get(page), "").await;
     assert!(String::from_utf8_lossy(&page.body).contains("value=\"ml_1_x\""), "{page:?}");
 }
 
@@ -128,7 +128,7 @@ async fn files_of_other_systems_are_imported() {
     ];
     let file = format!("\u{feff}{}\r\n\r\n{}\r\n", lines[0], lines[1]);
     let request = Request::post("/users/import").header("content-type", "application/x-ndjson");
-    let imported = ask(&server.app, bearing(request, &server.operator), &file).await.json();
+    let imported = send(&server.app, bearing(request, &server.operator), &file).await.json();
     assert_eq!(imported["data"], json!({ "imported": 2, "failed": 0, "errors": [] }));
     let body = json!({ "email": "a@example.com", "password": "Seven-quiet-rivers-82!" });
     assert_eq!(server.post("/auth/login", body).await.status, 200);

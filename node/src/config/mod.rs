@@ -92,7 +92,7 @@ sections! {
         previous_secret: Option<Secret>,
         shards: Number<1, 1024>,
         replicas: Number<1, 5>,
-        speak_as: Option<Number<1, { version::NEWEST as u64 }>>,
+        max_data_version: Option<Number<1, { version::NEWEST as u64 }>>,
     }
     /// Storage and its encryption.
     storage: Storage {

@@ -46,9 +46,9 @@ pub async fn run(workload: Arc<Workload>, operator: Secret, seen: watch::Sender<
 async fn monitor_readiness(client: &Client) {
     loop {
         let checks = (0..client.nodes()).map(async |node| {
-            let asked =
+            let probe =
                 client.request(node, Method::GET, "/health/ready").timeout(READINESS_TIMEOUT);
-            let ready = asked.send().await.is_ok_and(|answer| answer.status().is_success());
+            let ready = probe.send().await.is_ok_and(|answer| answer.status().is_success());
             client.mark(node, ready);
         });
         join_all(checks).await;
@@ -60,11 +60,11 @@ async fn monitor_cluster(client: &Client, operator: &Secret, seen: &watch::Sende
     let mut failed = 0;
     for turn in 0.. {
         let ready: Vec<_> = (0..client.nodes()).filter(|node| client.is_ready(*node)).collect();
-        let asked = match ready.get(turn % ready.len().max(1)) {
+        let probe = match ready.get(turn % ready.len().max(1)) {
             Some(node) => request_status(client, operator, *node).await,
             None => None,
         };
-        match asked {
+        match probe {
             Some(cluster) => {
                 failed = 0;
                 seen.send_replace(ClusterState::of(&cluster, client.nodes()));
@@ -79,8 +79,8 @@ async fn monitor_cluster(client: &Client, operator: &Secret, seen: &watch::Sende
 }
 
 async fn request_status(client: &Client, operator: &Secret, node: usize) -> Option<Value> {
-    let asked = client.request(node, Method::GET, "/admin/cluster").bearer_auth(operator.expose());
-    let answer = asked.timeout(STATUS_TIMEOUT).send().await.ok()?;
+    let probe = client.request(node, Method::GET, "/admin/cluster").bearer_auth(operator.expose());
+    let answer = probe.timeout(STATUS_TIMEOUT).send().await.ok()?;
     let mut answer: Value = answer.error_for_status().ok()?.json().await.ok()?;
     Some(answer["data"].take())
 }

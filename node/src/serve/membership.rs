@@ -51,9 +51,9 @@ pub struct ClusterPort {
 /// Identity of the node.
 pub struct Identity {
     /// Content of the identity file; `None` for a founder.
-    pub home: Option<NodeIdentity>,
+    pub node_identity: Option<NodeIdentity>,
     /// Listener for other nodes.
-    pub door: ClusterListener,
+    pub cluster_listener: ClusterListener,
 }
 
 impl ClusterPort {
@@ -83,13 +83,14 @@ impl ClusterPort {
     ) -> Result<Identity, Failure> {
         let folder = &config.node.data_dir;
         let outdated = rejoin::begin(folder)?;
-        let mut home = NodeIdentity::read(folder).map_err(failed)?;
+        let mut node_identity = NodeIdentity::read(folder).map_err(failed)?;
         let data_versions = DataVersions::new(wiring::supported_version(config));
-        data_versions.record_agreed(home.as_ref().map_or(OLDEST, |home| home.agreed));
+        data_versions
+            .record_agreed(node_identity.as_ref().map_or(OLDEST, |identity| identity.agreed));
         data_versions
             .check_node(data_versions.supported())
             .map_err(|problem| unable(problem.into()))?;
-        let has_data = home.is_some() || folder.join("format").exists();
+        let has_data = node_identity.is_some() || folder.join("format").exists();
         let process = ProcessInfo {
             name: config.node.name.clone(),
             address: self.cluster_address.clone(),
@@ -110,12 +111,14 @@ impl ClusterPort {
         let secrets = secrets(config, wrapping, joins, clock)?;
         if has_data {
             let check_in = CheckIn {
-                identity: home.as_ref(),
+                identity: node_identity.as_ref(),
                 process: &process,
                 seeds: &config.cluster.join,
                 secrets: &secrets,
                 supported: data_versions.supported(),
-                is_recovered: home.as_ref().is_some_and(|home| !home.supersedes.is_empty())
+                is_recovered: node_identity
+                    .as_ref()
+                    .is_some_and(|identity| !identity.supersedes.is_empty())
                     || !founding::superseded(folder).is_empty(),
             };
             data_versions.record_agreed(check_in.run(clock.now()).await.map_err(failed)?);
@@ -132,14 +135,16 @@ impl ClusterPort {
                 now: &|| self.clock.system_time(),
                 rank: &|| founding::is_permitted(folder).then_some(process.run),
             };
-            home = self.join(config, wrapping, &members, &lobby, replace, clock).await?;
+            node_identity = self.join(config, wrapping, &members, &lobby, replace, clock).await?;
         }
-        let cluster = home.as_ref().map(|home| home.cluster);
-        let peers = home.as_ref().map(|home| home.peers.clone()).unwrap_or_default();
+        let cluster = node_identity.as_ref().map(|identity| identity.cluster);
+        let peers =
+            node_identity.as_ref().map(|identity| identity.peers.clone()).unwrap_or_default();
         let Self { listener, clock, .. } = self;
         let seeds = config.cluster.join.clone();
-        let door = ClusterListener { listener, process, secrets, clock, cluster, peers, seeds };
-        Ok(Identity { home, door })
+        let cluster_listener =
+            ClusterListener { listener, process, secrets, clock, cluster, peers, seeds };
+        Ok(Identity { node_identity, cluster_listener })
     }
 
     /// Checks that a node without data and without `cluster.join` may create a cluster.
@@ -202,7 +207,7 @@ impl ClusterPort {
         clock: &SharedClock,
     ) -> Result<Option<NodeIdentity>, Failure> {
         let folder = &config.node.data_dir;
-        let ask = Join {
+        let message = Join {
             name: config.node.name.clone(),
             http_address: self.http_address.clone(),
             cluster_address: self.cluster_address.clone(),
@@ -210,14 +215,14 @@ impl ClusterPort {
             ticket: ticket(folder, clock)?,
             replace,
         };
-        let joined = join::join(members, lobby, ask).await;
+        let joined = join::join(members, lobby, message).await;
         let joined = joined.map_err(|error| match error {
             JoinError::TooOld(_) => Failure::Usage(error.to_string()),
             error => failed(error),
         })?;
         let Some(joined) = joined else { return Ok(None) };
         cluster_key::write(folder, &joined.key(), wrapping, clock.random()).map_err(failed)?;
-        let home = NodeIdentity {
+        let node_identity = NodeIdentity {
             node: joined.node,
             cluster: joined.cluster,
             shards: joined.shards,
@@ -228,12 +233,12 @@ impl ClusterPort {
             supersedes: Vec::new(),
             peers: joined.peers,
         };
-        home.write(folder).map_err(|error| unusable(folder, &error))?;
+        node_identity.write(folder).map_err(|error| unusable(folder, &error))?;
         rejoin::finish(folder);
         // The ticket is no longer needed, and harmless if it remains.
         drop(fs::remove_file(folder.join(TICKET)));
-        tracing::info!(node = home.node, "joined the cluster");
-        Ok(Some(home))
+        tracing::info!(node = node_identity.node, "joined the cluster");
+        Ok(Some(node_identity))
     }
 }
 

@@ -99,7 +99,7 @@ async fn serve(
     };
     let http_address = public.local_addr().map_err(failed)?.to_string();
     let clock = SystemClock::default();
-    let gate = ClusterPort::open(config, http_address, command.replace, clock.node())?;
+    let cluster_port = ClusterPort::open(config, http_address, command.replace, clock.node())?;
     let clock: SharedClock = Arc::new(clock);
     let storage = Arc::new(OnceLock::new());
     let _upkeep = upkeep(metrics.clone());
@@ -116,7 +116,7 @@ async fn serve(
     let opened = tokio::select! {
         biased;
         served = &mut server => return served.map_err(serve_failure),
-        opened = open(config, gate, &storage, clock, output) => opened?,
+        opened = open(config, cluster_port, &storage, clock, output) => opened?,
     };
     if let Some(membership) = &opened.membership {
         app.set_membership(membership.clone());
@@ -146,7 +146,7 @@ async fn serve(
 /// Opens storage and starts the actors.
 async fn open(
     config: &Config,
-    gate: ClusterPort,
+    cluster_port: ClusterPort,
     storage: &OnceLock<Arc<Shards>>,
     clock: SharedClock,
     output: Output,
@@ -165,25 +165,28 @@ async fn open(
         )));
     }
     let wrapping = wiring::wrapping_keys(config)?;
-    let http_address = gate.http_address.clone();
-    let identity = gate.identify(config, &wrapping, &clock).await?;
-    let options = wiring::storage_options(config, identity.home.as_ref());
-    let secrets = identity.door.secrets.clone();
-    let overrides =
-        Overrides { claim: Some(claim), cluster: Some(identity.door), ..Overrides::default() };
+    let http_address = cluster_port.http_address.clone();
+    let identity = cluster_port.identify(config, &wrapping, &clock).await?;
+    let options = wiring::storage_options(config, identity.node_identity.as_ref());
+    let secrets = identity.cluster_listener.secrets.clone();
+    let overrides = Overrides {
+        claim: Some(claim),
+        cluster: Some(identity.cluster_listener),
+        ..Overrides::default()
+    };
     let shards = Shards::open(options, overrides).await.map_err(failed)?;
     let shards = storage.get_or_init(|| Arc::new(shards)).clone();
     let started = async {
         // Rewrap only after all checks: a rejected start must leave the files unchanged.
         rewrap(folder, &wrapping, &clock)?;
-        let founds = identity.home.is_none();
+        let founds = identity.node_identity.is_none();
         let (directory, key, founded) =
             start_actors(config, &shards, &wrapping, &clock, founds, output).await?;
         let about = NodeOptions {
             name: config.node.name.clone(),
             http_address,
             data_dir: config.node.data_dir.clone(),
-            identity: identity.home,
+            identity: identity.node_identity,
             founded,
             supersedes: founding::superseded(folder),
             replicas: wiring::replicas(config),

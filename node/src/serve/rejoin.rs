@@ -1,5 +1,5 @@
 //! Rejoining of a node whose data folder lacks data that the node once had, for example after an old
-//! disk image was restored. Such a node has also lost its votes. It joins the cluster anew, with
+//! disk image was restored. Such a node has also lost its votes. It rejoins the cluster, with
 //! another number and an empty folder.
 
 use std::fs;
@@ -12,7 +12,7 @@ use janua_storage::membership::node_identity::NodeIdentity;
 use super::make_private;
 use crate::failure::{Failure, failed};
 
-/// File that marks an outdated folder until the node has joined anew.
+/// File that marks an outdated folder until the node has rejoined.
 const MARKER: &str = "outdated";
 /// Subfolder that keeps the outdated files.
 const OLD_FILES: &str = "before-rejoin";

@@ -52,16 +52,16 @@ fn wrapping_key(
     Ok(Some(Key::new(mac(&material, b"janua wrapping key"))))
 }
 
-/// Returns the storage options. Without a `home`, the node founds a cluster.
-pub fn storage_options(config: &Config, home: Option<&NodeIdentity>) -> Storage {
-    let joined = home.filter(|home| !home.founded);
+/// Returns the storage options. Without a `node_identity`, the node founds a cluster.
+pub fn storage_options(config: &Config, node_identity: Option<&NodeIdentity>) -> Storage {
+    let joined = node_identity.filter(|identity| !identity.founded);
     Storage {
-        node: home.map_or(FOUNDER, |home| home.node),
-        founds: home.is_none(),
+        node: node_identity.map_or(FOUNDER, |identity| identity.node),
+        founds: node_identity.is_none(),
         supported: supported_version(config),
-        agreed: home.map_or(version::OLDEST, |home| home.agreed),
+        agreed: node_identity.map_or(version::OLDEST, |identity| identity.agreed),
         // A joining node takes the number of shards from the cluster.
-        shards: joined.map_or_else(|| saturate(config.cluster.shards), |home| home.shards),
+        shards: joined.map_or_else(|| saturate(config.cluster.shards), |identity| identity.shards),
         cache_bytes: config.storage.cache_bytes.0,
         snapshot_log_bytes: config.storage.snapshot_log_bytes.0,
         ..Storage::new(&config.node.data_dir)
@@ -70,7 +70,7 @@ pub fn storage_options(config: &Config, home: Option<&NodeIdentity>) -> Storage 
 
 /// Returns the newest version of commands and records that the node supports.
 pub fn supported_version(config: &Config) -> u16 {
-    config.cluster.speak_as.map_or(version::NEWEST, saturate)
+    config.cluster.max_data_version.map_or(version::NEWEST, saturate)
 }
 
 /// Returns the initial number of replicas per shard.

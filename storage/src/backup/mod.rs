@@ -74,10 +74,10 @@ pub enum ArchiveError {
 }
 
 impl From<StorageError> for ArchiveError {
-    fn from(fault: StorageError) -> Self {
-        match fault {
+    fn from(error: StorageError) -> Self {
+        match error {
             StorageError::Newer { found, known, .. } => Self::Newer { found, known },
-            fault => Self::Damaged(fault.to_string()),
+            error => Self::Damaged(error.to_string()),
         }
     }
 }

@@ -260,7 +260,7 @@ fn acting_key(context: &ApplyContext<'_, '_>) -> Result<Option<ApiKey>, ApplyErr
 }
 
 /// Rejects an API key that expires or was replaced, for a credential that would outlive it.
-pub(crate) fn require_lasting_key(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+pub(crate) fn require_permanent_key(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
     match acting_key(context)? {
         Some(ApiKey { expires: Some(_), .. }) => Err(Rejection::ExceedsOwnKey.into()),
         _ => Ok(()),

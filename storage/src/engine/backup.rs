@@ -94,10 +94,10 @@ impl Archive {
                     |_| StorageError::Io("the receiver of the backup has disconnected".into());
                 sender.blocking_send(Ok(piece)).map_err(gone)
             };
-            if let Err(fault) = write(&mut out) {
-                tracing::warn!(%fault, "a backup has failed");
+            if let Err(error) = write(&mut out) {
+                tracing::warn!(%error, "a backup has failed");
                 // The reader may have disconnected.
-                drop(sender.blocking_send(Err(fault)));
+                drop(sender.blocking_send(Err(error)));
             }
         });
         Self { pieces, _writing: writing }
@@ -167,7 +167,7 @@ impl Shard {
     }
 
     fn applied(&self) -> Result<LogId, Unavailable> {
-        let tree = self.core.tree().map_err(|fault| Unavailable::new(fault.to_string()))?;
+        let tree = self.core.tree().map_err(|error| Unavailable::new(error.to_string()))?;
         let applied = tree.meta().last_applied;
         applied.ok_or_else(|| Unavailable::new(format!("shard {} is empty", self.id())))
     }
@@ -290,7 +290,7 @@ fn sound_snapshot(shard: &Shard) -> Result<Option<SnapshotFile>, StorageError> {
             let (_, taken) = core.take_snapshot(&*core.tree()?)?;
             Ok(Some(taken))
         }
-        Err(fault) => Err(fault),
+        Err(error) => Err(error),
     }
 }
 

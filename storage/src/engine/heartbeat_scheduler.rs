@@ -62,7 +62,7 @@ struct Elections {
     until: Instant,
     /// Time from which another leader is possible, as of the last election, and the number of
     /// attempts since.
-    occasion: (Duration, u32),
+    trigger: (Duration, u32),
     /// Last term in which this node was a candidate, and its start.
     candidacy: (u64, Instant),
 }
@@ -70,9 +70,9 @@ struct Elections {
 impl Elections {
     /// Returns the pause after another pre-vote for the same loss of a leader.
     fn next_pause(&mut self, next_leader_from: Duration) -> Duration {
-        let (occasion, tries) = self.occasion;
-        let tries = if occasion == next_leader_from { tries + 1 } else { 0 };
-        self.occasion = (next_leader_from, tries);
+        let (trigger, tries) = self.trigger;
+        let tries = if trigger == next_leader_from { tries + 1 } else { 0 };
+        self.trigger = (next_leader_from, tries);
         (PRE_VOTE_PAUSE * 2_u32.pow(tries.min(8) / 2)).min(MAX_RANDOM_WAIT)
     }
 
@@ -110,7 +110,7 @@ impl HeartbeatScheduler {
         let until = Instant::now() + ELECTION_MAX;
         let elections = shards
             .iter()
-            .map(|_| Elections { until, occasion: (Duration::ZERO, 0), candidacy: (0, until) })
+            .map(|_| Elections { until, trigger: (Duration::ZERO, 0), candidacy: (0, until) })
             .collect();
         let now = Instant::now();
         Self { node, shards, link, elections, next_heartbeat: now, next_idle_heartbeat: now }
@@ -263,8 +263,8 @@ fn wait_after_lease(
     link: Option<&Link>,
 ) -> Duration {
     let is_up = |other: u64| link.is_some_and(|link| link.is_up(other));
-    let heard = shard.liveness.last_message();
-    let is_gone = |leader: u64| link.is_none_or(|link| link.is_lost_since(leader, heard));
+    let last_message = shard.liveness.last_message();
+    let is_gone = |leader: u64| link.is_none_or(|link| link.is_lost_since(leader, last_message));
     match metrics.current_leader {
         Some(leader) if leader != node && is_gone(leader) => {
             let others = voters.iter().copied().filter(|other| *other != leader);
@@ -310,10 +310,10 @@ fn candidate_rank(
     u32::try_from(before.count()).unwrap_or(u32::MAX)
 }
 
-/// Returns a pseudo-random duration that depends on the node, the shard and the occasion.
-fn random(node: u64, shard: ShardId, occasion: Duration) -> Duration {
-    let occasion = u64::try_from(occasion.as_millis()).unwrap_or(u64::MAX);
-    let parts = [node, u64::from(shard.0), occasion].map(u64::to_be_bytes).concat();
+/// Returns a pseudo-random duration that depends on the node, the shard and the trigger.
+fn random(node: u64, shard: ShardId, trigger: Duration) -> Duration {
+    let trigger = u64::try_from(trigger.as_millis()).unwrap_or(u64::MAX);
+    let parts = [node, u64::from(shard.0), trigger].map(u64::to_be_bytes).concat();
     MAX_RANDOM_WAIT.mul_f64((xxh3_64(&parts) % 1024) as f64 / 1024.0)
 }
 
@@ -323,7 +323,7 @@ mod tests {
 
     fn elections() -> Elections {
         let now = Instant::now();
-        Elections { until: now, occasion: (Duration::ZERO, 0), candidacy: (7, now) }
+        Elections { until: now, trigger: (Duration::ZERO, 0), candidacy: (7, now) }
     }
 
     #[tokio::test(start_paused = true)]

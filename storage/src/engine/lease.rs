@@ -85,7 +85,7 @@ mod tests {
         }
     }
 
-    fn heard(before: Duration, mut metrics: RaftMetrics<Types>) -> RaftMetrics<Types> {
+    fn acknowledged(before: Duration, mut metrics: RaftMetrics<Types>) -> RaftMetrics<Types> {
         metrics.last_quorum_acked = Some(SerdeInstant::new(TokioInstant::now() - before));
         metrics
     }
@@ -100,20 +100,20 @@ mod tests {
     fn a_lease_lasts_while_a_quorum_responds() {
         let group = || leader(&[1, 2, 3], 3);
         assert!(!holds(&group()));
-        assert!(holds(&heard(LEASE / 2, group())));
-        assert!(!holds(&heard(LEASE, group())));
+        assert!(holds(&acknowledged(LEASE / 2, group())));
+        assert!(!holds(&acknowledged(LEASE, group())));
     }
 
     #[test]
     fn a_removed_leader_has_no_lease() {
-        assert!(!holds(&heard(Duration::ZERO, leader(&[2], 3))));
-        assert!(!holds(&heard(Duration::ZERO, leader(&[2, 3], 3))));
+        assert!(!holds(&acknowledged(Duration::ZERO, leader(&[2], 3))));
+        assert!(!holds(&acknowledged(Duration::ZERO, leader(&[2, 3], 3))));
     }
 
     #[test]
     fn a_leader_that_has_not_caught_up_answers_nothing() {
         assert!(!holds(&leader(&[1], 2)));
-        assert!(!holds(&heard(Duration::ZERO, leader(&[1, 2, 3], 2))));
+        assert!(!holds(&acknowledged(Duration::ZERO, leader(&[1, 2, 3], 2))));
     }
 
     #[test]

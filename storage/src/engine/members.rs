@@ -27,7 +27,7 @@ const TRANSFER_DEADLINE: Duration = Duration::from_secs(1);
 /// the leader accepts no writes during a transfer.
 const CATCH_UP_DEADLINE: Duration = Duration::from_millis(200);
 /// Time within which a running follower has responded.
-const HEARD: Duration = IDLE_HEARTBEAT.saturating_add(Duration::from_millis(300));
+const RESPONSE_WINDOW: Duration = IDLE_HEARTBEAT.saturating_add(Duration::from_millis(300));
 /// Time without a response of a quorum, or without a message of the leader, after which leadership
 /// counts as lost.
 pub(super) const LOST: Duration = Duration::from_millis(1_500);
@@ -127,7 +127,7 @@ impl Shard {
         let Some(running) = self.running() else { return false };
         let metrics = running.metrics.borrow_watched();
         let answered = metrics.heartbeat.as_ref().and_then(|all| all.get(&node)?.as_ref());
-        answered.is_some_and(|at| TokioInstant::now() < **at + HEARD)
+        answered.is_some_and(|at| TokioInstant::now() < **at + RESPONSE_WINDOW)
     }
 
     pub(super) fn require_running(&self) -> Result<Arc<Running>, Unavailable> {
@@ -149,8 +149,8 @@ impl Shard {
             metrics.current_term
         };
         self.transferred_in_term.store(term, Ordering::SeqCst);
-        let asked = running.raft.trigger().transfer_leader(to).await;
-        asked.map_err(|fatal| Unavailable::new(fatal.to_string()))?;
+        let triggered = running.raft.trigger().transfer_leader(to).await;
+        triggered.map_err(|fatal| Unavailable::new(fatal.to_string()))?;
         let mut leadership = self.leadership();
         let led = leadership.wait_for(|now| now.stopped || now.term > term && now.leader.is_some());
         match timeout(TRANSFER_DEADLINE, led).await {

@@ -88,9 +88,9 @@ impl Opening {
     }
 
     fn core(&self, id: ShardId) -> Result<Arc<Core>, OpenError> {
-        let log_damaged = |fault: StorageError| OpenError::LogDamaged {
+        let log_damaged = |error: StorageError| OpenError::LogDamaged {
             file: self.log.damaged_file(),
-            problem: fault.to_string(),
+            problem: error.to_string(),
         };
         Ok(Arc::new(Core {
             node: self.options.node,
@@ -193,9 +193,9 @@ pub async fn gather<T>(
 /// Restores a shard without writing to its log.
 pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepared, OpenError> {
     let core = opening.core(id)?;
-    let state_failed = |fault: StorageError| OpenError::Folder {
+    let state_failed = |error: StorageError| OpenError::Folder {
         path: opening.options.data_dir.join("state"),
-        problem: fault.to_string(),
+        problem: error.to_string(),
     };
     restore::open_tree(&core, opening.folder.clean_state).map_err(state_failed)?;
     if core.log.is_removal_pending() {

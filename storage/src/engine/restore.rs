@@ -18,8 +18,8 @@ const TRIES: u32 = 3;
 
 /// Opens the newest tree of the shard; a damaged one is replaced by an empty one.
 pub fn open_tree(core: &Core, verified: bool) -> Result<(), StorageError> {
-    let tree = core.store.tree(core.shard).or_else(|fault| {
-        tracing::error!(%fault, "state damaged, it will be rebuilt");
+    let tree = core.store.tree(core.shard).or_else(|error| {
+        tracing::error!(%error, "state damaged, it will be rebuilt");
         core.fresh_tree()
     })?;
     let sound = verified || tree.is_fresh() || tree.verify().is_ok();
@@ -39,16 +39,16 @@ pub struct StartAttempts(u32);
 impl StartAttempts {
     /// Replaces the tree by an empty one; from the second time on in a new database. Returns an
     /// error after the last attempt.
-    pub fn renew(&mut self, core: &Core, fault: &StorageError) -> Result<(), OpenError> {
+    pub fn renew(&mut self, core: &Core, error: &StorageError) -> Result<(), OpenError> {
         if self.0 == TRIES {
-            return Err(failed(core, fault));
+            return Err(failed(core, error));
         }
-        tracing::error!(shard = core.shard.0, %fault, "state unusable, it will be rebuilt");
+        tracing::error!(shard = core.shard.0, %error, "state unusable, it will be rebuilt");
         if self.0 > 0 {
-            core.store.replace().map_err(|fault| failed(core, &fault))?;
+            core.store.replace().map_err(|error| failed(core, &error))?;
         }
         self.0 += 1;
-        core.exchange(core.fresh_tree().map_err(|fault| failed(core, &fault))?);
+        core.exchange(core.fresh_tree().map_err(|error| failed(core, &error))?);
         Ok(())
     }
 }
@@ -64,7 +64,7 @@ pub fn prepare(core: &Core, attempts: &mut StartAttempts) -> Result<(), OpenErro
         match restore(core) {
             Ok(()) => return Ok(()),
             Err(StartFailure::Final(error)) => return Err(error),
-            Err(StartFailure::State(fault)) => attempts.renew(core, &fault)?,
+            Err(StartFailure::State(error)) => attempts.renew(core, &error)?,
         }
     }
 }
@@ -78,8 +78,8 @@ pub enum StartFailure {
 }
 
 impl From<StorageError> for StartFailure {
-    fn from(fault: StorageError) -> Self {
-        Self::State(fault)
+    fn from(error: StorageError) -> Self {
+        Self::State(error)
     }
 }
 
@@ -93,11 +93,11 @@ fn restore(core: &Core) -> Result<(), StartFailure> {
         Ok(Some(snapshot)) => load(core, &snapshot)?,
         Ok(None) if needed => return Err(lost("it is missing, or too old".into())),
         Ok(None) => None,
-        Err(fault) => Some(fault),
+        Err(error) => Some(error),
     };
     match unusable {
-        Some(fault) if needed => return Err(lost(fault.to_string())),
-        Some(fault) => discard(core, &fault)?,
+        Some(error) if needed => return Err(lost(error.to_string())),
+        Some(error) => discard(core, &error)?,
         None => {}
     }
     check_log(core)
@@ -111,9 +111,9 @@ fn load(core: &Core, snapshot: &SnapshotFile) -> Result<Option<StorageError>, St
             Ok(None)
         }
         // Reading the snapshot alone shows whether the snapshot or the tree is damaged.
-        Err(fault) => match snapshot.verify(core.shard, || ControlFlow::Continue(())) {
-            Ok(()) => Err(fault),
-            Err(fault) => Ok(Some(fault)),
+        Err(error) => match snapshot.verify(core.shard, || ControlFlow::Continue(())) {
+            Ok(()) => Err(error),
+            Err(error) => Ok(Some(error)),
         },
     }
 }
@@ -129,8 +129,8 @@ fn newer_snapshot(
 }
 
 /// Removes a damaged snapshot that is not needed: tree and log contain all its data.
-pub fn discard(core: &Core, fault: &StorageError) -> Result<(), StorageError> {
-    tracing::error!(shard = core.shard.0, %fault, "a snapshot is damaged and will be replaced");
+pub fn discard(core: &Core, error: &StorageError) -> Result<(), StorageError> {
+    tracing::error!(shard = core.shard.0, %error, "a snapshot is damaged and will be replaced");
     metrics::counter!("janua_storage_damage_total").increment(1);
     Ok(core.snapshots.remove(core.shard)?)
 }
@@ -168,7 +168,7 @@ fn check_log(core: &Core) -> Result<(), StartFailure> {
     }
     let mut next = applied.map_or(0, |id| id.index + 1);
     while last.is_some_and(|last| next <= last.index) {
-        core.log.entries(next, next + CHUNK).map_err(|fault| damaged(fault.to_string()))?;
+        core.log.entries(next, next + CHUNK).map_err(|error| damaged(error.to_string()))?;
         next += CHUNK;
     }
     Ok(())

@@ -43,7 +43,7 @@ fn snapshot_is_sound(core: &Core) -> bool {
     match snapshot.verify(core.shard, || pause(core)) {
         // A read error may be temporary.
         Ok(()) | Err(StorageError::Io(_)) => true,
-        Err(fault) => restore::discard(core, &fault).is_err(),
+        Err(error) => restore::discard(core, &error).is_err(),
     }
 }
 

@@ -344,7 +344,7 @@ async fn stop(shard: &Arc<Shard>) {
         running.end();
     }
     let core = shard.core.clone();
-    // A running snapshot was told to end early.
+    // A running snapshot was cancelled.
     let waited = blocking::run(move || drop(core.snapshotting.lock())).await;
     drop(waited);
     let tree = shard.core.tree.write().take();

@@ -51,7 +51,7 @@ impl Start {
             match self.attempt(shard).await {
                 Ok(()) => return Ok(()),
                 Err(StartFailure::Final(error)) => return Err(error),
-                Err(StartFailure::State(fault)) => attempts.renew(&shard.core, &fault)?,
+                Err(StartFailure::State(error)) => attempts.renew(&shard.core, &error)?,
             }
             restore::prepare(&shard.core, &mut attempts)?;
         }
@@ -247,7 +247,7 @@ async fn rebuild(shard: &Arc<Shard>, start: &Start, running: &Running, damage: S
 pub(super) async fn restart(shard: &Shard, start: &Start) -> Result<(), String> {
     let core = &shard.core;
     core.log.flush().await.map_err(|error| error.to_string())?;
-    core.exchange(core.fresh_tree().map_err(|fault| fault.to_string())?);
+    core.exchange(core.fresh_tree().map_err(|error| error.to_string())?);
     let mut attempts = StartAttempts::default();
     restore::prepare(core, &mut attempts).map_err(|error| error.to_string())?;
     start.raft(shard, attempts).await.map_err(|error| error.to_string())

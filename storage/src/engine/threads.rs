@@ -13,7 +13,7 @@ const RAFT_THREADS: usize = 3;
 const URGENT: i32 = -5;
 /// Priority of threads for blocking work, relative to the server: snapshots and the background
 /// verification. This work takes long and is not urgent, unlike requests.
-const PATIENT: i32 = 10;
+const NICE_INCREMENT: i32 = 10;
 
 /// Runtime for the tasks of a node's shards.
 pub enum Threads {
@@ -45,7 +45,7 @@ impl Threads {
                     raise_priority();
                     ready.wait();
                 } else {
-                    let _ = rustix::process::setpriority_process(None, usual + PATIENT);
+                    let _ = rustix::process::setpriority_process(None, usual + NICE_INCREMENT);
                 }
             })
             .enable_all()
@@ -64,9 +64,9 @@ impl Threads {
     }
 
     /// Stops the threads, and waits for them up to a limit. Blocks.
-    pub fn end(self, patience: Duration) {
+    pub fn end(self, timeout: Duration) {
         match self {
-            Self::Own(runtime) => runtime.shutdown_timeout(patience),
+            Self::Own(runtime) => runtime.shutdown_timeout(timeout),
             #[cfg(test)]
             Self::Simulated(_) => {}
         }

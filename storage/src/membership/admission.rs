@@ -72,15 +72,15 @@ impl Inner {
         if self.all_nodes().unwrap_or_default().is_empty() {
             return ControlResponse::Unavailable("the cluster is being founded".into());
         }
-        let (name, spoken) = (join.name.clone(), join.version.data);
-        let too_old = || self.shards.data_versions().check_node(spoken).err();
+        let (name, node_version) = (join.name.clone(), join.version.data);
+        let too_old = || self.shards.data_versions().check_node(node_version).err();
         if let Some(problem) = too_old() {
             return ControlResponse::Rejected(problem.to_string());
         }
         if let Some(running) = self.running_namesake(&join).await {
             return ControlResponse::Rejected(running);
         }
-        if let Err(problem) = self.link.check_newcomer(&join.cluster_address).await {
+        if let Err(problem) = self.link.check_joining_node(&join.cluster_address).await {
             return ControlResponse::Unavailable(problem);
         }
         let node = match self.propose(&join).await {

@@ -88,7 +88,7 @@ impl CheckIn<'_> {
                 {
                     sleep(RETRY_PAUSE).await;
                 }
-                judged => return judged,
+                result => return result,
             }
         }
     }

@@ -78,29 +78,29 @@ enum Source {
 pub async fn join(
     members: &[String],
     lobby: &Lobby<'_>,
-    ask: Join,
+    message: Join,
 ) -> Result<Option<Joined>, JoinError> {
     tokio::select! {
-        joined = ask_members(members, lobby, ask) => joined,
+        joined = send_to_members(members, lobby, message) => joined,
         error = lobby.attend() => Err(JoinError::Port(error)),
     }
 }
 
-async fn ask_members(
+async fn send_to_members(
     members: &[String],
     lobby: &Lobby<'_>,
-    ask: Join,
+    message: Join,
 ) -> Result<Option<Joined>, JoinError> {
-    let (address, supported) = (ask.cluster_address.clone(), ask.version.data);
+    let (address, supported) = (message.cluster_address.clone(), message.version.data);
     let hello = Hello { data: NEWEST, address, run: lobby.run, ..Hello::default() };
-    let ask = ControlRequest::Join(Box::new(ask));
+    let message = ControlRequest::Join(Box::new(message));
     let (mut backoff, mut logged, mut alone_since) = (BACKOFF.0, None, None);
     loop {
         let identity = Identity::new(lobby.secrets, 0, (lobby.now)())?;
         let (mut round, rank) = (Round::default(), (lobby.rank)());
         let addresses = resolve_all(members, &mut round).await;
         for member in &addresses {
-            match ask_one(&identity, member, hello.clone(), &ask).await {
+            match send_to_member(&identity, member, hello.clone(), &message).await {
                 Ok((_, ControlResponse::Joined(joined))) => return Ok(Some(*joined)),
                 Ok((agreed, ControlResponse::Rejected(_))) if agreed > supported => {
                     return Err(TooOld { supported, agreed }.into());
@@ -189,16 +189,16 @@ async fn resolve_all(members: &[String], round: &mut Round) -> Vec<String> {
 const NOT_SERVING: &str = "it belongs to a cluster, and is starting or has no quorum";
 
 /// Sends a request to a member. Returns the agreed version of its cluster and the response.
-pub(super) async fn ask_one(
+pub(super) async fn send_to_member(
     identity: &Identity,
     member: &str,
     hello: Hello,
-    ask: &ControlRequest,
+    message: &ControlRequest,
 ) -> io::Result<(u16, ControlResponse)> {
     let (mut stream, theirs) = link::connect(identity, member, Channel::Control, hello).await?;
-    let request = codec::encode(ask).map_err(io::Error::other)?;
-    let asked = link::exchange(&mut stream, &request);
-    let answer = tokio::time::timeout(Duration::from_secs(15), asked).await;
+    let request = codec::encode(message).map_err(io::Error::other)?;
+    let round_trip = link::exchange(&mut stream, &request);
+    let answer = tokio::time::timeout(Duration::from_secs(15), round_trip).await;
     let response = match answer {
         Ok(Ok(answer)) => codec::decode(&answer).map_err(io::Error::other)?,
         // Only a member accepts the connection.

@@ -52,14 +52,14 @@ pub async fn live_members(
     now: Timestamp,
 ) -> Vec<LiveMember> {
     let identity = secrets.and_then(|secrets| Identity::new(secrets, 0, now).ok());
-    let asked = node_identity.peers.iter().map(|(node, address)| {
+    let calls = node_identity.peers.iter().map(|(node, address)| {
         let identity = identity.as_ref();
         async move {
             let is_authenticated = probe(node_identity, identity, *node, address).await?;
             Some(LiveMember { node: *node, address: address.clone(), is_authenticated })
         }
     });
-    join_all(asked).await.into_iter().flatten().collect()
+    join_all(calls).await.into_iter().flatten().collect()
 }
 
 /// Checks whether the expected node responds at an address; returns `None` if it certainly does

@@ -105,7 +105,7 @@ struct Inner {
     /// Number of replicas of each shard.
     replicas: watch::Sender<usize>,
     /// Lock held while a node joins or a version is agreed on.
-    turn: tokio::sync::Mutex<()>,
+    proposal_lock: tokio::sync::Mutex<()>,
     /// Current secrets of the cluster.
     secrets: Mutex<Secrets>,
 }
@@ -173,7 +173,7 @@ impl Membership {
             link: link.clone(),
             secrets: Mutex::new(options.secrets.clone()),
             replicas: watch::Sender::new(options.replicas),
-            turn: tokio::sync::Mutex::default(),
+            proposal_lock: tokio::sync::Mutex::default(),
             options,
             identity: Mutex::new(identity),
             key,
@@ -207,7 +207,7 @@ impl Membership {
     /// Sets the number of replicas of each shard, one of [`cluster::REPLICAS`].
     pub async fn set_replicas(&self, replicas: u8) -> Result<(), ProposalError> {
         self.inner.check_supported::<Replicate>().map_err(ProposalError::Unsupported)?;
-        self.inner.propose(&Replicate { replicas, anew: true }).await
+        self.inner.propose(&Replicate { replicas, overwrites: true }).await
     }
 
     /// Returns the state of the cluster. Requests a report from every node.
@@ -248,9 +248,9 @@ impl Membership {
     /// Transfers the leadership of all shards to the preferred nodes at once.
     pub async fn rebalance(&self) -> Result<(), StorageError> {
         let nodes = self.nodes()?;
-        let asked = nodes.iter().map(|node| self.inner.ask(node.id, &ControlRequest::Rebalance));
+        let calls = nodes.iter().map(|node| self.inner.call(node.id, &ControlRequest::Rebalance));
         // A node that does not respond cannot lead either.
-        drop(join_all(asked).await);
+        drop(join_all(calls).await);
         Ok(())
     }
 
@@ -335,17 +335,17 @@ impl Inner {
 
     /// Returns the shards that each node leads, for the nodes that respond.
     async fn reports(&self, nodes: &[Node]) -> Vec<(u64, Report)> {
-        let asked = nodes.iter().map(|node| async {
+        let calls = nodes.iter().map(|node| async {
             if node.id == self.me() {
                 Some((node.id, self.report()))
             } else {
-                match self.ask(node.id, &ControlRequest::Report).await? {
+                match self.call(node.id, &ControlRequest::Report).await? {
                     ControlResponse::Report(report) => Some((node.id, report)),
                     _ => None,
                 }
             }
         });
-        join_all(asked).await.into_iter().flatten().collect()
+        join_all(calls).await.into_iter().flatten().collect()
     }
 
     fn request_rebalance(&self) -> ControlResponse {
@@ -354,12 +354,12 @@ impl Inner {
     }
 
     /// Sends a request to a node, which may be this one.
-    async fn ask(&self, node: u64, ask: &ControlRequest) -> Option<ControlResponse> {
+    async fn call(&self, node: u64, message: &ControlRequest) -> Option<ControlResponse> {
         if node == self.me() {
-            return matches!(ask, ControlRequest::Rebalance).then(|| self.request_rebalance());
+            return matches!(message, ControlRequest::Rebalance).then(|| self.request_rebalance());
         }
-        let request = codec::encode(ask).ok()?;
-        let answer = self.link.ask(node, &request, REPORT_DEADLINE).await.ok()?;
+        let request = codec::encode(message).ok()?;
+        let answer = self.link.call(node, &request, REPORT_DEADLINE).await.ok()?;
         codec::decode(&answer).ok()
     }
 }

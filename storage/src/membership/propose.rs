@@ -21,9 +21,9 @@ use crate::ids::{ShardId, TenantNumber};
 /// Time limit for a proposal, including changes of the leader.
 const DEADLINE: Duration = Duration::from_secs(8);
 /// Time limit for one node to answer.
-const ASK_DEADLINE: Duration = Duration::from_secs(3);
+const CALL_DEADLINE: Duration = Duration::from_secs(3);
 /// Pause between attempts.
-const RESPITE: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// Error of a proposal about nodes.
 #[derive(Debug, thiserror::Error)]
@@ -40,8 +40,8 @@ pub enum ProposalError {
 }
 
 impl From<StorageError> for ProposalError {
-    fn from(fault: StorageError) -> Self {
-        Self::OutcomeUnknown(fault.to_string())
+    fn from(error: StorageError) -> Self {
+        Self::OutcomeUnknown(error.to_string())
     }
 }
 
@@ -55,19 +55,19 @@ impl Inner {
         Ok(codec::decode(&content)?)
     }
 
-    /// Proposes a command on this node, or through `ask` on the leader of shard 0. All these
+    /// Proposes a command on this node, or through `message` on the leader of shard 0. All these
     /// commands may be applied twice.
     pub(super) async fn propose_or_forward(
         &self,
         command: EncodedCommand,
-        ask: &ControlRequest,
+        message: &ControlRequest,
     ) -> Result<Outcome, ProposalError> {
         let deadline = Instant::now() + DEADLINE;
         loop {
             let problem = match self.propose_exclusively(command.clone()).await {
                 Ok(outcome) => return Ok(outcome),
                 Err(unavailable) if unavailable.is_not_leader() => {
-                    match self.forward(&unavailable, ask).await {
+                    match self.forward(&unavailable, message).await {
                         Ok(outcome) => return Ok(outcome),
                         Err(problem) => problem,
                     }
@@ -77,7 +77,7 @@ impl Inner {
             if Instant::now() >= deadline {
                 return Err(ProposalError::OutcomeUnknown(problem));
             }
-            sleep(RESPITE).await;
+            sleep(RETRY_DELAY).await;
         }
     }
 
@@ -113,19 +113,19 @@ impl Inner {
     async fn forward(
         &self,
         unavailable: &Unavailable,
-        ask: &ControlRequest,
+        message: &ControlRequest,
     ) -> Result<Outcome, String> {
         let leader = unavailable.leader().ok_or_else(|| unavailable.to_string())?;
         let text = |problem: &dyn std::fmt::Display| format!("node {leader}: {problem}");
-        let request = codec::encode(ask).map_err(|fault| text(&fault))?;
-        let answer = self.link.ask(leader, &request, ASK_DEADLINE).await;
+        let request = codec::encode(message).map_err(|error| text(&error))?;
+        let answer = self.link.call(leader, &request, CALL_DEADLINE).await;
         match codec::decode(&answer.map_err(|error| text(&error))?) {
             Ok(ControlResponse::Outcome(outcome)) => Ok(*outcome),
             Ok(ControlResponse::Unavailable(problem) | ControlResponse::Rejected(problem)) => {
                 Err(text(&problem))
             }
             Ok(_) => Err(text(&"unexpected type of response")),
-            Err(fault) => Err(text(&fault)),
+            Err(error) => Err(text(&error)),
         }
     }
 
@@ -136,8 +136,8 @@ impl Inner {
             let inner = inner.clone();
             async move {
                 let response = match (inner.upgrade(), codec::decode::<ControlRequest>(&request)) {
-                    (Some(inner), Ok(ask)) if inner.understands(&ask) => {
-                        inner.answer(from, ask).await
+                    (Some(inner), Ok(message)) if inner.understands(&message) => {
+                        inner.answer(from, message).await
                     }
                     (None, _) => ControlResponse::Unavailable("the node is stopping".into()),
                     (Some(_), _) => {
@@ -151,8 +151,8 @@ impl Inner {
     }
 
     /// Checks whether this node supports the command in a request.
-    fn understands(&self, ask: &ControlRequest) -> bool {
-        match ask {
+    fn understands(&self, message: &ControlRequest) -> bool {
+        match message {
             ControlRequest::Propose(command) => {
                 command.since <= self.shards.data_versions().supported()
                     && capability::command(&command.name).is_ok()
@@ -161,10 +161,10 @@ impl Inner {
         }
     }
 
-    async fn answer(&self, from: u64, ask: ControlRequest) -> ControlResponse {
-        match ask {
+    async fn answer(&self, from: u64, message: ControlRequest) -> ControlResponse {
+        match message {
             ControlRequest::Join(join) => self.admit_node(*join).await,
-            ControlRequest::ResetOperator(asked) => self.reset_operator(from, asked).await,
+            ControlRequest::ResetOperator(reset) => self.reset_operator(from, reset).await,
             _ if from == 0 => ControlResponse::Rejected("it is not a member".into()),
             ControlRequest::Propose(command) => match self.propose_exclusively(command).await {
                 Ok(outcome) => ControlResponse::Outcome(Box::new(outcome)),
@@ -172,7 +172,9 @@ impl Inner {
             },
             ControlRequest::Report => ControlResponse::Report(self.report()),
             ControlRequest::Rebalance => self.request_rebalance(),
-            ControlRequest::CheckClock | ControlRequest::SetTime => self.answer_time(&ask).await,
+            ControlRequest::CheckClock | ControlRequest::SetTime => {
+                self.answer_time(&message).await
+            }
             ControlRequest::HasRemoved(shard) => match self.shards.iter().nth(usize::from(shard.0))
             {
                 None => ControlResponse::Rejected("there is no such shard".into()),

@@ -19,7 +19,7 @@ use crate::ids::ShardId;
 /// Time until the next check, when something else has to happen first.
 const NEXT_CHECK: Duration = Duration::from_millis(250);
 /// Interval at which a replica without a placement is checked for its removal.
-const STRAY: Duration = Duration::from_secs(2);
+const ORPHAN_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Time without a change of the leader before leadership is transferred.
 const CALM: Duration = Duration::from_secs(2);
 /// Minimum and maximum pause before another transfer to a node that did not take over; it doubles
@@ -79,13 +79,13 @@ impl Inner {
                 return NOW_AND_THEN;
             }
             self.remove_replica(shard).await;
-            return STRAY;
+            return ORPHAN_CHECK_INTERVAL;
         };
-        let anew =
+        let new_group =
             || LedGroup { term: members.term, since: Instant::now(), failed: BTreeMap::new() };
-        let led = led.get_or_insert_with(anew);
+        let led = led.get_or_insert_with(new_group);
         if led.term != members.term {
-            *led = anew();
+            *led = new_group();
         }
         let is_stable = rebalance_requested || led.since.elapsed() >= CALM;
         self.step(shard, &members, &place, led, is_stable).await
@@ -149,7 +149,7 @@ impl Inner {
     async fn was_removed(&self, shard: ShardId) -> bool {
         let Some((_, leader)) = self.link.leader_of(shard) else { return false };
         matches!(
-            self.ask(leader, &ControlRequest::HasRemoved(shard)).await,
+            self.call(leader, &ControlRequest::HasRemoved(shard)).await,
             Some(ControlResponse::Removed(true))
         )
     }

@@ -61,11 +61,11 @@ pub async fn reset(
     token: &Secret,
 ) -> Result<(), ResetError> {
     let identity = Identity::new(secrets, 0, now)?;
-    let ask = ControlRequest::ResetOperator(Reset::new(key, token.hash()));
+    let message = ControlRequest::ResetOperator(Reset::new(key, token.hash()));
     let mut problems = Vec::new();
     for address in addresses {
         let hello = Hello { data: NEWEST, ..Hello::default() };
-        match join::ask_one(&identity, address, hello, &ask).await {
+        match join::send_to_member(&identity, address, hello, &message).await {
             Ok((_, ControlResponse::Outcome(outcome))) => match outcome.result {
                 Ok(_) => return Ok(()),
                 Err(rejection) => problems.push(format!("{address}: {rejection:?}")),
@@ -82,17 +82,17 @@ pub async fn reset(
 
 impl Inner {
     /// Resets the token on this node, or, for a client without a node id, through the leader.
-    pub(super) async fn reset_operator(&self, from: u64, asked: Reset) -> ControlResponse {
-        if !asked.is_proved(&self.key) {
+    pub(super) async fn reset_operator(&self, from: u64, reset: Reset) -> ControlResponse {
+        if !reset.is_proved(&self.key) {
             return ControlResponse::Rejected("the caller does not have the cluster's key".into());
         }
-        let command = match EncodedCommand::new(&ResetOperator { token: asked.token }) {
+        let command = match EncodedCommand::new(&ResetOperator { token: reset.token }) {
             Ok(command) => command,
-            Err(fault) => return ControlResponse::Rejected(fault.to_string()),
+            Err(error) => return ControlResponse::Rejected(error.to_string()),
         };
         let decided = match from {
             0 => self
-                .propose_or_forward(command, &ControlRequest::ResetOperator(asked))
+                .propose_or_forward(command, &ControlRequest::ResetOperator(reset))
                 .await
                 .map_err(|u| u.to_string()),
             _ => self.propose_locally(command).await.map_err(|unavailable| unavailable.to_string()),

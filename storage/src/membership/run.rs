@@ -79,8 +79,8 @@ async fn follow_nodes(inner: Arc<Inner>) {
                 inner.apply_nodes(&nodes, &mut known_addresses);
                 NOW_AND_THEN
             }
-            Err(fault) => {
-                tracing::debug!(%fault, "the nodes' records cannot be read now");
+            Err(error) => {
+                tracing::debug!(%error, "the nodes' records cannot be read now");
                 SOON
             }
         };

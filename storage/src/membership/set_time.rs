@@ -78,14 +78,14 @@ impl Inner {
 
     /// Sets the time of all shards back to that of their leaders.
     pub(super) async fn set_time(&self) -> Result<(), TimeNotSet> {
-        let nodes = self.nodes().map_err(|fault| TimeNotSet(fault.to_string()))?;
+        let nodes = self.nodes().map_err(|error| TimeNotSet(error.to_string()))?;
         let mut missing: BTreeSet<ShardId> = self.shards.iter().map(|shard| shard.id()).collect();
-        for ask in [ControlRequest::CheckClock, ControlRequest::SetTime] {
+        for message in [ControlRequest::CheckClock, ControlRequest::SetTime] {
             for node in &nodes {
                 let response = if node.id == self.me() {
-                    Some(self.answer_time(&ask).await)
+                    Some(self.answer_time(&message).await)
                 } else {
-                    self.ask(node.id, &ask).await
+                    self.call(node.id, &message).await
                 };
                 match response {
                     Some(ControlResponse::TimeSet(shards)) => {
@@ -109,19 +109,19 @@ impl Inner {
     }
 
     /// Performs this node's part of setting the time.
-    pub(super) async fn answer_time(&self, ask: &ControlRequest) -> ControlResponse {
+    pub(super) async fn answer_time(&self, message: &ControlRequest) -> ControlResponse {
         if let Some(ahead_ms) = self.link.clock().difference() {
             return ControlResponse::Rejected(format!(
                 "its system clock is {ahead_ms} ms ahead of the time that it uses: correct the \
                  clock, and start the node again"
             ));
         }
-        if !matches!(ask, ControlRequest::SetTime) {
+        if !matches!(message, ControlRequest::SetTime) {
             return ControlResponse::Done;
         }
         let command = match EncodedCommand::new(&SetTime) {
             Ok(command) => command,
-            Err(fault) => return ControlResponse::Rejected(fault.to_string()),
+            Err(error) => return ControlResponse::Rejected(error.to_string()),
         };
         let led = self.shards.iter().filter(|shard| shard.is_leader());
         let set = led.map(|shard| {

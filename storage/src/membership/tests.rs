@@ -23,7 +23,7 @@ use crate::version::{OLDEST, TooNew, TooOld};
 const CLUSTER: [u8; 16] = [1; 16];
 /// The version of `LaterCommand`.
 const LATER: u16 = LaterCommand::SINCE;
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_LIMIT: Duration = Duration::from_secs(60);
 
 fn now() -> Timestamp {
     let since = UNIX_EPOCH.elapsed().expect("a clock");
@@ -113,7 +113,7 @@ impl Member {
 
     async fn join(&self, name: &str, supported: u16) -> Result<Joined, JoinError> {
         let port = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-        let ask = Join {
+        let message = Join {
             name: name.into(),
             http_address: String::new(),
             cluster_address: port.local_addr().expect("an address").to_string(),
@@ -123,7 +123,7 @@ impl Member {
         };
         let (port, secrets) = (&port, &secrets());
         let lobby = Lobby { port, secrets, run: 0, now: &now, rank: &|| None };
-        let joined = join(std::slice::from_ref(&self.address), &lobby, ask).await;
+        let joined = join(std::slice::from_ref(&self.address), &lobby, message).await;
         joined.map(|joined| joined.expect("a cluster"))
     }
 
@@ -143,7 +143,7 @@ async fn until(what: &str, mut holds: impl FnMut() -> bool) {
             sleep(Duration::from_millis(5)).await;
         }
     };
-    assert!(timeout(PATIENCE, found).await.is_ok(), "still waiting until {what}");
+    assert!(timeout(WAIT_LIMIT, found).await.is_ok(), "still waiting until {what}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -207,7 +207,7 @@ async fn a_node_without_data_detects_a_member_that_returns() {
         supported: OLDEST,
         is_recovered: false,
     };
-    let detected = timeout(PATIENCE, lobby.wait_for_member());
+    let detected = timeout(WAIT_LIMIT, lobby.wait_for_member());
     let (detected, checked) = tokio::join!(detected, check_in.run(now()));
     let expected = ExpectedNode { node: None, member: Some("127.0.0.1:1".into()) };
     assert_eq!(detected.expect("a member").expect("a port"), expected);

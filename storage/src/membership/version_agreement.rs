@@ -18,7 +18,7 @@ use crate::ids::ShardId;
 use crate::version::{OLDEST, TooNew, TooOld};
 
 /// Pause after a failed proposal.
-const RESPITE: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Cluster-wide settings in the records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -64,7 +64,7 @@ impl Inner {
         } else {
             match u8::try_from(self.options.replicas) {
                 Ok(replicas) if settings.replicas.is_none() => {
-                    EncodedCommand::new(&Replicate { replicas, anew: false })
+                    EncodedCommand::new(&Replicate { replicas, overwrites: false })
                 }
                 _ => return NOW_AND_THEN,
             }
@@ -80,11 +80,11 @@ impl Inner {
             }
             Ok(Err(rejection)) => {
                 tracing::debug!(?rejection, "the version of the cluster was not changed");
-                RESPITE
+                RETRY_DELAY
             }
             Err(unavailable) => {
                 tracing::debug!(%unavailable, "the version of the cluster was not changed");
-                RESPITE
+                RETRY_DELAY
             }
         }
     }
@@ -93,9 +93,12 @@ impl Inner {
     /// hello of each node, since a restarted node may be older than its record.
     fn supported_by_all(&self, nodes: &[Node]) -> u16 {
         let present = nodes.iter().filter(|node| node.state != NodeState::Removed);
-        let spoken = present.filter_map(|node| self.link.version_of(node.id));
+        let node_versions = present.filter_map(|node| self.link.version_of(node.id));
         let recorded = cluster::supported_version(nodes).unwrap_or(OLDEST);
-        spoken.chain([recorded, self.shards.data_versions().supported()]).min().unwrap_or(OLDEST)
+        node_versions
+            .chain([recorded, self.shards.data_versions().supported()])
+            .min()
+            .unwrap_or(OLDEST)
     }
 
     /// Proposes a command on this node, while no node joins: a joining node must be counted.
@@ -103,7 +106,7 @@ impl Inner {
         &self,
         command: EncodedCommand,
     ) -> Result<Outcome, Unavailable> {
-        let _turn = self.turn.lock().await;
+        let _guard = self.proposal_lock.lock().await;
         self.propose_locally(command).await
     }
 

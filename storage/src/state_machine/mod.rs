@@ -41,9 +41,9 @@ pub fn apply(
             context.discard();
             Answer::Rejected(rejection)
         }
-        Err(ApplyError::Storage(fault)) => {
+        Err(ApplyError::Storage(error)) => {
             context.discard();
-            return Err(fault);
+            return Err(error);
         }
     };
     let events = context.take_events();

@@ -108,9 +108,10 @@ impl TenantRef {
                 Ok(Proof::BackupCode(hash_of_backup_code(user, code.expose())))
             }
             Factor::Passkey(signed) => {
-                let asked =
+                let accepts_purpose =
                     |purpose: &CeremonyPurpose| *purpose == CeremonyPurpose::SecondFactor(*token);
-                let VerifiedAssertion(assertion) = self.verify(context, &signed, asked).await?;
+                let VerifiedAssertion(assertion) =
+                    self.verify(context, &signed, accepts_purpose).await?;
                 Ok(Proof::Passkey(Box::new(assertion)))
             }
         }

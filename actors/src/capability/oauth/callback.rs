@@ -32,7 +32,7 @@ pub struct CallbackParams {
     /// `state`
     pub state: Secret,
     /// Response of the provider.
-    pub word: ProviderResponse,
+    pub response: ProviderResponse,
     /// `iss`: issuer of the response (RFC 9207).
     pub issuer: Option<String>,
 }
@@ -120,7 +120,7 @@ impl TenantRef {
             if !by.proof.answers(FlowSecrets::of(secrets.expose())?.challenge.as_ref()) {
                 return Err(Rejection::InvalidToken.into());
             }
-            let account = self.ask_provider(context, &claimed, &callback.word).await?;
+            let account = self.fetch_account(context, &claimed, &callback.response).await?;
             match claimed.flow.purpose {
                 Purpose::LogIn => {
                     let (new, secrets) = self.new_login(context, &DeviceInfo::default()).await?;
@@ -162,7 +162,7 @@ impl TenantRef {
         let page_state = flow.page_state.clone();
         let claimed = ClaimedFlow { provider: &provider, flow, state: &callback.state, claim };
         self.claim(context, &claimed).await?;
-        let outcome = match self.outcome(context, &claimed, &callback.word, known).await {
+        let outcome = match self.outcome(context, &claimed, &callback.response, known).await {
             // The page does not receive these errors: the request is retried.
             Err(error @ (RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. })) => {
                 return Err(error);
@@ -176,17 +176,17 @@ impl TenantRef {
         &self,
         context: &Context,
         claimed: &ClaimedFlow<'_>,
-        word: &ProviderResponse,
+        response: &ProviderResponse,
         known: bool,
     ) -> Result<Outcome, RequestError> {
         if claimed.flow.purpose == Purpose::Test {
-            return self.test_outcome(context, claimed, word).await;
+            return self.test_outcome(context, claimed, response).await;
         }
-        if let ProviderResponse::Error(error) = word {
+        if let ProviderResponse::Error(error) = response {
             return Ok(Outcome::Denied(known_error(error).into()));
         }
         let done = self.propose_with(context, async {
-            let account = self.ask_provider(context, claimed, word).await?;
+            let account = self.fetch_account(context, claimed, response).await?;
             let random = self.0.node.clock.random();
             let code = Secret::new(secret::Purpose::Code, self.number(), &random);
             let prepared = match claimed.flow.purpose {
@@ -223,14 +223,14 @@ impl TenantRef {
         &self,
         context: &Context,
         claimed: &ClaimedFlow<'_>,
-        word: &ProviderResponse,
+        response: &ProviderResponse,
     ) -> Result<Outcome, RequestError> {
         let connection = claimed.provider.name.parse().map_err(|_| Rejection::InvalidToken)?;
         let recorded = self.propose_with(context, async {
-            let login = match word {
+            let login = match response {
                 ProviderResponse::Error(error) => Err(known_error(error).to_owned()),
                 ProviderResponse::Code(_) => {
-                    match self.ask_provider(context, claimed, word).await {
+                    match self.fetch_account(context, claimed, response).await {
                         Ok(account) => Ok(account),
                         Err(RequestError::Unavailable { reason }) => Err(reason),
                         Err(RequestError::Rejected(_, details)) => {
@@ -311,26 +311,26 @@ impl TenantRef {
 
     /// Requests the user's account from the provider. If it does not respond, the claim is
     /// released, and the browser can retry.
-    async fn ask_provider(
+    async fn fetch_account(
         &self,
         context: &Context,
         claimed: &ClaimedFlow<'_>,
-        word: &ProviderResponse,
+        response: &ProviderResponse,
     ) -> Result<Account, RequestError> {
-        let asked = self.ask_once(claimed, word).await;
-        if let Err(RequestError::Unavailable { .. } | RequestError::Overloaded { .. }) = &asked {
+        let fetched = self.fetch_account_once(claimed, response).await;
+        if let Err(RequestError::Unavailable { .. } | RequestError::Overloaded { .. }) = &fetched {
             let release = Release { state: claimed.state.hash(), claim: claimed.claim };
             self.propose(&context.for_step(), release).await?;
         }
-        asked
+        fetched
     }
 
-    async fn ask_once(
+    async fn fetch_account_once(
         &self,
         claimed: &ClaimedFlow<'_>,
-        word: &ProviderResponse,
+        response: &ProviderResponse,
     ) -> Result<Account, RequestError> {
-        let ProviderResponse::Code(code) = word else {
+        let ProviderResponse::Code(code) = response else {
             return Err(Rejection::InvalidCredentials.into());
         };
         let upstream = &self.0.node.upstream;

@@ -143,7 +143,7 @@ impl TenantRef {
         let browser = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
         let nonce = URL_SAFE_NO_PAD.encode(node.clock.random::<32>());
         let verifier = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
-        let departure = AuthorizationRequest {
+        let authorization = AuthorizationRequest {
             redirect_uri: &redirect_uri,
             state: &state,
             nonce: &nonce,
@@ -151,7 +151,7 @@ impl TenantRef {
             scopes,
             login_hint: short(start.login_hint, "login_hint", LONGEST_HINT)?,
         };
-        let location = node.upstream.authorization_url(provider, departure).await?.to_string();
+        let location = node.upstream.authorization_url(provider, authorization).await?.to_string();
         let kept =
             FlowSecrets { verifier: verifier.expose(), nonce: &nonce, challenge: start.challenge };
         let kept = kept.to_text();

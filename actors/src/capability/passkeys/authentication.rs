@@ -64,10 +64,10 @@ impl TenantRef {
     pub async fn begin_passkey_login(
         &self,
         context: &Context,
-        asked: PasskeyOwner,
+        owner: PasskeyOwner,
     ) -> Result<LogInOptions, RequestError> {
         let begun = self.propose_with(context, async {
-            let (purpose, allowed) = self.allowed(asked).await?;
+            let (purpose, allowed) = self.allowed(owner).await?;
             let challenge = self.relying_party().await?.begin_authentication()?;
             let options = LogInOptions {
                 challenge: challenge.challenge.clone(),
@@ -84,12 +84,12 @@ impl TenantRef {
     /// Determines the user who may respond, and the accepted passkeys.
     async fn allowed(
         &self,
-        asked: PasskeyOwner,
+        owner: PasskeyOwner,
     ) -> Result<(CeremonyPurpose, Vec<Vec<u8>>), RequestError> {
         let credentials = |passkeys: Vec<Passkey>| {
             passkeys.into_iter().map(|passkey| passkey.credential).collect::<Vec<_>>()
         };
-        match asked {
+        match owner {
             PasskeyOwner::Any => Ok((CeremonyPurpose::LogIn(AllowedUser::Any), Vec::new())),
             PasskeyOwner::Address(email) => {
                 let key = self.cached().await?.key.derive("passkey decoys");
@@ -128,8 +128,8 @@ impl TenantRef {
     ) -> Result<LoginResult, RequestError> {
         let context = &context.on_device(device);
         let logged_in = self.propose_with(context, async {
-            let asked = |purpose: &CeremonyPurpose| matches!(purpose, CeremonyPurpose::LogIn(_));
-            let VerifiedAssertion(assertion) = self.verify(context, signed, asked).await?;
+            let accepts = |purpose: &CeremonyPurpose| matches!(purpose, CeremonyPurpose::LogIn(_));
+            let VerifiedAssertion(assertion) = self.verify(context, signed, accepts).await?;
             let (new, secrets) = self.new_login(context, device).await?;
             Ok(PreparedCommand::new(&LogIn { assertion, new })?.with_secrets(secrets))
         });
@@ -137,13 +137,13 @@ impl TenantRef {
         self.login_result(outcome, &secrets).await
     }
 
-    /// Verifies an assertion. `asked` accepts or rejects the purpose of its challenge. An invalid
+    /// Verifies an assertion. `accepts` checks the purpose of its challenge. An invalid
     /// assertion consumes the challenge.
     pub(crate) async fn verify(
         &self,
         context: &Context,
         signed: &AssertionResponse,
-        asked: impl Fn(&CeremonyPurpose) -> bool,
+        accepts: impl Fn(&CeremonyPurpose) -> bool,
     ) -> Result<VerifiedAssertion, RequestError> {
         let client = ClientData::read(&signed.client_data).ok_or_else(|| {
             RequestError::field(
@@ -152,7 +152,7 @@ impl TenantRef {
             )
         })?;
         let ceremony = self.ceremony(&client.challenge()).await?;
-        if !asked(&ceremony.purpose) {
+        if !accepts(&ceremony.purpose) {
             return Err(Rejection::InvalidToken.into());
         }
         let records = self.0.shard.read().await?;

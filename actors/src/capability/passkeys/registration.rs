@@ -119,8 +119,8 @@ impl TenantRef {
                 return Err(Rejection::InvalidToken.into());
             }
             let party = self.relying_party().await?;
-            let kept = match party.finish_registration(&attested, &ceremony.state) {
-                Ok(kept) if !client.cross_origin => kept,
+            let verified = match party.finish_registration(&attested, &ceremony.state) {
+                Ok(verified) if !client.cross_origin => verified,
                 Ok(_) => return Err(self.fail(context, challenge, None, "cross_origin").await),
                 Err(VerificationError::Internal(error)) => return Err(error),
                 Err(VerificationError::Rejected(reason)) => {
@@ -133,10 +133,10 @@ impl TenantRef {
                 user,
                 credential: attested.credential,
                 name: attested.name,
-                verifier: kept.verifier,
-                counter: kept.counter,
-                backup_eligible: kept.backup_eligible,
-                backed_up: kept.backed_up,
+                verifier: verified.verifier,
+                counter: verified.counter,
+                backup_eligible: verified.backup_eligible,
+                backed_up: verified.backed_up,
                 transports: attested.transports,
                 created: self.0.node.clock.now(),
                 last_used: None,

@@ -14,7 +14,7 @@ use crate::settings::Passwords;
 pub const LONGEST: usize = 256;
 
 /// Minimum length of a name or local part that a password must not contain.
-const TELLING: usize = 6;
+const MIN_NAME_LENGTH: usize = 6;
 
 /// Maximum length of the scored part of a password, in characters. It is a multiple of many
 /// numbers, so that most repeated short texts are recognised.
@@ -80,7 +80,8 @@ impl Rules {
             return Err(weak(Problem::TooLong, message));
         }
         let lower = normal(text);
-        let contains_word = |word: &str| word.chars().count() >= TELLING && lower.contains(word);
+        let contains_word =
+            |word: &str| word.chars().count() >= MIN_NAME_LENGTH && lower.contains(word);
         if lower.contains(&self.email)
             || contains_word(&self.local_part)
             || self.names.iter().any(|name| contains_word(name))
@@ -159,14 +160,14 @@ mod tests {
     use crate::hashing::{Cost, Memory};
     use crate::settings::Settings;
 
-    fn judge(password: &str) -> Result<(), RequestError> {
+    fn check_password(password: &str) -> Result<(), RequestError> {
         let names = [&Some("John".to_owned()), &Some("Featherstone".to_owned())];
         Rules::of(&Settings::default().passwords, "wilhelmina@example.com", names)
             .check(&Plaintext::new(password))
     }
 
     fn is_weak(password: &str) -> bool {
-        matches!(judge(password), Err(RequestError::Rejected(Rejection::WeakPassword, _)))
+        matches!(check_password(password), Err(RequestError::Rejected(Rejection::WeakPassword, _)))
     }
 
     #[test]
@@ -174,7 +175,7 @@ mod tests {
         for password in
             ["SecurePassword123!", "OldPassword123!", "NewPassword456!", "UserPassword123!"]
         {
-            assert_eq!(judge(password), Ok(()), "{password}");
+            assert_eq!(check_password(password), Ok(()), "{password}");
         }
     }
 
@@ -186,7 +187,8 @@ mod tests {
             (&long, Problem::TooLong),
             ("Password123", Problem::Invalid),
         ] {
-            let Err(RequestError::Rejected(Rejection::WeakPassword, details)) = judge(password)
+            let Err(RequestError::Rejected(Rejection::WeakPassword, details)) =
+                check_password(password)
             else {
                 panic!("{password} was accepted");
             };
@@ -245,7 +247,7 @@ mod tests {
         for text in SLOW {
             let password: String = text.chars().cycle().take(LONGEST).collect();
             assert!(work(scored_part(&password)) <= MOST_WORK, "{text}");
-            let check = quickest(Box::new(move || drop(judge(&password))));
+            let check = quickest(Box::new(move || drop(check_password(&password))));
             // The factor is generous, because other load on the system also counts.
             assert!(check < hash * 5, "{text}: {check:?}, a hash {hash:?}");
         }
@@ -257,7 +259,7 @@ mod tests {
             for rest in ["a", "password", strong, "1234567890", "4@8({[<3691!|70$5+%2"] {
                 let rest = rest.chars().cycle().take(LONGEST - strong.len());
                 let long: String = strong.chars().chain(rest).collect();
-                assert_eq!(judge(&long), Ok(()), "{long}");
+                assert_eq!(check_password(&long), Ok(()), "{long}");
             }
         }
     }

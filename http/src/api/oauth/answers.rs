@@ -144,15 +144,15 @@ impl From<ProviderLogin> for FederatedLogIn {
                 ..of(signed_in.profile, is_new_user)
             },
             ProviderLogin::LoggedIn {
-                login_result: LoginResult::MfaRequired(challenged),
+                login_result: LoginResult::MfaRequired(required),
                 is_new_user,
             } => {
-                let methods = challenged.methods.into_iter().map(|method| method.name());
+                let methods = required.methods.into_iter().map(|method| method.name());
                 Self {
                     requires_mfa: Some(true),
-                    temp_token: Some(challenged.temp_token),
+                    temp_token: Some(required.temp_token),
                     mfa_methods: Some(methods.collect()),
-                    ..of(challenged.profile, is_new_user)
+                    ..of(required.profile, is_new_user)
                 }
             }
             ProviderLogin::Linked { profile, identity } => {

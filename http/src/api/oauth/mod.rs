@@ -209,7 +209,7 @@ async fn end(call: Call, callback: PostedCallback) -> Result<CallbackResponse, E
     };
     let returned = CallbackParams {
         state: Secret::given(&body.state),
-        word: ProviderResponse::Code(Secret::given(&body.code)),
+        response: ProviderResponse::Code(Secret::given(&body.code)),
         issuer: body.iss,
     };
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
@@ -225,12 +225,13 @@ async fn redirect_callback(
     call: Call,
     Query(query): Query<CallbackQuery>,
 ) -> Result<Redirect, Error> {
-    let word = match (query.code, query.error) {
+    let response = match (query.code, query.error) {
         (_, Some(error)) => ProviderResponse::Error(error),
         (Some(code), None) => ProviderResponse::Code(Secret::given(&code)),
         (None, None) => return Err(Error::invalid(vec![Detail::missing("code")])),
     };
-    let returned = CallbackParams { state: Secret::given(&query.state), word, issuer: query.iss };
+    let returned =
+        CallbackParams { state: Secret::given(&query.state), response, issuer: query.iss };
     let provider: String = call.parameter("provider")?;
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
     let cookie = cookie_name(&call, &returned.flow());

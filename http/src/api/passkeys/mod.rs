@@ -149,7 +149,7 @@ async fn begin_login(
     call: Call,
     OptionalJson(body): OptionalJson<BeginLogInRequest>,
 ) -> Result<Data<RequestOptions>, Error> {
-    let (tenant, asked) = match (body.email, body.temp_token) {
+    let (tenant, owner) = match (body.email, body.temp_token) {
         (None, None) => (call.tenant()?.clone(), PasskeyOwner::Any),
         (Some(email), None) => {
             (call.tenant()?.clone(), PasskeyOwner::Address(validation::address("email", &email)?))
@@ -163,7 +163,7 @@ async fn begin_login(
             return Err(Error::invalid(vec![detail]));
         }
     };
-    Ok(Data(tenant.begin_passkey_login(&call.context(), asked).await?.into()))
+    Ok(Data(tenant.begin_passkey_login(&call.context(), owner).await?.into()))
 }
 
 async fn log_in(

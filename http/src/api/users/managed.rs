@@ -97,9 +97,9 @@ async fn update(
     Json(body): Json<UpdateUserRequest>,
 ) -> Result<Data<ManagedUser>, Error> {
     let user = call.parameter("userId")?;
-    let amendment = body.try_into()?;
+    let user_update = body.try_into()?;
     let context = call.context();
-    let user = call.tenant()?.update_user(&context, user, amendment).await?;
+    let user = call.tenant()?.update_user(&context, user, user_update).await?;
     Ok(Data(ManagedUser(user)))
 }
 
@@ -177,15 +177,15 @@ pub struct UserQuery {
 impl From<UserQuery> for Search {
     /// Converts a validated query. Values that do not parse were rejected before.
     fn from(query: UserQuery) -> Self {
-        let moment = |text: Option<String>| text.and_then(|text| text.parse::<Timestamp>().ok());
+        let timestamp = |text: Option<String>| text.and_then(|text| text.parse::<Timestamp>().ok());
         Self {
             text: query.search.map(|text| text.trim().to_owned()),
             email: query.email.and_then(|email| email.parse().ok()),
             external_id: query.external_id,
             status: query.status.map(Status::from),
             email_verified: query.email_verified,
-            created_after: moment(query.created_after),
-            created_before: moment(query.created_before),
+            created_after: timestamp(query.created_after),
+            created_before: timestamp(query.created_before),
         }
     }
 }

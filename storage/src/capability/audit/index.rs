@@ -204,16 +204,16 @@ impl View<'_> {
         mut visit: impl FnMut(Event) -> ControlFlow<()>,
     ) -> Result<(), StorageError> {
         let list = EventList::open(*self, Criterion::User(user))?;
-        let mut fault = None;
+        let mut failure = None;
         list.visit(list.position_after(after)?, |sequence| match self.get::<Event>(sequence) {
             Ok(Some(event)) => visit(event),
             Ok(None) => ControlFlow::Continue(()),
             Err(error) => {
-                fault = Some(error);
+                failure = Some(error);
                 ControlFlow::Break(())
             }
         })?;
-        fault.map_or(Ok(()), Err)
+        failure.map_or(Ok(()), Err)
     }
 
     /// The sequences of the first events about a user after a sequence.

@@ -28,7 +28,7 @@ pub struct Replicate {
     /// One of [`REPLICAS`].
     pub replicas: u8,
     /// True if the value replaces an earlier one. If false, it is only accepted as the first one.
-    pub anew: bool,
+    pub overwrites: bool,
 }
 
 /// The data version that the cluster has agreed on.
@@ -90,7 +90,7 @@ impl Command for Replicate {
             return Err(Rejection::Stale.into());
         }
         let known = replicas(context.records())?;
-        if known != Some(self.replicas) && (self.anew || known.is_none()) {
+        if known != Some(self.replicas) && (self.overwrites || known.is_none()) {
             context.put::<ReplicaCount>((), &ReplicaCount(self.replicas))?;
             context.tenant_changed();
         }

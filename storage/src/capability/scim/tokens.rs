@@ -129,7 +129,7 @@ impl Command for IssueToken {
     type Reply = IssuedToken;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<IssuedToken, ApplyError> {
-        api_keys::require_lasting_key(context)?;
+        api_keys::require_permanent_key(context)?;
         let organization = context.organization()?.id;
         let present = context.get::<CurrentScimToken>(organization)?;
         let mut replaced_until = None;

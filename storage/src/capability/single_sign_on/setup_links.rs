@@ -140,7 +140,7 @@ impl Command for CreateSetupLink {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<SetupLink, ApplyError> {
         require_no_link(context)?;
-        api_keys::require_lasting_key(context)?;
+        api_keys::require_permanent_key(context)?;
         let organization = context.organization()?.id;
         // The holder of the link can issue a SCIM token.
         let granted: Permissions = [Permission::new("scim:write")].into_iter().collect();

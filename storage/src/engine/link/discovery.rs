@@ -52,7 +52,7 @@ impl Link {
     }
 
     /// Checks that this node reaches a new node, which waits for its admission, at an address.
-    pub async fn check_newcomer(&self, address: &str) -> Result<(), String> {
+    pub async fn check_joining_node(&self, address: &str) -> Result<(), String> {
         let hello = self.member_hello(0);
         let problem = match connect(&self.identity(), address, Channel::Control, hello).await {
             Ok((_, theirs)) => format!("the address belongs to node {}", theirs.from),

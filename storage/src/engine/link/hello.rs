@@ -2,7 +2,7 @@
 //!
 //! Invariant: a connection exists only with members that support the agreed version, since others
 //! could not read its messages. When a newer version is agreed on, connections with older members
-//! end. A node without a number is informed when it asks to join.
+//! end. A node without a number is informed when it requests to join.
 //!
 //! Invariant: only one process connects with a node's number, and only with all the data that this
 //! node once had.

@@ -309,8 +309,8 @@ impl Link {
     }
 
     /// Sends a request to a node on the control channel.
-    pub async fn ask(&self, node: u64, request: &[u8], deadline: Duration) -> io::Result<Vec<u8>> {
-        let asked = async {
+    pub async fn call(&self, node: u64, request: &[u8], deadline: Duration) -> io::Result<Vec<u8>> {
+        let round_trip = async {
             let mut stream = self.connect(node, Channel::Control).await?;
             let authority = authority_of(&stream);
             tokio::select! {
@@ -319,7 +319,7 @@ impl Link {
                 answer = exchange(&mut stream, request) => answer,
             }
         };
-        timeout(deadline, asked).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+        timeout(deadline, round_trip).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
     }
 
     /// Opens a connection to a node for one channel.

@@ -65,7 +65,7 @@ struct PendingRequest {
 /// Connection to one node.
 pub struct Peer {
     node: u64,
-    asked: mpsc::Sender<PendingRequest>,
+    queued: mpsc::Sender<PendingRequest>,
     up: watch::Sender<bool>,
     /// Time at which the connection last ended.
     lost: Mutex<Option<Instant>>,
@@ -80,10 +80,10 @@ type Pending = Mutex<BTreeMap<u64, oneshot::Sender<Result<Answer, PeerError>>>>;
 impl Peer {
     /// Connects to a node, and reconnects whenever the connection ends.
     pub fn start(link: &Arc<Link>, node: u64) -> Arc<Self> {
-        let (asked, waiting) = mpsc::channel(WAITING);
+        let (queued, waiting) = mpsc::channel(WAITING);
         let peer = Arc::new(Self {
             node,
-            asked,
+            queued,
             up: watch::Sender::new(false),
             lost: Mutex::default(),
             snapshot: Semaphore::new(1),
@@ -139,7 +139,7 @@ impl Peer {
     }
 
     /// Queues a request, in the order of the calls. The returned channel receives the answer.
-    pub fn ask(
+    pub fn send(
         &self,
         shard: ShardId,
         request: Request,
@@ -148,8 +148,8 @@ impl Peer {
             return Err(PeerError::Unreached(self.node));
         }
         let (answer, answered) = oneshot::channel();
-        let asked = PendingRequest { shard, request, answer };
-        self.asked.try_send(asked).map_err(|_| PeerError::Busy(self.node))?;
+        let queued = PendingRequest { shard, request, answer };
+        self.queued.try_send(queued).map_err(|_| PeerError::Busy(self.node))?;
         Ok(answered)
     }
 
@@ -367,9 +367,9 @@ impl Connector {
                 }
                 Read::Unknown(None) => continue,
             };
-            if let Some(asked) = pending.lock().remove(&id) {
+            if let Some(queued) = pending.lock().remove(&id) {
                 // The caller may have given up.
-                drop(asked.send(answer.map_err(|problem| PeerError::Failed(node, problem))));
+                drop(queued.send(answer.map_err(|problem| PeerError::Failed(node, problem))));
             }
         }
     }

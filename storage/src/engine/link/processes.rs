@@ -194,7 +194,7 @@ mod tests {
     use tokio::net::TcpListener;
     use tokio::runtime::Handle;
 
-    use super::super::tests::{PATIENCE, SECRET, clock, echo, hello, identity};
+    use super::super::tests::{SECRET, WAIT_LIMIT, clock, echo, hello, identity};
     use super::super::wire::Hello;
     use super::super::{Channel, Link, Refusal, Rejected, connect};
     use super::ProcessInfo;
@@ -238,7 +238,7 @@ mod tests {
         two.belong_to([1; 16]);
         two.listen(listener);
         one.learn(2, &running);
-        assert!(one.peer(2).up_within(PATIENCE).await);
+        assert!(one.peer(2).up_within(WAIT_LIMIT).await);
         let duplicate = Refusal::Duplicate { node: 2, running, refused: "127.0.0.1:1".into() };
         assert_eq!(refusal(&address, 6, 0).await, Some(duplicate));
         assert_eq!(refusal(&address, 5, 0).await, None);

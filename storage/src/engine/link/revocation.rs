@@ -47,7 +47,7 @@ mod tests {
 
     use super::super::identity::expected;
     use super::super::tests::{
-        PATIENCE, SECRET, clock, echo, hello, identity, now, process, secrets,
+        SECRET, WAIT_LIMIT, clock, echo, hello, identity, now, process, secrets,
     };
     use super::super::wire::{self, Incoming, Outgoing};
     use super::super::{Channel, Identity, Link, Stream, authority_of, connect, exchange};
@@ -68,7 +68,7 @@ mod tests {
 
     async fn ends(stream: &mut Stream) {
         // The connection ends regularly or with a reset.
-        let read = timeout(PATIENCE, stream.read(&mut [0; 16])).await.expect("an end");
+        let read = timeout(WAIT_LIMIT, stream.read(&mut [0; 16])).await.expect("an end");
         assert!(read.is_ok_and(|read| read == 0) || stream.read(&mut [0; 16]).await.is_err());
     }
 
@@ -115,18 +115,18 @@ mod tests {
         shows(&one, 1, SECRET, Some(NEXT));
         shows(&two, 2, SECRET, Some(NEXT));
         let peer = two.peer(1);
-        assert!(peer.up_within(PATIENCE).await);
+        assert!(peer.up_within(WAIT_LIMIT).await);
         // Node 1 accepts the certificate of node 2, which does not accept that of node 1.
         shows(&two, 2, NEXT, None);
-        timeout(PATIENCE, peer.down()).await.expect("an end");
+        timeout(WAIT_LIMIT, peer.down()).await.expect("an end");
         assert!(!peer.up_within(Duration::from_millis(200)).await);
         shows(&one, 1, NEXT, Some(SECRET));
-        assert!(peer.up_within(PATIENCE).await);
+        assert!(peer.up_within(WAIT_LIMIT).await);
         // Node 2 has presented the new secret, whatever node 1 accepts besides.
         let mut followed = peer.follow();
         followed.mark_unchanged();
         shows(&one, 1, NEXT, None);
-        two.ask(1, b"are you there", PATIENCE).await.expect("an answer");
+        two.call(1, b"are you there", WAIT_LIMIT).await.expect("an answer");
         assert!(!followed.has_changed().expect("a peer"), "the connection stands");
     }
 
@@ -157,13 +157,13 @@ mod tests {
         let address = listener.local_addr().expect("an address").to_string();
         slow.listen(listener);
         let mut joining = connects(&address, 0, SECRET, Channel::Control).await;
-        let asks = async { exchange(&mut joining, b"let me join").await };
+        let joins = async { exchange(&mut joining, b"let me join").await };
         let retires = async {
             begun.notified().await;
             shows(&slow, 1, NEXT, None);
             goes_on.notify_one();
         };
-        let (answer, ()) = tokio::join!(asks, retires);
+        let (answer, ()) = tokio::join!(joins, retires);
         answer.expect_err("no answer");
     }
 

@@ -37,8 +37,8 @@ pub async fn send(
     meta: SnapshotMeta,
     snapshot: SnapshotFile,
 ) -> io::Result<SnapshotResponse<Types>> {
-    let _turn = peer.snapshot.acquire().await.map_err(io::Error::other)?;
-    let _place = link.snapshots.acquire().await.map_err(io::Error::other)?;
+    let _peer_permit = peer.snapshot.acquire().await.map_err(io::Error::other)?;
+    let _node_permit = link.snapshots.acquire().await.map_err(io::Error::other)?;
     let stream = link.connect(peer.node(), Channel::Snapshot).await?;
     let head = SnapshotHead { shard: shard.0, vote, meta, bytes: snapshot.bytes() };
     let authority = authority_of(&stream);

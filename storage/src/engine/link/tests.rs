@@ -18,7 +18,7 @@ use crate::secret::Secret;
 /// Newest data version that the nodes of these tests support.
 const DATA: u16 = 2;
 pub(super) const SECRET: &str = "what the members of a cluster know";
-pub(super) const PATIENCE: Duration = Duration::from_secs(20);
+pub(super) const WAIT_LIMIT: Duration = Duration::from_secs(20);
 
 pub(super) fn identity(secret: &str, node: u64) -> Identity {
     Identity::new(&secrets(secret, None), node, now()).expect("an identity")
@@ -72,7 +72,7 @@ async fn members_exchange_messages() {
     let (_one, address) = echo(1).await;
     let (two, _) = echo(2).await;
     two.learn(1, &address);
-    let answer = two.ask(1, b"are you there", PATIENCE).await.expect("an answer");
+    let answer = two.call(1, b"are you there", WAIT_LIMIT).await.expect("an answer");
     assert_eq!(answer, b"are you there");
 }
 
@@ -86,7 +86,7 @@ async fn waiting_for_a_node_ends_when_it_connects_or_is_down() {
     let since = Instant::now();
     assert!(!peer.up_within(wait).await);
     assert!(since.elapsed() >= wait, "whoever asks again would do so at once");
-    let (is_up, ()) = tokio::join!(peer.up_within(PATIENCE), async { two.learn(1, &address) });
+    let (is_up, ()) = tokio::join!(peer.up_within(WAIT_LIMIT), async { two.learn(1, &address) });
     assert!(is_up);
 }
 
@@ -100,11 +100,11 @@ async fn a_fast_reconnect_is_reported_as_a_lost_connection() {
     let is_up = async |up: bool| {
         let mut now = peer.follow();
         let changed = now.wait_for(|now| *now == up);
-        timeout(PATIENCE, changed).await.expect("in time").expect("a peer");
+        timeout(WAIT_LIMIT, changed).await.expect("in time").expect("a peer");
     };
     is_up(true).await;
-    let heard = Instant::now();
-    assert!(!two.is_lost_since(1, heard));
+    let last_message = Instant::now();
+    assert!(!two.is_lost_since(1, last_message));
     one.closing.cancel();
     is_up(false).await;
     let listener = TcpListener::bind(&address).await.expect("the port again");
@@ -116,7 +116,7 @@ async fn a_fast_reconnect_is_reported_as_a_lost_connection() {
     again.belong_to([1; 16]);
     again.listen(listener);
     is_up(true).await;
-    assert!(two.is_lost_since(1, heard));
+    assert!(two.is_lost_since(1, last_message));
     assert!(!two.is_lost_since(1, Instant::now()));
 }
 
@@ -176,10 +176,10 @@ async fn malformed_data_receives_no_reply() {
     let (_one, address) = echo(1).await;
     let mut stranger = TcpStream::connect(&address).await.expect("a connection");
     stranger.write_all(&[0x5a; 4096]).await.expect("a write");
-    let mut said = Vec::new();
+    let mut received = Vec::new();
     // The connection ends regularly or with a reset.
-    drop(timeout(PATIENCE, stranger.read_to_end(&mut said)).await.expect("an end"));
-    assert!(said.len() < 64, "at most an alert");
+    drop(timeout(WAIT_LIMIT, stranger.read_to_end(&mut received)).await.expect("an end"));
+    assert!(received.len() < 64, "at most an alert");
 }
 
 #[tokio::test]
@@ -191,9 +191,9 @@ async fn a_frame_that_is_too_long_ends_the_connection() {
         let (mut stream, _) = connected.expect("a connection");
         stream.write_all(&u32::MAX.to_be_bytes()).await.expect("a write");
         stream.flush().await.expect("a write");
-        let mut said = Vec::new();
-        drop(timeout(PATIENCE, stream.read_to_end(&mut said)).await.expect("an end"));
-        assert!(said.is_empty());
+        let mut received = Vec::new();
+        drop(timeout(WAIT_LIMIT, stream.read_to_end(&mut received)).await.expect("an end"));
+        assert!(received.is_empty());
     }
 }
 
@@ -234,15 +234,15 @@ async fn a_length_within_a_frame_that_exceeds_the_frame_is_rejected_on_every_cha
         let (mut stream, _) = connected.expect("a connection");
         stream.write_all(&frame).await.expect("a write");
         stream.flush().await.expect("a write");
-        two.ask(1, b"are you there", PATIENCE).await.expect("an answer");
+        two.call(1, b"are you there", WAIT_LIMIT).await.expect("an answer");
     }
     let greeting = Hello { address: TEXT.into(), ..hello(2, 1) };
     let opened = connect::open(&identity, &address, Channel::Control, &greeting).await;
     let mut stream = opened.expect("a connection");
     stream.write_all(&frame_with_false_length(&greeting, TEXT)).await.expect("a write");
     // The connection ends regularly or with a reset.
-    drop(timeout(PATIENCE, stream.read(&mut [0; 16])).await.expect("an end"));
-    two.ask(1, b"are you there", PATIENCE).await.expect("an answer");
+    drop(timeout(WAIT_LIMIT, stream.read(&mut [0; 16])).await.expect("an end"));
+    two.call(1, b"are you there", WAIT_LIMIT).await.expect("an answer");
 }
 
 #[tokio::test]
@@ -261,16 +261,16 @@ async fn an_unknown_request_of_a_newer_node_does_not_end_the_connection() {
         .await
         .expect("a write");
     for id in [7, 8] {
-        let said: wire::Incoming =
-            timeout(PATIENCE, wire::read(&mut stream, wire::LARGEST)).await.unwrap().unwrap();
-        let wire::Incoming::Answer { id: of, answer, .. } = said else {
+        let received: wire::Incoming =
+            timeout(WAIT_LIMIT, wire::read(&mut stream, wire::LARGEST)).await.unwrap().unwrap();
+        let wire::Incoming::Answer { id: of, answer, .. } = received else {
             panic!("a pong too early")
         };
         assert_eq!(of, id);
         assert!(answer.is_err_and(|problem| problem.contains("is not supported")));
     }
-    let said = timeout(PATIENCE, wire::read(&mut stream, wire::LARGEST)).await.unwrap();
-    assert!(matches!(said, Ok(wire::Incoming::Pong { .. })));
+    let received = timeout(WAIT_LIMIT, wire::read(&mut stream, wire::LARGEST)).await.unwrap();
+    assert!(matches!(received, Ok(wire::Incoming::Pong { .. })));
 }
 
 #[tokio::test]
@@ -302,7 +302,7 @@ async fn connections_end_to_members_older_than_the_agreed_version() {
     }
     let peers = [one.peer(2), two.peer(1), three.peer(1)];
     for peer in &peers {
-        assert!(peer.up_within(PATIENCE).await);
+        assert!(peer.up_within(WAIT_LIMIT).await);
     }
     let old = Hello { data: 1, ..hello(2, 1) };
     let mut open = Vec::new();
@@ -312,15 +312,15 @@ async fn connections_end_to_members_older_than_the_agreed_version() {
     }
     one.data_versions.record_agreed(2);
     for peer in &peers[..2] {
-        timeout(PATIENCE, peer.down()).await.expect("an end");
+        timeout(WAIT_LIMIT, peer.down()).await.expect("an end");
         assert!(!peer.up_within(Duration::from_millis(200)).await, "nor is there another one");
     }
     for mut stream in open {
         // The connection ends regularly or with a reset.
-        drop(timeout(PATIENCE, stream.read(&mut [0; 16])).await.expect("an end"));
+        drop(timeout(WAIT_LIMIT, stream.read(&mut [0; 16])).await.expect("an end"));
     }
     assert!(peers[2].is_up());
-    three.ask(1, b"are you there", PATIENCE).await.expect("an answer");
+    three.call(1, b"are you there", WAIT_LIMIT).await.expect("an answer");
 }
 
 #[tokio::test]
@@ -334,12 +334,12 @@ async fn idle_unauthenticated_connections_do_not_block_members() {
     two.learn(1, &address);
     let answer = async {
         loop {
-            if let Ok(answer) = two.ask(1, b"and now", PATIENCE).await {
+            if let Ok(answer) = two.call(1, b"and now", WAIT_LIMIT).await {
                 return answer;
             }
         }
     };
-    assert_eq!(timeout(PATIENCE, answer).await.expect("an answer"), b"and now");
+    assert_eq!(timeout(WAIT_LIMIT, answer).await.expect("an answer"), b"and now");
     drop(idle);
 }
 
@@ -350,8 +350,8 @@ async fn secrets_are_rotated_without_losing_connections() {
     one.learn(2, &second);
     two.learn(1, &first);
     let hear_each_other = async || {
-        one.ask(2, b"are you there", PATIENCE).await.expect("an answer");
-        two.ask(1, b"are you there", PATIENCE).await.expect("an answer");
+        one.call(2, b"are you there", WAIT_LIMIT).await.expect("an answer");
+        two.call(1, b"are you there", WAIT_LIMIT).await.expect("an answer");
     };
     let steps = [secrets(SECRET, Some(NEXT)), secrets(NEXT, Some(SECRET)), secrets(NEXT, None)];
     for step in steps {

@@ -102,8 +102,8 @@ impl Core {
 
     /// Creates an empty tree; if the database fails, in a new database.
     pub fn fresh_tree(&self) -> Result<Arc<Tree>, StorageError> {
-        self.store.fresh(self.shard).or_else(|fault| {
-            tracing::error!(%fault, "the whole state is discarded and will be rebuilt");
+        self.store.fresh(self.shard).or_else(|error| {
+            tracing::error!(%error, "the whole state is discarded and will be rebuilt");
             self.store.replace()?;
             self.store.fresh(self.shard)
         })
@@ -149,9 +149,9 @@ impl Core {
         let tree = self.fresh_tree()?;
         match snapshot.load(self.shard, &tree) {
             Ok(()) => Ok(tree),
-            Err(fault) => {
+            Err(error) => {
                 self.store.drop_tree(&tree);
-                Err(fault)
+                Err(error)
             }
         }
     }
@@ -202,13 +202,13 @@ impl Core {
 
     /// Records why no further entry can be applied. A damaged tree is no reason, since it is
     /// rebuilt.
-    fn stop(&self, tree: &Tree, fault: &StorageError) {
-        if let StorageError::Io(_) = fault {
-            self.fatal_state.set(&format!("the state cannot be written: {fault}"));
+    fn stop(&self, tree: &Tree, error: &StorageError) {
+        if let StorageError::Io(_) = error {
+            self.fatal_state.set(&format!("the state cannot be written: {error}"));
         }
         if tree.damage().is_none() {
-            let reason = format!("shard {} has stopped: {fault}", self.shard);
-            tracing::error!(shard = self.shard.0, %fault, "an entry cannot be applied");
+            let reason = format!("shard {} has stopped: {error}", self.shard);
+            tracing::error!(shard = self.shard.0, %error, "an entry cannot be applied");
             metrics::counter!("janua_storage_stopped_total").increment(1);
             *self.stopped.lock() = Some(reason);
         }
@@ -274,13 +274,13 @@ impl Machine {
     fn apply_guarded(&self, run: Vec<EntryResponder<Types>>) -> io::Result<()> {
         let tree = self.tree();
         let applied = catch_unwind(AssertUnwindSafe(|| self.core.apply_run(&tree, run)));
-        let fault = match applied {
+        let error = match applied {
             Ok(Ok(())) => return Ok(()),
-            Ok(Err(fault)) => fault,
+            Ok(Err(error)) => error,
             Err(panic) => StorageError::Damaged(format!("a panic: {}", panic_text(&*panic))),
         };
-        self.core.stop(&tree, &fault);
-        Err(io::Error::other(fault))
+        self.core.stop(&tree, &error);
+        Err(io::Error::other(error))
     }
 }
 
@@ -332,9 +332,9 @@ impl RaftStateMachine<Types> for Machine {
         let filled = blocking::run(move || filling.loaded_tree(&source)).await;
         let tree = filled?.map_err(io::Error::other)?;
         let adopted = core.snapshots.adopt(core.shard, &snapshot, || core.is_present(&own));
-        if let Err(fault) = adopted {
+        if let Err(error) = adopted {
             core.store.drop_tree(&tree);
-            return Err(io::Error::other(fault));
+            return Err(io::Error::other(error));
         }
         core.exchange_from(&own, &tree).map_err(io::Error::other)?;
         *self.tree.write() = tree;
@@ -362,16 +362,16 @@ impl RaftSnapshotBuilder<Types> for Machine {
         let (core, tree) = (self.core.clone(), self.tree());
         let written = tree.clone();
         let taken = blocking::run(move || core.take_snapshot(&written)).await;
-        let fault = match taken? {
+        let error = match taken? {
             Ok((meta, snapshot)) => {
                 return Ok(SnapshotOf::<Types, SnapshotFile> { meta, snapshot });
             }
-            Err(fault) => fault,
+            Err(error) => error,
         };
         // The installed snapshot has its name before the tree is replaced; one of this tree is
         // never newer.
         let current = self.get_current_snapshot().await?;
         let installed = current.filter(|found| found.meta.last_log_id > tree.meta().last_applied);
-        installed.ok_or_else(|| io::Error::other(fault))
+        installed.ok_or_else(|| io::Error::other(error))
     }
 }

@@ -74,18 +74,18 @@ impl PeerClient {
         self.way.as_ref().ok_or_else(|| unreachable("this node has no links"))
     }
 
-    async fn ask(&self, request: Request, deadline: Duration) -> Result<Answer, Failure> {
+    async fn call(&self, request: Request, deadline: Duration) -> Result<Answer, Failure> {
         let (_, peer) = self.way()?;
-        let answered = peer.ask(self.shard, request).map_err(unreachable)?;
+        let answered = peer.send(self.shard, request).map_err(unreachable)?;
         peer.answer(answered, deadline).await.map_err(unreachable)
     }
 
-    async fn ask_vote(
+    async fn request_vote(
         &self,
         request: Request,
         option: &RPCOption,
     ) -> Result<VoteResponse<Types>, Failure> {
-        match self.ask(request, option.hard_ttl()).await? {
+        match self.call(request, option.hard_ttl()).await? {
             Answer::Vote(answer) => Ok(answer),
             _ => Err(unreachable("unexpected type of response")),
         }
@@ -114,7 +114,7 @@ impl<S> Pipeline<S> {
     fn send(&mut self, request: AppendEntriesRequest<Types>) {
         let previous = request.prev_log_id;
         let last = request.entries.last().map(|entry| entry.log_id).or(previous);
-        let answered = self.peer.ask(self.shard, Request::Append(request));
+        let answered = self.peer.send(self.shard, Request::Append(request));
         self.lasts.push_back(last);
         self.sent.push_back(Box::pin(sent(self.peer.clone(), (previous, last), answered)));
     }
@@ -208,7 +208,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: AppendEntriesRequest<Types>,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, Failure> {
-        match self.ask(Request::Append(request), APPEND_DEADLINE).await? {
+        match self.call(Request::Append(request), APPEND_DEADLINE).await? {
             Answer::Append(answer) => Ok(answer),
             _ => Err(unreachable("unexpected type of response")),
         }
@@ -246,7 +246,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, Failure> {
-        self.ask_vote(Request::Vote(request), &option).await
+        self.request_vote(Request::Vote(request), &option).await
     }
 
     async fn pre_vote(
@@ -254,7 +254,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, Failure> {
-        self.ask_vote(Request::PreVote(request), &option).await
+        self.request_vote(Request::PreVote(request), &option).await
     }
 
     async fn full_snapshot(
@@ -302,7 +302,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: TransferLeaderRequest<Types>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, Failure> {
-        match self.ask(Request::Transfer(request), option.hard_ttl()).await? {
+        match self.call(Request::Transfer(request), option.hard_ttl()).await? {
             Answer::Transfer(answer) => Ok(answer),
             _ => Err(unreachable("unexpected type of response")),
         }

@@ -59,14 +59,14 @@ async fn a_read_without_a_lease_asks_the_quorum() {
     let dir = tempfile::tempdir().expect("a folder");
     let shards = open(dir.path(), 1).await;
     let confirmations = shard(&shards).confirmations.clone();
-    let asked: Vec<_> = (0..100)
+    let calls: Vec<_> = (0..100)
         .map(|_| {
             let (sender, confirmed) = tokio::sync::oneshot::channel();
             confirmations.try_send(sender).expect("room");
             confirmed
         })
         .collect();
-    for confirmed in asked {
+    for confirmed in calls {
         assert_eq!(confirmed.await.expect("an answer"), Ok(()));
     }
     shards.close().await;

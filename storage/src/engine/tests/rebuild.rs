@@ -15,7 +15,7 @@ use crate::engine::tree::Tree;
 
 const COUNT: &[u8] = b"count";
 /// Number whose proposal has an effect for the observer.
-const TOLD: u64 = 1_000;
+const MARKER: u64 = 1_000;
 
 /// Logic like `Pairs` that also counts entries, so that a repeated one is detected.
 struct Counting;
@@ -26,7 +26,7 @@ impl Logic for Counting {
         transaction: &mut Transaction<'_>,
         proposal: Proposal,
     ) -> Result<Outcome, StorageError> {
-        if proposal.proposed.0 == TOLD {
+        if proposal.proposed.0 == MARKER {
             transaction.effect(Effect::Tenant(TenantNumber(1)));
         }
         let count: Option<u64> =
@@ -67,17 +67,17 @@ async fn what_an_old_instance_has_under_way_does_not_reach_the_rebuilt_tree() {
     };
     let users = Arc::strong_count(&rebuilt.core);
     let (reached, released) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
-    let gate = (reached.clone(), released.clone());
+    let barrier = (reached.clone(), released.clone());
     rebuilt.observe(Arc::new(move |_| {
-        gate.0.store(true, Ordering::SeqCst);
-        while !gate.1.load(Ordering::SeqCst) {
+        barrier.0.store(true, Ordering::SeqCst);
+        while !barrier.1.load(Ordering::SeqCst) {
             std::thread::yield_now();
         }
     }));
-    let held = write_behind(TOLD);
+    let held = write_behind(MARKER);
     until(|| reached.load(Ordering::SeqCst)).await;
     let next = rebuilt.core.log.last().map(|last| last.index + 1);
-    let queued = write_behind(TOLD + 1);
+    let queued = write_behind(MARKER + 1);
     // A committed entry is queued behind the one that the observer is receiving.
     let metrics = rebuilt.running().expect("an instance").metrics.clone();
     until(|| metrics.borrow_watched().local_committed.map(|id| id.index) >= next).await;
@@ -92,7 +92,7 @@ async fn what_an_old_instance_has_under_way_does_not_reach_the_rebuilt_tree() {
     until(|| Arc::strong_count(&rebuilt.core) <= users).await;
 
     write(&shards, 200..300).await;
-    let all: BTreeSet<u64> = (0..300).chain([TOLD, TOLD + 1]).collect();
+    let all: BTreeSet<u64> = (0..300).chain([MARKER, MARKER + 1]).collect();
     let view = view(&shards).await;
     assert_eq!(numbers(&view), all);
     assert_eq!(count(&view), all.len() as u64);
@@ -158,12 +158,12 @@ async fn a_read_that_waits_through_a_rebuild_gets_no_unfinished_tree() {
     // Without a lease a leader needs a confirmation by its quorum.
     let running = shard(&shards).running().expect("an instance");
     let members = openraft::Membership::new_with_defaults(vec![BTreeSet::from([1, 2])], []);
-    let unheard = RaftMetrics {
+    let initial = RaftMetrics {
         membership_config: Arc::new(Membership::new(None, members)),
         last_quorum_acked: None,
         ..running.metrics.borrow_watched().clone()
     };
-    let (_told, metrics) = Types::watch_channel(unheard);
+    let (_sender, metrics) = Types::watch_channel(initial);
     let mut leader = Running::new(running.raft.clone(), None);
     leader.metrics = metrics;
     *shard(&shards).running.write() = Some(Arc::new(leader));

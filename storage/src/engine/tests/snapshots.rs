@@ -55,10 +55,10 @@ struct Writer {
 impl Writer {
     fn start(shard: &Arc<Shard>) -> Self {
         let (shard, ended) = (shard.clone(), Arc::new(AtomicBool::new(false)));
-        let told = ended.clone();
+        let has_ended = ended.clone();
         let task = tokio::runtime::Handle::current().spawn(async move {
             let mut written = 0;
-            while !told.load(Ordering::SeqCst) {
+            while !has_ended.load(Ordering::SeqCst) {
                 let number = 10_000 + written;
                 shard.write(proposal(number)).await.expect("a write").result.expect("a reply");
                 written += 1;

@@ -34,8 +34,8 @@ impl World {
         self.decide(Agree { version })
     }
 
-    fn replicate(&mut self, replicas: u8, anew: bool) -> Result<(), Rejection> {
-        self.decide(Replicate { replicas, anew })
+    fn replicate(&mut self, replicas: u8, overwrites: bool) -> Result<(), Rejection> {
+        self.decide(Replicate { replicas, overwrites })
     }
 
     fn agreed(&self) -> u16 {

@@ -96,7 +96,7 @@ impl World {
         started(Ok::<_, Rejection>(self.sign_in_owner(by)))
     }
 
-    fn asks_for_app(&mut self, by: AddressProof) {
+    fn begin_app_enrolment(&mut self, by: AddressProof) {
         let outcome = Ok::<_, Rejection>(self.sign_in_owner(by));
         assert!(requires_mfa(&outcome), "{by:?}: {outcome:?}");
     }
@@ -170,7 +170,7 @@ fn everything_that_a_stranger_has_set_up_is_removed_when_the_owner_signs_in() {
 fn it_is_removed_as_well_if_nobody_has_opened_a_verification_link() {
     for by in [AddressProof::MagicLink, AddressProof::Reset] {
         let mut world = World::with_stranger();
-        world.asks_for_app(by);
+        world.begin_app_enrolment(by);
         world.assert_owned(by, &format!("{by:?}"));
         let name = world.user(1).profile.first_name;
         assert_eq!(name.as_deref(), Some("Mallory"), "the owner changes what is displayed");
@@ -201,7 +201,7 @@ fn a_link_that_is_opened_in_the_account_proves_its_owner_who_loses_nothing_later
             let mut world = World::unverified();
             world.must_all([register_passkey(), enroll(), enable(100)]);
             prove(&mut world);
-            world.asks_for_app(by);
+            world.begin_app_enrolment(by);
             assert!(world.user(1).password.is_some() && world.count::<Passkey>() == 1);
             assert!(!world.has_notice());
             // Mail alone does not replace the second factor either.
@@ -250,7 +250,7 @@ fn the_owner_removes_an_app_of_a_stranger() {
         assert!(requires_mfa(&outcome), "{outcome:?}");
         assert_eq!(world.disown(64), Err(Rejection::NotFound), "the app is theirs");
         assert!(world.answer_app(64, 101).is_ok());
-        world.asks_for_app(by);
+        world.begin_app_enrolment(by);
         assert!(world.disown(OWNER).is_ok());
         assert!(!world.user(1).profile.mfa_enabled, "{by:?}");
         assert!(world.has_event("user.mfa_disabled"));
@@ -262,7 +262,7 @@ fn the_owner_removes_an_app_of_a_stranger() {
 #[test]
 fn an_app_that_the_owner_has_presented_remains() {
     let mut world = World::with_stranger();
-    world.asks_for_app(AddressProof::MagicLink);
+    world.begin_app_enrolment(AddressProof::MagicLink);
     assert!(world.answer_app(OWNER, 101).expect("a session").password_removed);
     world.must(request(Principal::Operator, &EndSessions { user: user(1) }));
     let link = magic_link(world.user(1).generation());
@@ -284,7 +284,7 @@ fn a_provider_signs_nobody_in_to_an_account_whose_address_was_never_verified() {
 fn an_operator_determines_the_owner_of_an_account() {
     let mut world = World::with_stranger();
     world.must(amend(|amend| amend.email_verified = Some(true)));
-    world.asks_for_app(AddressProof::MagicLink);
+    world.begin_app_enrolment(AddressProof::MagicLink);
     assert_eq!((world.count::<Passkey>(), world.count::<Identity>()), (1, 1));
     // Another address has another owner.
     world.must(amend(|amend| amend.email = Some(email(7))));

@@ -40,8 +40,8 @@ async fn no_candidate_replaces_the_leader_of_an_idle_shard() {
         let peer = candidate.shards.link().expect("links").peer(voter.shards.node_id());
         let vote = Vote::new(99, candidate.shards.node_id());
         let request = Request::PreVote(VoteRequest::new(vote, own.core.log.last()));
-        let sent = peer.ask(own.id(), request).expect("a connection");
-        let rejection = peer.answer(sent, PATIENCE).await.err().expect("a rejection");
+        let sent = peer.send(own.id(), request).expect("a connection");
+        let rejection = peer.answer(sent, WAIT_LIMIT).await.err().expect("a rejection");
         assert!(rejection.to_string().contains("has a leader"), "{rejection}");
     }
 }

@@ -25,7 +25,7 @@ use crate::ids::ShardId;
 use crate::secret::Secret;
 
 /// Time limit for any step on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_LIMIT: Duration = Duration::from_secs(60);
 
 /// Node with its folder and address.
 struct Linked {
@@ -98,7 +98,7 @@ async fn until(what: &str, mut holds: impl FnMut() -> bool) {
             sleep(Duration::from_millis(5)).await;
         }
     };
-    let found = tokio::time::timeout(PATIENCE, found).await;
+    let found = tokio::time::timeout(WAIT_LIMIT, found).await;
     assert!(found.is_ok(), "still waiting until {what}");
 }
 
@@ -301,7 +301,7 @@ async fn a_node_whose_clock_is_wrong_does_not_lead() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nothing_is_proposed_under_a_time_that_the_node_has_not_reached() {
     let first = linked(1, &[]).await;
-    let ahead = first.shards.link().expect("links").clock().now().after(PATIENCE);
+    let ahead = first.shards.link().expect("links").clock().now().after(WAIT_LIMIT);
     let refused = shard(&first.shards).write(proposal(ahead.0)).await;
     assert!(refused.expect_err("a refusal").is_not_leader());
     write(&first.shards, 0..3).await;

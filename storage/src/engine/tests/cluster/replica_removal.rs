@@ -17,7 +17,7 @@ async fn a_removed_replica_is_deleted_and_may_return() {
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(PATIENCE, shows).await.expect("it has let it go");
+    tokio::time::timeout(WAIT_LIMIT, shows).await.expect("it has let it go");
     assert!(!leader.has_removed(2).await.expect("a leader"));
     shard(&second.shards).has_removed(3).await.expect_err("no leader");
     until("nothing was heard for long", || removed.is_orphaned()).await;
@@ -65,20 +65,20 @@ async fn a_leader_does_not_remove_itself() {
 }
 
 /// Asks node 3 for a pre-vote, through another node.
-async fn would_vote(asker: &Linked, last: Option<LogId>) -> Result<Answer, PeerError> {
-    asks_for_a_vote(asker, last, Request::PreVote).await
+async fn would_vote(candidate: &Linked, last: Option<LogId>) -> Result<Answer, PeerError> {
+    request_vote(candidate, last, Request::PreVote).await
 }
 
-async fn asks_for_a_vote(
-    asker: &Linked,
+async fn request_vote(
+    candidate: &Linked,
     last: Option<LogId>,
     how: impl FnOnce(VoteRequest<Types>) -> Request,
 ) -> Result<Answer, PeerError> {
-    let peer = asker.shards.link().expect("links").peer(3);
-    assert!(peer.up_within(PATIENCE).await);
-    let request = VoteRequest::new(Vote::new(99, asker.shards.node_id()), last);
-    let asked = peer.ask(shard(&asker.shards).id(), how(request));
-    peer.answer(asked.expect("a connection"), PATIENCE).await
+    let peer = candidate.shards.link().expect("links").peer(3);
+    assert!(peer.up_within(WAIT_LIMIT).await);
+    let request = VoteRequest::new(Vote::new(99, candidate.shards.node_id()), last);
+    let sent = peer.send(shard(&candidate.shards).id(), how(request));
+    peer.answer(sent.expect("a connection"), WAIT_LIMIT).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -93,12 +93,12 @@ async fn a_restarted_node_does_not_vote() {
     let refused = async {
         // On a busy machine a request may arrive too late.
         for how in [Request::PreVote, Request::Vote] {
-            while !says_so(asks_for_a_vote(&first, last, how).await) {
+            while !says_so(request_vote(&first, last, how).await) {
                 started.remove_replica(async { false }.boxed()).await;
             }
         }
     };
-    tokio::time::timeout(PATIENCE, refused).await.expect("an answer to one who asks at once");
+    tokio::time::timeout(WAIT_LIMIT, refused).await.expect("an answer to one who asks at once");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -121,10 +121,10 @@ async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
     }
     assert!(removed.core.log.lacks_earlier_entries());
     let votes = async { while would_vote(&first, last).await.is_err() {} };
-    tokio::time::timeout(PATIENCE, votes).await.expect("an answer to who has all of it");
-    let asked = Request::Transfer(TransferLeaderRequest::new(Vote::new(1, 1), 3, last));
-    let asked = first.shards.link().expect("links").peer(3).ask(leader.id(), asked);
-    assert!(asked.expect("a connection").await.expect("an answer").is_err());
+    tokio::time::timeout(WAIT_LIMIT, votes).await.expect("an answer to who has all of it");
+    let transfer = Request::Transfer(TransferLeaderRequest::new(Vote::new(1, 1), 3, last));
+    let sent = first.shards.link().expect("links").peer(3).send(leader.id(), transfer);
+    assert!(sent.expect("a connection").await.expect("an answer").is_err());
     leader.add_learner(3).await.expect("a learner");
     until("it has everything again", || followed(&third).len() == 20).await;
     assert!(!removed.core.log.lacks_earlier_entries());
@@ -133,8 +133,8 @@ async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
 /// Returns the data that a stopped node has of the tests' shard.
 async fn survived(node: &Linked) -> Option<RecoverableShard> {
     node.shards.close().await;
-    let survivor = RecoverySource::open(&options(node.folder.path(), 2)).expect("a data folder");
-    survivor.inspect(shard(&node.shards).id()).await.expect("a sound folder")
+    let source = RecoverySource::open(&options(node.folder.path(), 2)).expect("a data folder");
+    source.inspect(shard(&node.shards).id()).await.expect("a sound folder")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

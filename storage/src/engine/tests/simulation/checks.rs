@@ -92,7 +92,7 @@ pub fn check_end(nodes: &[Node], history: &History) {
         marked_once(shard, history);
     }
     if let Some(key) = history.unexplained() {
-        panic!("no truth explains what was heard of key {key}:\n{}", history.told(Some(key)));
+        panic!("no truth explains what was heard of key {key}:\n{}", history.describe(Some(key)));
     }
 }
 

@@ -29,7 +29,7 @@ pub const CLIENTS: u64 = 4;
 
 const TENANT: TenantNumber = TenantNumber(1);
 /// Time limit of a client for one answer.
-const PATIENCE: Duration = Duration::from_millis(1_500);
+const WAIT_LIMIT: Duration = Duration::from_millis(1_500);
 /// Time after which a client gives up a read, or one write in `RESIGNED`.
 const RESIGNATION: Duration = Duration::from_secs(4);
 const RESIGNED: u64 = 20;
@@ -37,7 +37,7 @@ const RESIGNED: u64 = 20;
 const REST: u64 = 80;
 
 /// Sends a request to a node, and waits for the answer up to a limit.
-pub async fn ask<T, F>(node: Node, work: impl FnOnce(Arc<Shard>) -> F) -> Option<T>
+pub async fn run_on<T, F>(node: Node, work: impl FnOnce(Arc<Shard>) -> F) -> Option<T>
 where
     T: Send + 'static,
     F: Future<Output = T> + Send + 'static,
@@ -49,7 +49,7 @@ where
         drop(answer.send(work.await));
     });
     drop(node);
-    timeout(PATIENCE, answered).await.ok()?.ok()
+    timeout(WAIT_LIMIT, answered).await.ok()?.ok()
 }
 
 /// Returns the id of the operation that writes a value.
@@ -183,10 +183,10 @@ impl Client {
         while resigns.is_none_or(|at| Instant::now() < at) {
             if let Some(node) = self.choose(8) {
                 let (clock, command) = (node.clock.clone(), command.clone());
-                let asked = ask(node, |shard| async move {
+                let result = run_on(node, |shard| async move {
                     shard.write(proposal(clock.now(), value, command)).await
                 });
-                match asked.await {
+                match result.await {
                     Some(Ok(outcome)) => return done(value, &outcome),
                     Some(Err(problem)) => self.heed(&problem),
                     None => self.leader = None,
@@ -204,13 +204,13 @@ impl Client {
         while Instant::now() < resigns {
             // Former leaders that do not know about their successor must also be read.
             if let Some(node) = self.choose(2) {
-                let asked = ask(node, |shard| async move {
+                let result = run_on(node, |shard| async move {
                     let view = shard.read().await?;
                     let failed = |fault: StorageError| Unavailable::new(fault.to_string());
                     let found = View::new(&view, TENANT).get::<User>(user(key)).map_err(failed)?;
                     found.ok_or_else(|| Unavailable::new("there is no such user"))
                 });
-                match asked.await {
+                match result.await {
                     Some(Ok(user)) => {
                         let value = user.profile.metadata.parse().expect("a number");
                         return self.shared.history.note(Event::Read { key, question, value });

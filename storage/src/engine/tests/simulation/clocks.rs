@@ -43,7 +43,7 @@ pub fn look(directory: &Directory, now: u64) {
 }
 
 /// Checks that the shard time is right after a write under right clocks.
-pub fn judge(nodes: &[machine::Node], now: u64) {
+pub fn check(nodes: &[machine::Node], now: u64) {
     for node in nodes {
         let behind = machine::time(now).0.saturating_sub(time_of(node).0);
         assert!(behind <= BEHIND, "the time of the shard is {behind} ms behind");

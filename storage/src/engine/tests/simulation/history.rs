@@ -52,11 +52,11 @@ impl History {
 
     /// Returns a hash of the history.
     pub fn digest(&self) -> u64 {
-        xxh3_64(self.told(None).as_bytes())
+        xxh3_64(self.describe(None).as_bytes())
     }
 
     /// Returns the history as text, of one key or of all.
-    pub fn told(&self, key: Option<u64>) -> String {
+    pub fn describe(&self, key: Option<u64>) -> String {
         let mut text = String::new();
         for event in self.0.lock().iter().filter(|event| key.is_none_or(|key| event.key() == key)) {
             // Writing to a string cannot fail.
@@ -90,11 +90,11 @@ fn is_linearizable(events: &[Event]) -> bool {
     let mut numbers = BTreeMap::new();
     let mut actions = Vec::new();
     let mut open = BTreeMap::new();
-    let heard = events.iter().filter_map(|event| match event {
+    let answered = events.iter().filter_map(|event| match event {
         Event::Read { question, .. } => Some(*question),
         _ => None,
     });
-    let heard: BTreeSet<u64> = heard.collect();
+    let answered: BTreeSet<u64> = answered.collect();
     let mut number = |writes: bool, name: u64| {
         let next = numbers.len();
         *numbers.entry((writes, name)).or_insert(next)
@@ -111,7 +111,7 @@ fn is_linearizable(events: &[Event]) -> bool {
                 actions.push((number, Action::Response(Operation::Write(value))));
                 open.remove(&number);
             }
-            Event::Reads { question, .. } if heard.contains(&question) => {
+            Event::Reads { question, .. } if answered.contains(&question) => {
                 actions.push((number(false, question), Action::Call(Operation::Read(None))));
             }
             Event::Reads { .. } => {}
@@ -133,7 +133,7 @@ fn is_linearizable(events: &[Event]) -> bool {
 mod tests {
     use super::*;
 
-    fn told(events: &[Event]) -> History {
+    fn history_of(events: &[Event]) -> History {
         let history = History::default();
         events.iter().for_each(|event| history.note(*event));
         history
@@ -148,12 +148,12 @@ mod tests {
             Event::Reads { key, question: 1 },
             Event::Read { key, question: 1, value },
         ];
-        assert_eq!(told(&events).unexplained(), None);
+        assert_eq!(history_of(&events).unexplained(), None);
         events.extend([
             Event::Reads { key, question: 2 },
             Event::Read { key, question: 2, value: 0 },
         ]);
-        assert_eq!(told(&events).unexplained(), Some(key));
+        assert_eq!(history_of(&events).unexplained(), Some(key));
     }
 
     #[test]
@@ -165,7 +165,7 @@ mod tests {
                 events.push(Event::Reads { key, question });
                 events.push(Event::Read { key, question, value });
             }
-            let found = told(&events).unexplained();
+            let found = history_of(&events).unexplained();
             assert_eq!(found.is_some(), seen == [7, 0], "{seen:?}");
         }
     }

@@ -47,8 +47,8 @@ impl Host {
     }
 }
 
-fn at_work<T>(ask: impl FnOnce(&Host) -> T) -> Option<T> {
-    AT_WORK.with(|at_work| at_work.borrow().as_deref().map(ask))
+fn at_work<T>(read: impl FnOnce(&Host) -> T) -> Option<T> {
+    AT_WORK.with(|at_work| at_work.borrow().as_deref().map(read))
 }
 
 /// Checks whether the calling thread runs a simulated machine.

@@ -9,7 +9,7 @@ use futures::FutureExt;
 use tokio::sync::{Notify, mpsc};
 use tokio::time::sleep;
 
-use super::clients::ask;
+use super::clients::run_on;
 use super::machine::{COPY, Directory, Node};
 use crate::engine::{Members, Shard, Unavailable};
 
@@ -39,7 +39,8 @@ pub async fn carry_out(directory: Directory, mut orders: mpsc::UnboundedReceiver
             Order::Report(done) => done.notify_one(),
             Order::Lead(node) => {
                 if let Some(leader) = leader(&directory) {
-                    ask(leader, |shard| async move { shard.transfer_leadership(node).await }).await;
+                    run_on(leader, |shard| async move { shard.transfer_leadership(node).await })
+                        .await;
                 }
             }
         }
@@ -59,11 +60,12 @@ pub async fn delete_removed_replicas(directory: Directory) {
             let confirmed = async move {
                 let Some(leader) = leader(&others) else { return false };
                 let id = id % COPY;
-                let said = ask(leader, |shard| async move { shard.has_removed(id).await }).await;
+                let said = run_on(leader, |shard| async move { shard.has_removed(id).await }).await;
                 matches!(said, Some(Ok(true)))
             };
             // The replica's runtime waits for the answer of the leader.
-            ask(node, |shard| async move { shard.remove_replica(confirmed.boxed()).await }).await;
+            run_on(node, |shard| async move { shard.remove_replica(confirmed.boxed()).await })
+                .await;
         }
     }
 }
@@ -104,7 +106,7 @@ async fn vote(directory: &Directory, voters: &BTreeSet<u64>) -> Option<()> {
     let itself = leader.shards.node_id();
     if let Some(heir) = now.voters.first().filter(|_| !now.voters.contains(&itself)).copied() {
         // A leader cannot remove itself.
-        ask(leader, |shard| async move { shard.transfer_leadership(heir).await }).await;
+        run_on(leader, |shard| async move { shard.transfer_leadership(heir).await }).await;
         return None;
     }
     drop(leader);
@@ -133,5 +135,5 @@ async fn change<F>(directory: &Directory, work: impl FnOnce(Arc<Shard>) -> F) ->
 where
     F: Future<Output = Result<(), Unavailable>> + Send + 'static,
 {
-    ask(leader(directory)?, work).await?.ok()
+    run_on(leader(directory)?, work).await?.ok()
 }

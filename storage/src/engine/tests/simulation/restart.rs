@@ -59,10 +59,10 @@ fn the_next_instance_waits_for_what_the_last_one_has_appended() {
     let shard = node.shard().clone();
     let last = shard.core.log.last();
     alone.machine.host.slow_ms.store(4_000, Ordering::Relaxed);
-    let (writer, asked) = (shard.clone(), shard.clone());
+    let (writer, remover) = (shard.clone(), shard.clone());
     node.handle.spawn(async move { writer.write(proposal(1)).await });
     alone.run_until(|shard| shard.core.log.last() > last);
-    node.handle.spawn(async move { asked.remove_replica(async { false }.boxed()).await });
+    node.handle.spawn(async move { remover.remove_replica(async { false }.boxed()).await });
     alone.run_until(|shard| shard.running().is_none());
     // All other work takes no time.
     alone.run(500);

@@ -45,7 +45,7 @@ impl Visit for Line {
 
 impl Subscriber for Printer {
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        let all = std::env::var("JANUA_TRACE").is_ok_and(|told| told == "all");
+        let all = std::env::var("JANUA_TRACE").is_ok_and(|value| value == "all");
         let level = if all { Level::DEBUG } else { Level::INFO };
         *metadata.level() <= level && (all || metadata.target().starts_with("janua"))
     }

@@ -23,9 +23,9 @@ use super::{clocks, trace, young};
 use crate::engine::tests::Dice;
 
 /// Time limit for any step after all repairs, in milliseconds.
-const PATIENCE: u64 = 60_000;
+const WAIT_LIMIT: u64 = 60_000;
 /// Minimum duration of the faults and maximum addition, in milliseconds.
-const TROUBLE: (u64, u64) = (8_000, 8_000);
+const FAULT_DURATION: (u64, u64) = (8_000, 8_000);
 /// Interval of the checks, in milliseconds.
 const LOOK: u64 = 3;
 
@@ -73,7 +73,7 @@ pub struct World {
     pub copy: Option<Machine>,
     outside: Runtime,
     shared: Shared,
-    judge: Checker,
+    checker: Checker,
 }
 
 impl World {
@@ -99,9 +99,20 @@ impl World {
             over: Arc::new(AtomicBool::new(false)),
             questions: Arc::default(),
         };
-        let judge = Checker::default();
+        let checker = Checker::default();
         let copy = None;
-        Self { now: 0, machines, network, dice, orders, environment, copy, outside, shared, judge }
+        Self {
+            now: 0,
+            machines,
+            network,
+            dice,
+            orders,
+            environment,
+            copy,
+            outside,
+            shared,
+            checker,
+        }
     }
 
     /// Creates the cluster, runs clients during faults and a mistake of the operator, repairs the
@@ -122,7 +133,7 @@ impl World {
                 self.outside.spawn(client.work())
             })
             .collect();
-        let mut left = TROUBLE.0 + self.dice.roll(TROUBLE.1);
+        let mut left = FAULT_DURATION.0 + self.dice.roll(FAULT_DURATION.1);
         let mistake = self.dice.roll(left);
         let mut faults = Faults::new(founders);
         while left > 0 {
@@ -147,12 +158,12 @@ impl World {
             client.read_all().await;
         });
         self.converge(&faults.voters);
-        clocks::judge(&self.nodes(&faults.voters), self.now);
+        clocks::check(&self.nodes(&faults.voters), self.now);
         checks::check_end(&self.nodes(&faults.voters), &self.shared.history);
         Report {
             digest: self.shared.history.digest(),
             answers: self.shared.history.answers(),
-            terms: self.judge.terms(),
+            terms: self.checker.terms(),
             faults: faults.count,
             time: self.now,
         }
@@ -187,7 +198,7 @@ impl World {
     /// Advances time until a task is done.
     pub fn finish(&mut self, what: &str, work: impl Future<Output = ()> + Send + 'static) {
         let work = self.outside.spawn(work);
-        let late = self.now + PATIENCE;
+        let late = self.now + WAIT_LIMIT;
         while !work.is_finished() {
             assert!(self.now < late, "still waiting until {what}: {}", self.standing());
             self.step();
@@ -203,7 +214,7 @@ impl World {
 
     /// Advances time until a condition holds.
     pub fn step_until(&mut self, what: &str, holds: impl Fn(&Self) -> bool) {
-        let late = self.now + PATIENCE;
+        let late = self.now + WAIT_LIMIT;
         while !holds(self) {
             assert!(self.now < late, "still waiting until {what}: {}", self.standing());
             self.step();
@@ -223,7 +234,7 @@ impl World {
         self.copy.iter_mut().for_each(|copy| copy.run(self.now));
         self.outside.block_on(sleep_a_moment());
         if self.now.is_multiple_of(LOOK) {
-            self.judge.look(&self.environment.directory);
+            self.checker.look(&self.environment.directory);
             clocks::look(&self.environment.directory, self.now);
             self.machines.iter().for_each(checks::look_at_shard);
         }

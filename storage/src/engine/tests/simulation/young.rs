@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::clients::ask;
+use super::clients::run_on;
 use super::machine::Directory;
 use crate::command::Proposal;
 use crate::engine::tests::large_proposal;
@@ -23,7 +23,7 @@ pub async fn write_large_entries(directory: Directory) {
         if let Some(founder) = founder {
             let time = founder.clock.now();
             let large = Proposal { proposed: time, ..large_proposal(written, ENTRY_BYTES) };
-            let answer = ask(founder, |shard| async move { shard.write(large).await }).await;
+            let answer = run_on(founder, |shard| async move { shard.write(large).await }).await;
             written += u64::from(matches!(answer, Some(Ok(_))));
         }
         sleep(PAUSE).await;
