@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -292,7 +291,7 @@ impl Directory {
                 None => return Ok(None),
             },
         };
-        tenant.0.is_used.store(true, Ordering::Relaxed);
+        Supervisor::record_use(&self.0.supervisor, &tenant.0);
         if tenant.0.actor.read().is_none() {
             // Requests that arrive while the actor starts wait for it as well.
             Box::pin(Supervisor::watch(&self.0.supervisor, tenant.0.clone())).await?;

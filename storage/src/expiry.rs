@@ -72,6 +72,12 @@ fn entry_key(at: Timestamp, key: &[u8]) -> Vec<u8> {
     record::key::<Entry>(TenantNumber::CLUSTER, (at, key))
 }
 
+/// The time of the first entry, if there is one.
+pub fn earliest(records: &dyn Records) -> Result<Option<Timestamp>, StorageError> {
+    let first = due_entries(records, Timestamp(u64::MAX), 1, |_| false)?;
+    Ok(first.first().map(|(at, _)| *at))
+}
+
 /// The first entries that are due, without records of the kinds that `is_kept` selects.
 pub fn due_entries(
     records: &dyn Records,

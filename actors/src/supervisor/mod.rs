@@ -5,8 +5,8 @@ mod fence;
 mod sweeper;
 
 use std::collections::HashMap;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use janua_storage::ids::{ShardId, TenantNumber};
@@ -40,6 +40,8 @@ const LONGEST_WAIT: Duration = Duration::from_secs(5);
 pub(crate) enum SupervisorMessage {
     /// Starts this tenant's actor and supervises it.
     Watch(Arc<TenantInner>, oneshot::Sender<()>),
+    /// Includes this tenant in the next maintenance.
+    Maintain(Weak<TenantInner>),
     /// Restarts this tenant's actor.
     Restart(Arc<TenantInner>),
     /// Stops the actors of a shard that this node no longer leads, or leads in a new term.
@@ -61,6 +63,8 @@ pub(crate) struct Supervisor;
 pub(crate) struct State {
     node: Arc<Node>,
     watched: HashMap<ActorId, Arc<TenantInner>>,
+    /// Tenants that requests have used since the last maintenance.
+    used: Vec<Weak<TenantInner>>,
     failures: HashMap<TenantNumber, (u32, Timestamp)>,
     rounds: u32,
     sweeper: Arc<tokio::sync::Mutex<Sweeper>>,
@@ -69,6 +73,15 @@ pub(crate) struct State {
 }
 
 impl Supervisor {
+    /// Records the use of a tenant. Unused tenants need no maintenance.
+    pub fn record_use(supervisor: &ActorRef<SupervisorMessage>, tenant: &Arc<TenantInner>) {
+        let is_used = &tenant.is_used;
+        if !is_used.load(Ordering::Relaxed) && !is_used.swap(true, Ordering::Relaxed) {
+            // A node without its supervisor stops.
+            let _ = supervisor.cast(SupervisorMessage::Maintain(Arc::downgrade(tenant)));
+        }
+    }
+
     /// Starts a tenant's actor, unless it is running.
     pub async fn watch(
         supervisor: &ActorRef<SupervisorMessage>,
@@ -101,6 +114,7 @@ impl Actor for Supervisor {
             node,
             dispatcher,
             watched: HashMap::new(),
+            used: Vec::new(),
             failures: HashMap::new(),
         })
     }
@@ -118,6 +132,7 @@ impl Actor for Supervisor {
                 }
                 let _ = started.send(());
             }
+            SupervisorMessage::Maintain(tenant) => state.used.push(tenant),
             SupervisorMessage::Restart(tenant) => state.start(tenant, &myself).await?,
             SupervisorMessage::Fence(shard) => state.fence(shard),
             SupervisorMessage::RestartOutboxSender => {
@@ -138,12 +153,7 @@ impl Actor for Supervisor {
                     }
                 });
                 if state.rounds.is_multiple_of(SLOW_ROUNDS) {
-                    let tenants = state
-                        .watched
-                        .values()
-                        .filter(|tenant| tenant.is_used.swap(false, Ordering::Relaxed))
-                        .cloned()
-                        .collect();
+                    let tenants = std::mem::take(&mut state.used);
                     ractor::concurrency::spawn(maintain_tenants(state.node.clone(), tenants));
                 }
                 state.rounds = state.rounds.wrapping_add(1);
@@ -194,7 +204,9 @@ async fn reload_geoip(node: &Arc<Node>) {
 
 /// Completes unfinished creations and deletions of tenants. Renews the signing keys of the tenants
 /// that are in use on this node.
-async fn maintain_tenants(node: Arc<Node>, tenants: Vec<Arc<TenantInner>>) {
+async fn maintain_tenants(node: Arc<Node>, tenants: Vec<Weak<TenantInner>>) {
+    let tenants: Vec<_> = tenants.iter().filter_map(Weak::upgrade).collect();
+    tenants.iter().for_each(|tenant| tenant.is_used.store(false, Ordering::Relaxed));
     if node.shards.of(TenantNumber::CLUSTER).is_leader()
         && let Err(error) = tenants::remove_incomplete(&node).await
     {

@@ -33,18 +33,26 @@ const RETRIES: Duration = Duration::from_secs(60);
 pub(super) struct Sweeper {
     node: Arc<Node>,
     jumps: ClockJumpDetector,
+    /// One for each shard.
+    next_expiries: Vec<NextExpiry>,
 }
 
 impl Sweeper {
     pub fn new(node: Arc<Node>) -> Self {
         let jumps = ClockJumpDetector::new(node.clock.now());
-        Self { node, jumps }
+        let next_expiries = node.shards.iter().map(|_| NextExpiry::default()).collect();
+        Self { node, jumps, next_expiries }
     }
 
     /// Removes expired records from the shards that this node leads.
     pub async fn sweep(&mut self) {
-        let retries_are_over = self.jumps.update(self.node.clock.now()).elapsed() >= RETRIES;
-        for shard in self.node.shards.iter().filter(|shard| shard.is_leader()) {
+        let now = self.node.clock.now();
+        let retries_are_over = self.jumps.update(now).elapsed() >= RETRIES;
+        for (index, shard) in self.node.shards.iter().enumerate() {
+            // The sweep reports a shard that cannot be read.
+            if !shard.is_leader() || self.next_expiries[index].is_due(shard, now) == Ok(false) {
+                continue;
+            }
             if let Err(error) = self.sweep_shard(shard, retries_are_over).await {
                 tracing::debug!(shard = %shard.id(), %error, "expired records remain");
             }
@@ -75,6 +83,25 @@ impl Sweeper {
             metrics::counter!("janua_users_forgotten_total").increment(erased as u64);
         }
         Ok(())
+    }
+}
+
+/// Earliest expiry in a shard. It is read again only after a change, so an idle shard costs no read.
+#[derive(Default)]
+struct NextExpiry {
+    /// Position of the shard's log before the read.
+    next_index: u64,
+    at: Option<Timestamp>,
+}
+
+impl NextExpiry {
+    fn is_due(&mut self, shard: &ShardHandle, now: Timestamp) -> Result<bool, RequestError> {
+        let records = shard.follow()?;
+        let next_index = records.next_index();
+        if next_index != self.next_index {
+            *self = Self { next_index, at: expiry::earliest(&records)? };
+        }
+        Ok(self.at.is_some_and(|at| at <= now))
     }
 }
 

@@ -115,7 +115,7 @@ impl TenantInner {
             node,
             shard,
             actor: RwLock::new(None),
-            is_used: AtomicBool::new(true),
+            is_used: AtomicBool::new(false),
             cached: RwLock::new(None),
         })
     }

@@ -327,6 +327,13 @@ fn view(tree: Arc<Tree>) -> Result<View, Unavailable> {
 #[derive(Clone)]
 pub struct View(Arc<Tree>);
 
+impl View {
+    /// Returns the index of the next entry to apply. The records are unchanged while it stays the same.
+    pub fn next_index(&self) -> u64 {
+        self.0.next_index()
+    }
+}
+
 impl Records for View {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         self.0.get(key)

@@ -21,8 +21,8 @@ use crate::error::RequestError;
 use crate::shard::watch_leadership;
 use crate::tenant::{TenantInner, TenantRef};
 
-/// Interval at which progress is written.
-const FLUSH: Duration = Duration::from_millis(250);
+/// Delay before a failed read of webhooks is repeated.
+const RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// Delay before a failed actor is started again.
 const RESTART_DELAY: Duration = Duration::from_secs(5);
@@ -37,8 +37,6 @@ pub(crate) enum DispatcherMessage {
     EventsWritten(TenantNumber),
     /// A webhook had nothing to do since the message with this number.
     EndpointIdle(TenantNumber, WebhookId, u64),
-    /// Writes the progress of all webhooks.
-    Flush,
 }
 
 /// The message never leaves the node.
@@ -50,8 +48,7 @@ pub(crate) struct Dispatcher;
 pub(crate) struct State {
     node: Arc<Node>,
     tenants: HashMap<TenantNumber, TenantWebhooks>,
-    flushing: Arc<tokio::sync::Mutex<()>>,
-    _leadership: JoinSet<()>,
+    _tasks: JoinSet<()>,
 }
 
 /// The active webhooks of one tenant.
@@ -79,17 +76,16 @@ impl Actor for Dispatcher {
         myself: ActorRef<DispatcherMessage>,
         node: Arc<Node>,
     ) -> Result<State, ActorProcessingErr> {
-        let mut leadership = JoinSet::new();
+        let mut tasks = JoinSet::new();
         for shard in node.shards.iter() {
             let (id, dispatcher) = (shard.id(), myself.clone());
-            leadership.spawn(watch_leadership(shard.leadership(), move |_, _| {
+            tasks.spawn(watch_leadership(shard.leadership(), move |_, _| {
                 dispatcher.cast(DispatcherMessage::LeadershipChanged(id)).is_ok()
             }));
         }
-        myself.send_interval(FLUSH, || DispatcherMessage::Flush);
+        tasks.spawn(Reports::flush_continually(node.clone()));
         *node.webhooks.dispatcher.write() = Some(myself);
-        let (tenants, flushing) = (HashMap::new(), Arc::default());
-        Ok(State { node, tenants, flushing, _leadership: leadership })
+        Ok(State { node, tenants: HashMap::new(), _tasks: tasks })
     }
 
     async fn handle(
@@ -104,13 +100,15 @@ impl Actor for Dispatcher {
                 if let Err(error) = state.start_shard(shard, &myself).await {
                     tracing::debug!(%shard, %error, "the webhooks of a shard could not be read");
                     let again = move || DispatcherMessage::LeadershipChanged(shard);
-                    myself.send_after(FLUSH, again);
+                    myself.send_after(RETRY_DELAY, again);
                 }
             }
             DispatcherMessage::WebhooksChanged(tenant) => {
                 if let Err(error) = state.update(tenant, &myself).await {
                     tracing::debug!(%error, "the webhooks of a tenant could not be read");
-                    myself.send_after(FLUSH, move || DispatcherMessage::WebhooksChanged(tenant));
+                    myself.send_after(RETRY_DELAY, move || {
+                        DispatcherMessage::WebhooksChanged(tenant)
+                    });
                 }
             }
             DispatcherMessage::EventsWritten(tenant) => {
@@ -124,14 +122,6 @@ impl Actor for Dispatcher {
                     // A later message waits in the mailbox if the numbers differ.
                     drop(endpoint.take_if(|running| running.messages == message));
                 }
-            }
-            DispatcherMessage::Flush => {
-                let (node, flushing) = (state.node.clone(), state.flushing.clone());
-                ractor::concurrency::spawn(async move {
-                    if let Ok(_flushing) = flushing.try_lock() {
-                        Reports::flush_all(&node).await;
-                    }
-                });
             }
         }
         Ok(())

@@ -4,6 +4,8 @@
 //! exchange, deliveries cost at most four log entries per second and shard.
 
 use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
 
 use janua_storage::capability::webhooks::{
     Delivery, DeliveryReport, DeliveryState, LOGGED, ReportDeliveries, WebhookId,
@@ -11,6 +13,7 @@ use janua_storage::capability::webhooks::{
 use janua_storage::command::EncodedCommand;
 use janua_storage::ids::TenantNumber;
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 
 use crate::context::Context;
 use crate::directory::Node;
@@ -20,11 +23,16 @@ use crate::shard::ShardHandle;
 /// The number of webhooks in one command, so that other commands are not delayed.
 const AT_ONCE: usize = 100;
 
+/// Time for which reports are collected before they are written.
+const DELAY: Duration = Duration::from_millis(250);
+
 type Key = (TenantNumber, WebhookId);
 
 /// The reports that are not written yet. The actor of a webhook is the only one that moves its cursor.
 pub(crate) struct Reports {
     pending: Mutex<HashMap<Key, DeliveryReport>>,
+    /// Notification of new pending reports.
+    added: Notify,
     /// One lock for each shard, held while its reports are written.
     writing: Vec<tokio::sync::Mutex<()>>,
 }
@@ -32,17 +40,27 @@ pub(crate) struct Reports {
 impl Reports {
     pub fn new(shards: usize) -> Self {
         let writing = (0..shards).map(|_| tokio::sync::Mutex::default()).collect();
-        Self { pending: Mutex::default(), writing }
+        Self { pending: Mutex::default(), added: Notify::new(), writing }
     }
 
     /// Adds the progress of a webhook.
     pub fn add(&self, report: DeliveryReport) {
         merge(&mut self.pending.lock(), report);
+        self.added.notify_one();
     }
 
     /// True if a report of the webhook is not written yet.
     pub fn has_pending(&self, tenant: TenantNumber, webhook: WebhookId) -> bool {
         self.pending.lock().contains_key(&(tenant, webhook))
+    }
+
+    /// Writes reports shortly after their arrival. Without reports, it needs no timer.
+    pub async fn flush_continually(node: Arc<Node>) {
+        loop {
+            Self::flush_all(&node).await;
+            node.webhooks.reports().added.notified().await;
+            tokio::time::sleep(DELAY).await;
+        }
     }
 
     /// Writes the reports of all shards that this node leads.
@@ -83,6 +101,7 @@ impl Reports {
                 merge(&mut pending, later);
             }
         }
+        self.added.notify_one();
     }
 }
 
