@@ -7,15 +7,17 @@ use std::process::{Child, Command, Stdio};
 
 use bytes::Bytes;
 use http_body_util::Full;
-use hyper::header::{CONTENT_TYPE, HeaderValue};
+use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
 use hyper::service::service_fn;
 use hyper::{Response, server};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
-/// Serves `text` until killed; prints its address first.
-pub async fn serve(text: String) {
+/// Serves `text` with headers of the form `name:value` until killed; prints its address first.
+pub async fn serve(text: String, headers: &[String]) {
+    let mut headers: HeaderMap = headers.iter().map(|line| parse_header(line)).collect();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     println!("{}", listener.local_addr().expect("its address"));
     let body = Bytes::from(text);
@@ -23,12 +25,11 @@ pub async fn serve(text: String) {
     loop {
         let (stream, _) = listener.accept().await.expect("a connection");
         stream.set_nodelay(true).expect("a socket option");
-        let body = body.clone();
+        let (body, headers) = (body.clone(), headers.clone());
         connections.spawn(async move {
             let service = service_fn(move |_| {
                 let mut response = Response::new(Full::new(body.clone()));
-                let json = HeaderValue::from_static("application/json");
-                response.headers_mut().insert(CONTENT_TYPE, json);
+                *response.headers_mut() = headers.clone();
                 async { Ok::<_, Infallible>(response) }
             });
             let mut http = server::conn::http1::Builder::new();
@@ -37,6 +38,12 @@ pub async fn serve(text: String) {
         });
         while connections.try_join_next().is_some() {}
     }
+}
+
+/// Parses a header. Its text becomes static, so that a clone needs no reference count.
+fn parse_header(line: &str) -> (HeaderName, HeaderValue) {
+    let (name, value) = line.to_owned().leak().split_once(':').expect("a header");
+    (HeaderName::from_static(name), HeaderValue::from_static(value))
 }
 
 /// A running reference server; ended when dropped.
@@ -48,10 +55,13 @@ pub struct Bare {
 
 impl Bare {
     /// Starts this program as the reference server.
-    pub fn start(text: &str) -> Self {
+    pub fn start(text: &str, headers: &HeaderMap) -> Self {
         let program = std::env::current_exe().expect("the path of this executable");
         let mut command = Command::new(program);
         command.args(["--serve-bare", text]).stdout(Stdio::piped());
+        for (name, value) in headers {
+            command.arg(format!("--bare-header={name}:{}", value.to_str().expect("a text")));
+        }
         let mut child = command.spawn().expect("the reference starts");
         let mut address = String::new();
         let output = child.stdout.take().expect("its output is piped");

@@ -31,6 +31,9 @@ struct Cli {
     /// Serve this text over bare hyper, as the reference of `me` does in a process of its own
     #[arg(long, hide = true)]
     serve_bare: Option<String>,
+    /// A header of these responses, as name:value
+    #[arg(long, hide = true)]
+    bare_header: Vec<String>,
 }
 
 /// Rows of the table.
@@ -98,7 +101,7 @@ fn main() {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let runtime = runtime.expect("threads");
     if let Some(text) = cli.serve_bare {
-        return runtime.block_on(bare_hyper::serve(text));
+        return runtime.block_on(bare_hyper::serve(text, &cli.bare_header));
     }
     let time = std::time::Duration::from_secs(cli.seconds);
     let effort = Effort { rounds: cli.rounds.max(1), time, users: cli.users };

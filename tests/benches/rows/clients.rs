@@ -96,11 +96,6 @@ impl Me {
     pub fn once_with(tokens: Vec<String>) -> Self {
         Self { tokens, turn: 0, once: true }
     }
-
-    /// Returns the tokens.
-    pub fn into_tokens(self) -> Vec<String> {
-        self.tokens
-    }
 }
 
 impl Client for Me {

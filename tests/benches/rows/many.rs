@@ -39,8 +39,8 @@ struct Filled {
     login: Vec<Login>,
     me: Vec<Me>,
     refresh: Vec<Refresh>,
-    /// One of the access tokens.
-    token: String,
+    /// Access tokens of each connection, until their first use.
+    unused: Vec<Vec<String>>,
 }
 
 impl Filled {
@@ -58,8 +58,7 @@ impl Filled {
             filled.rate(),
             filled.bad
         );
-        let token = clients[0].tokens[0].1.clone();
-        let (mut accounts, mut me, mut refreshes) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut accounts, mut unused, mut refreshes) = (Vec::new(), Vec::new(), Vec::new());
         for client in clients {
             accounts.extend(client.emails.into_iter().map(|email| (email, PASSWORD.to_owned())));
             let (mut refresh, mut access): (Vec<String>, Vec<String>) =
@@ -68,19 +67,39 @@ impl Filled {
             refresh.sort();
             access.sort_by(|one, next| one.bytes().rev().cmp(next.bytes().rev()));
             refreshes.push(Refresh::with(refresh));
-            me.push(Me::once_with(access));
+            unused.push(access);
         }
         let accounts = accounts.chunks(accounts.len().div_ceil(LOGINS));
         let login = accounts.map(|accounts| Login::new(accounts.to_vec(), 0)).collect();
-        Self { node, login, me, refresh: refreshes, token }
+        Self { node, login, me: Vec::new(), refresh: refreshes, unused }
     }
 
-    /// Uses every access token once. Returns the CPU time of each use in microseconds.
-    async fn first_uses(&mut self) -> f64 {
-        let cost = cost(&self.node, &mut self.me, UNTIL_DONE).await;
-        let used = std::mem::take(&mut self.me).into_iter();
-        self.me = used.map(|client| Me::with(client.into_tokens())).collect();
-        cost
+    /// Uses every access token once, in rounds. Returns the CPU time of a use and of a verification in
+    /// each round, in microseconds.
+    async fn first_uses(&mut self, rounds: usize) -> Vec<(f64, f64)> {
+        let (unused, mut costs) = (std::mem::take(&mut self.unused), Vec::new());
+        for round in 0..rounds {
+            let share = |tokens: &Vec<String>| {
+                Me::once_with(tokens.iter().skip(round).step_by(rounds).cloned().collect())
+            };
+            let mut clients = unused.iter().map(share).collect();
+            let first_use = cost(&self.node, &mut clients, UNTIL_DONE).await;
+            costs.push((first_use, self.verification(&unused[0][0]).await));
+        }
+        self.me = unused.into_iter().map(Me::with).collect();
+        costs
+    }
+
+    /// Refreshes sessions, and uses each new access token once. Returns the CPU time of a use and of a
+    /// verification, in microseconds.
+    async fn first_use_after_refresh(&mut self, time: Duration) -> (f64, f64) {
+        self.refresh = self.refresh.drain(..).map(Refresh::collecting).collect();
+        cost(&self.node, &mut self.refresh, time).await;
+        let issued = self.refresh.iter_mut().filter_map(|client| client.collected.take());
+        let issued: Vec<_> = issued.collect();
+        let verification = self.verification(&issued[0][0]).await;
+        let mut clients = issued.into_iter().map(Me::once_with).collect();
+        (cost(&self.node, &mut clients, UNTIL_DONE).await, verification)
     }
 
     /// Returns the CPU time of a login without its hash, of `me` and of a refresh, in microseconds. Every access token
@@ -94,17 +113,17 @@ impl Filled {
     }
 
     /// Returns the time of one verification of an access token in this process, in microseconds.
-    async fn verification(&self) -> f64 {
+    async fn verification(&self, token: &str) -> f64 {
         let published = self.node.api.get("/.well-known/jwks.json").await;
         let keys: JwkSet = serde_json::from_value(published.body).expect("published keys");
-        let header = decode_header(&self.token).expect("a token");
+        let header = decode_header(token).expect("a token");
         let key = keys.find(header.kid.as_deref().expect("a key id")).expect("a published key");
         let key = DecodingKey::from_jwk(key).expect("a usable key");
         let mut validation = Validation::new(header.alg);
         validation.validate_aud = false;
         let begun = Instant::now();
         for _ in 0..VERIFICATIONS {
-            decode::<Value>(&self.token, &key, &validation).expect("a valid token");
+            decode::<Value>(token, &key, &validation).expect("a valid token");
         }
         begun.elapsed().as_secs_f64() * 1e6 / f64::from(VERIFICATIONS)
     }
@@ -174,6 +193,19 @@ async fn restarts(many: &mut Filled, effort: Effort) -> (Vec<f64>, Vec<f64>) {
     (ours, theirs)
 }
 
+/// Adds a row from the CPU times of a first use and of a verification in each round.
+fn add_first_uses(table: &mut Table, work: &str, rounds: Vec<(f64, f64)>) {
+    let excess: Vec<_> = rounds.iter().map(|(first, verification)| first - verification).collect();
+    let (first, verification) = rounds.into_iter().unzip();
+    table.add(
+        &format!("`GET /users/me`, first use of a token {work}"),
+        format!("{:.0} µs CPU each", median(first)),
+        format!("verification of the signature: {:.0} µs", median(verification)),
+        format!("{} µs more", spread(&excess)),
+        "at most 20 µs more",
+    );
+}
+
 /// Measures the rows.
 pub async fn measure(effort: Effort, table: &mut Table) {
     let count = effort.users;
@@ -187,17 +219,10 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         spread(&ratios),
         "at most 1.0",
     );
-    let verification = many.verification().await;
-    let first = many.first_uses().await;
-    table.add(
-        &format!("`GET /users/me` with a new token, {count} users"),
-        format!("{first:.0} µs CPU each"),
-        format!("verification of the signature: {verification:.0} µs"),
-        format!("{:.0} µs more", first - verification),
-        "at most 20 µs more",
-    );
+    let first_uses = many.first_uses(effort.rounds).await;
+    add_first_uses(table, &format!("after a restart, {count} users"), first_uses);
     let mut few = Filled::with(FEW).await;
-    few.first_uses().await;
+    few.first_uses(1).await;
     let mut rounds = Vec::new();
     for _ in 0..effort.rounds {
         rounds.push((many.costs(effort.time).await, few.costs(effort.time).await));
@@ -211,6 +236,11 @@ pub async fn measure(effort: Effort, table: &mut Table) {
         let costs = rounds.iter().map(|(many, few)| (many[index], few[index]));
         table.add_costs(&format!("{work}, {count} users"), costs, FEW, target);
     }
+    let mut first_uses = Vec::new();
+    for _ in 0..effort.rounds {
+        first_uses.push(many.first_use_after_refresh(effort.time).await);
+    }
+    add_first_uses(table, &format!("after its refresh, {count} users"), first_uses);
     tokio::time::sleep(QUIET).await;
     let (idle, most) = memory_of(many.node.process_id());
     table.add(

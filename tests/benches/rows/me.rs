@@ -1,6 +1,7 @@
 //! `GET /users/me` with its session check, compared with a bare hyper server that returns the same
-//! JSON. One row uses known tokens, the other one new tokens.
+//! JSON. The rows use known tokens and new tokens. A third one shows the limit that the headers set.
 
+use hyper::HeaderMap;
 use janua_tests::{Node, Session};
 
 use super::clients::{Me, Refresh};
@@ -10,14 +11,27 @@ use crate::bare_hyper::Bare;
 use crate::load::{Measured, Pace, run};
 use crate::table::{Table, spread};
 
-/// Measures both rows.
+/// Measures the rows.
 pub async fn measure(effort: Effort, table: &mut Table) {
     let node = shipped().start().await;
     let sessions = sessions(&node, CONNECTIONS).await;
-    let answer = sessions[0].me().await.expect_ok(200).text;
-    let bare = Bare::start(&answer);
+    let answer = sessions[0].me().await.expect_ok(200);
+    let bare = Bare::start(&answer.text, &HeaderMap::new());
     warm(effort, &node, &bare, &sessions, table).await;
     cold(effort, &node, &bare, sessions, table).await;
+    limit(effort, &Bare::start(&answer.text, &answer.headers), &bare, table).await;
+}
+
+/// Measures a server that does no work, but sends the headers that the API requires.
+async fn limit(effort: Effort, with_headers: &Bare, bare: &Bare, table: &mut Table) {
+    let (mut ratios, mut ours, mut theirs) = (vec![], String::new(), String::new());
+    for _ in 0..effort.rounds {
+        let (plain, full) = (reference(effort, bare).await, reference(effort, with_headers).await);
+        ratios.push(full.rate() / plain.rate());
+        (ours, theirs) = (full.summary(), format!("bare hyper: {}", plain.summary()));
+    }
+    let work = "upper limit: bare hyper with the response headers of Janua";
+    table.add(work, ours, theirs, spread(&ratios), "–");
 }
 
 async fn reference(effort: Effort, bare: &Bare) -> Measured {
