@@ -60,9 +60,8 @@ impl ShardHandle {
     /// Proposes a command. If the outcome is unknown, the error states that. The proposal continues
     /// if the caller is cancelled.
     pub async fn write(&self, proposal: Proposal) -> Result<Outcome, RequestError> {
-        let shard = self.0.clone();
-        let written = ractor::concurrency::spawn(async move { shard.write(proposal).await });
-        let written = written.await.map_err(|error| self.outcome_unknown(error.to_string()))?;
+        // Boxed to keep the futures of all requests small.
+        let written = Box::pin(self.0.write(proposal)).await;
         written.map_err(|unavailable| self.write_error(&unavailable))
     }
 

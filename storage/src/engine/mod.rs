@@ -19,6 +19,7 @@ pub mod link;
 mod log;
 mod members;
 mod opening;
+mod proposals;
 mod raft;
 pub mod recovery;
 mod rejection;

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use openraft::alias::WatchReceiverOf;
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::errors::{ClientWriteError, Fatal};
-use openraft::impls::ProgressResponder;
+use openraft::errors::ClientWriteError;
 use openraft::metrics::RaftServerMetrics;
 use openraft::{RaftMetrics, ServerState};
 use parking_lot::{Mutex, RwLock};
@@ -18,8 +17,9 @@ use tokio_util::sync::CancellationToken;
 use super::error::Unavailable;
 use super::leader_liveness::LeaderLiveness;
 use super::members::LOST;
+use super::proposals::ProposalQueue;
 use super::raft::machine::Core;
-use super::raft::{Proposed, Raft, Types};
+use super::raft::{Raft, Types};
 use super::replica_removal::ReplicaRemoval;
 use super::tree::Tree;
 use super::{Observer, lease};
@@ -55,13 +55,15 @@ pub(super) struct Running {
     pub server_state: WatchReceiverOf<Types, RaftServerMetrics<Types>>,
     /// Clock of the node, if it has links to others.
     clock: Option<Arc<NodeClock>>,
+    proposals: ProposalQueue,
     over: CancellationToken,
 }
 
 impl Running {
     pub fn new(raft: Raft, clock: Option<Arc<NodeClock>>) -> Self {
         let (metrics, server_state) = (raft.metrics(), raft.server_metrics());
-        Self { raft, metrics, server_state, clock, over: CancellationToken::new() }
+        let proposals = ProposalQueue::start(raft.clone());
+        Self { raft, metrics, server_state, clock, proposals, over: CancellationToken::new() }
     }
 
     /// Rejects a proposal that is dated ahead of this node's clock.
@@ -133,17 +135,16 @@ impl Shard {
     ///
     /// Decision: the answer arrives on a separate channel, and the end of the instance is
     /// monitored. openraft neither answers nor drops a request that reaches its queue while its
-    /// core ends. Its own wait for that end must not be cancelled.
+    /// core ends.
     pub async fn write(&self, proposal: Proposal) -> Result<Outcome, Unavailable> {
         self.data_versions.check_command(&proposal.command)?;
         let running = self.serving()?;
         running.check_time(proposal.proposed)?;
-        let (responder, answered) = ProgressResponder::complete_only();
-        let sent = running.raft.client_write_ff(Proposed(proposal), Some(responder)).await;
-        sent.map_err(|fatal| self.write_failure(&fatal))?;
         let answer = tokio::select! {
             biased;
-            answer = answered => answer.map_err(|_| self.unavailable())?,
+            answer = running.proposals.propose(Box::new(proposal)) => {
+                answer.ok_or_else(|| self.unavailable())?
+            }
             () = running.over.cancelled() => return Err(self.unavailable()),
             () = self.leadership_lost(&running) => {
                 return Err(Unavailable::new("the quorum was lost before the proposal was committed"));
@@ -289,13 +290,6 @@ impl Shard {
         let fatal_state = self.core.fatal_state.reason().map(str::to_owned);
         let reason = fatal_state.or_else(|| self.problem());
         Unavailable::new(reason.unwrap_or_else(|| format!("shard {} is closed", self.id())))
-    }
-
-    fn write_failure(&self, fatal: &Fatal<Types>) -> Unavailable {
-        match self.core.fatal_state.reason() {
-            Some(reason) => Unavailable::new(reason),
-            None => Unavailable::new(self.problem().unwrap_or_else(|| fatal.to_string())),
-        }
     }
 
     /// Starts to close the shard; a running snapshot may be cancelled.
