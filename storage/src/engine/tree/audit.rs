@@ -44,7 +44,7 @@ impl Tree {
             match self.audit_chunk() {
                 Ok(true) if pause().is_continue() => {}
                 Ok(_) => break Ok(()),
-                Err(fault) => break Err(fault),
+                Err(error) => break Err(error),
             }
         };
         self.progress.lock().audit = None;

@@ -19,6 +19,7 @@ const SIZE: usize = 1024;
 const CHECKSUM: usize = 8;
 
 /// Block with a valid checksum.
+#[derive(Clone)]
 pub struct Block {
     last_key: IVec,
     stored: IVec,

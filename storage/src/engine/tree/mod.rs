@@ -35,7 +35,7 @@ use self::cache::{RecordCache, TreeCache};
 use self::digest::Digest;
 use self::pending::Pending;
 use self::store::guarded;
-use self::stored::OrderedReader;
+use self::stored::ChangedBlocks;
 pub use self::walk::Walk;
 use super::raft::{LogId, Membership, SnapshotMeta};
 use crate::codec;
@@ -69,10 +69,12 @@ pub type Record = (Vec<u8>, Vec<u8>);
 /// New value of each key; `None` removes it.
 pub type Writes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
+#[derive(Default)]
 struct Progress {
     meta: Meta,
     /// The metadata in sled is older.
     ahead: bool,
+    blocks: ChangedBlocks,
     walk: Option<Walk>,
     audit: Option<Audit>,
 }
@@ -105,7 +107,7 @@ impl Tree {
                 return Err(StorageError::Damaged(format!("no head in tree of shard {shard}")));
             }
         };
-        let progress = Mutex::new(Progress { meta, ahead: false, walk: None, audit: None });
+        let progress = Mutex::new(Progress { meta, ..Progress::default() });
         let (pending, damage, damaged) = Default::default();
         let (cache, kinds) = (TreeCache::new(cache), TreeCache::new(cache));
         Ok(Self { shard, records, cache, kinds, pending, progress, damage, damaged })
@@ -179,15 +181,18 @@ impl Tree {
         let mut digest = progress.meta.digest;
         let mut audited = progress.audit.as_ref().map_or_else(Digest::default, |audit| audit.sum);
         let mut run = Vec::with_capacity(writes.len());
-        let mut stored = OrderedReader::new(self);
         for (key, value) in writes {
             if key.as_slice() <= META {
                 return Err(StorageError::Damaged("a record under the tree's own key".into()));
             }
-            let pending = self.pending.get(key);
+            let (shared_key, pending) = (IVec::from(key.as_slice()), self.pending.get(key));
+            let block;
             let before = match &pending {
                 Some(write) => write.as_deref(),
-                None => stored.get(key)?,
+                None => {
+                    block = progress.blocks.find(self, &shared_key)?;
+                    block.as_ref().and_then(|block| block.get(key))
+                }
             };
             let before_hash = before.map(|value| digest::hash(key, value));
             before_hash.into_iter().for_each(|hash| digest.remove(hash));
@@ -199,7 +204,7 @@ impl Tree {
                 audit.follow(&mut audited, key, before_hash, now);
             }
             now.into_iter().for_each(|hash| digest.add(hash));
-            run.push((key.as_slice().into(), value.as_deref().map(IVec::from)));
+            run.push((shared_key, value.as_deref().map(IVec::from)));
         }
         self.pending.add(run);
         let meta = &mut progress.meta;
@@ -229,7 +234,7 @@ impl Tree {
         if !progress.ahead {
             return Ok(());
         }
-        let mut batch = self.merge(&self.pending.writes())?;
+        let mut batch = self.merge(&self.pending.writes(), std::mem::take(&mut progress.blocks))?;
         batch.insert(META, write_meta(&progress.meta)?);
         self.guard(|| self.records.apply_batch(batch))?;
         // Readers look in `pending` first, then in the cache, and then in sled.
@@ -286,9 +291,9 @@ impl Tree {
     }
 
     fn guard<T>(&self, work: impl FnOnce() -> sled::Result<T>) -> Result<T, StorageError> {
-        guarded(work).map_err(|fault| match fault {
-            StorageError::Io(_) => fault,
-            fault => self.report_damage(&fault.to_string()),
+        guarded(work).map_err(|error| match error {
+            StorageError::Io(_) => error,
+            error => self.report_damage(&error.to_string()),
         })
     }
 

@@ -47,8 +47,8 @@ impl Store {
         private_dir(dir)?;
         let db = match open_guarded(dir) {
             Ok(db) => db,
-            Err(fault) => {
-                tracing::error!(%fault, "state does not open, it will be rebuilt");
+            Err(error) => {
+                tracing::error!(%error, "state does not open, it will be rebuilt");
                 metrics::counter!("janua_storage_damage_total").increment(1);
                 abandon(dir)?;
                 open_guarded(dir).map_err(io::Error::other)?
@@ -71,8 +71,8 @@ impl Store {
                     return Ok(tree);
                 }
                 Ok(_) => self.drop_all(shard, &[generation]),
-                Err(fault) => {
-                    tracing::error!(%fault, "state damaged, it will be rebuilt");
+                Err(error) => {
+                    tracing::error!(%error, "state damaged, it will be rebuilt");
                     metrics::counter!("janua_storage_damage_total").increment(1);
                     self.drop_all(shard, &[generation]);
                 }
@@ -92,8 +92,8 @@ impl Store {
     pub fn drop_tree(&self, tree: &Tree) {
         tree.retire("another one has taken its place");
         let name = tree.name();
-        if let Err(fault) = self.with(|db| db.drop_tree(&name)) {
-            tracing::warn!(%fault, "a replaced tree could not be removed");
+        if let Err(error) = self.with(|db| db.drop_tree(&name)) {
+            tracing::warn!(%error, "a replaced tree could not be removed");
         }
     }
 
@@ -134,8 +134,8 @@ impl Store {
 
     fn drop_all(&self, shard: ShardId, generations: &[u64]) {
         for generation in generations {
-            if let Err(fault) = self.with(|db| db.drop_tree(name(shard, *generation))) {
-                tracing::warn!(%fault, "an old tree could not be removed");
+            if let Err(error) = self.with(|db| db.drop_tree(name(shard, *generation))) {
+                tracing::warn!(%error, "an old tree could not be removed");
             }
         }
     }
@@ -202,20 +202,21 @@ fn open_timeout(dir: &Path) -> Duration {
 fn for_each_file(dir: &Path, work: &mut dyn FnMut(&Path) -> io::Result<()>) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        match entry.file_type()?.is_dir() {
-            true => for_each_file(&entry.path(), work)?,
-            false => work(&entry.path())?,
+        if entry.file_type()?.is_dir() {
+            for_each_file(&entry.path(), work)?;
+        } else {
+            work(&entry.path())?;
         }
     }
     work(dir)
 }
 
 fn drop_guarded(db: Option<sled::Db>) {
-    if let Err(fault) = guarded(move || {
+    if let Err(error) = guarded(move || {
         drop(db);
         Ok(())
     }) {
-        tracing::warn!(%fault, "the replaced state did not close");
+        tracing::warn!(%error, "the replaced state did not close");
     }
 }
 

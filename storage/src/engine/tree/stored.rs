@@ -60,11 +60,12 @@ impl Tree {
     pub(super) fn merge(
         &self,
         writes: &BTreeMap<IVec, Option<IVec>>,
+        mut blocks: ChangedBlocks,
     ) -> Result<Batch, StorageError> {
         let mut batch = Batch::default();
         let mut writes = writes.iter().peekable();
         while let Some((first, _)) = writes.peek() {
-            let old = self.first_block(Bound::Included(first))?;
+            let old = blocks.find(self, first)?;
             let mut records = Vec::new();
             if let Some(old) = &old {
                 old.for_each(|key, value| records.push((IVec::from(key), value)));
@@ -93,26 +94,21 @@ pub fn includes(start: Bound<&[u8]>, key: &[u8]) -> bool {
     RangeBounds::<[u8]>::contains(&(start, Bound::Unbounded), key)
 }
 
-/// Reader of stored records in ascending order, which searches each block once. The database must
-/// not change meanwhile.
-pub struct OrderedReader<'a> {
-    tree: &'a Tree,
-    block: Option<Block>,
-    is_at_end: bool,
-}
+/// Stored blocks that the pending writes will change, so that each is searched only once. They are
+/// valid until the database receives the writes.
+#[derive(Default)]
+pub struct ChangedBlocks(BTreeMap<IVec, Option<Block>>);
 
-impl<'a> OrderedReader<'a> {
-    /// Creates a reader before the first record.
-    pub fn new(tree: &'a Tree) -> Self {
-        Self { tree, block: None, is_at_end: false }
-    }
-
-    /// Reads a record whose key is greater than the previous one.
-    pub fn get(&mut self, key: &[u8]) -> Result<Option<&[u8]>, StorageError> {
-        if !self.is_at_end && self.block.as_ref().is_none_or(|block| **block.last_key() < *key) {
-            self.block = self.tree.first_block(Bound::Included(key))?;
-            self.is_at_end = self.block.is_none();
+impl ChangedBlocks {
+    /// Returns the block to which a key belongs; `None` if the key is after all stored ones.
+    pub fn find(&mut self, tree: &Tree, key: &IVec) -> Result<Option<Block>, StorageError> {
+        if let Some((_, block)) = self.0.range::<IVec, _>(..=key).next_back()
+            && block.as_ref().is_none_or(|block| key <= block.last_key())
+        {
+            return Ok(block.clone());
         }
-        Ok(self.block.as_ref().and_then(|block| block.get(key)))
+        let block = tree.first_block(Bound::Included(key))?;
+        self.0.insert(key.clone(), block.clone());
+        Ok(block)
     }
 }
