@@ -373,8 +373,10 @@ impl Directory {
     async fn verify(&self, token: &str) -> Result<VerifiedToken, RequestError> {
         let (number, kid) = key_of(token).ok_or(Rejection::InvalidToken)?;
         let digest = TokenDigest::of(token);
-        if self.0.node.tokens.contains(digest) {
-            return VerifiedToken::read(token, number).ok_or(Rejection::InvalidToken.into());
+        if self.0.node.tokens.contains(digest)
+            && let Some(verified) = VerifiedToken::read(token, number)
+        {
+            return Ok(verified);
         }
         let (cached, otherwise) = match self.require_leadership(number) {
             Ok(()) => {

@@ -72,10 +72,10 @@ impl RequestContext<'_> {
     }
 
     /// Adds the results of a node that does not lead the required shard.
-    pub fn merge_reply(&mut self, not_here: &forwarding::NotLeaderReply) {
-        self.add_credentials(not_here.not_leader.credentials);
-        self.counted = self.counted.or(not_here.counted);
-        self.admitted |= not_here.admitted;
+    pub fn merge_reply(&mut self, reply: &forwarding::NotLeaderReply) {
+        self.add_credentials(reply.not_leader.credentials);
+        self.counted = self.counted.or(reply.counted);
+        self.admitted |= reply.admitted;
     }
 
     /// True if the endpoint reads a body of lines as a stream.
@@ -101,7 +101,7 @@ where
     B: Body<Data = Bytes> + Unpin + Send,
 {
     let started = Instant::now();
-    let _present = InFlightGuard::in_gauge(&app.in_flight);
+    let _in_flight = InFlightGuard::in_gauge(&app.in_flight);
     let (mut head, body) = request.into_parts();
     app.base_path.strip(&mut head.uri, |path| app.router(listener).path(path).is_some());
     pages::apply_cookie_credentials(app, listener, &mut head);
@@ -172,7 +172,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
             // The handler has already run. It must not run again only to determine the CORS
             // headers.
             Err(_) if context.handled => cors::apply_from_replica(app, request, &mut response),
-            judged => judged?,
+            result => result?,
         }
     }
     Ok(response)
@@ -187,10 +187,10 @@ pub(crate) fn add_response_headers(
 ) {
     let uncounted = || app.limits.peek(&anonymous(Network::of(request.client)));
     let of_address = response.extensions_mut().remove::<RateLimitStatus>();
-    let shown = nearest(context.counted.unwrap_or_else(uncounted), of_address);
+    let limit_status = nearest(context.counted.unwrap_or_else(uncounted), of_address);
     let headers = response.headers_mut();
     headers.insert(headers::NODE, app.node.clone());
-    headers::rate_limit(headers, shown);
+    headers::rate_limit(headers, limit_status);
 }
 
 async fn handle<'a, B: Stream>(
@@ -321,7 +321,7 @@ fn count(
         return Ok(());
     }
     let network = Network::of(client);
-    let who = match resolved {
+    let subject = match resolved {
         Ok(caller) => {
             let of_a_tenant = !matches!(endpoint.access, Access::Service | Access::Operator);
             if caller.tenant.is_none() && of_a_tenant && endpoint.limit != Limit::Free {
@@ -335,8 +335,8 @@ fn count(
             None => anonymous(network),
         },
     };
-    let (shown, taken) = app.limits.take(endpoint.limit, &who);
-    context.counted = Some(shown);
+    let (limit_status, taken) = app.limits.take(endpoint.limit, &subject);
+    context.counted = Some(limit_status);
     taken
 }
 

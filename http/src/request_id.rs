@@ -1,10 +1,10 @@
 //! Request ids. The client's id is used if it is safe for a log line; otherwise the server creates
 //! one.
 
-use http::{HeaderMap, HeaderValue};
+use http::{HeaderMap, HeaderName, HeaderValue};
 
 /// Header of the request id, in requests and responses.
-pub const HEADER: &str = "x-request-id";
+pub const HEADER: HeaderName = HeaderName::from_static("x-request-id");
 
 /// Maximum length of a client's id.
 const LONGEST: usize = 128;

@@ -7,7 +7,6 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
-use time::macros::format_description;
 
 /// The last moment of the year 9999, the latest that RFC 3339 can represent (§5.6).
 const LAST_MS: u64 = 253_402_300_799_999;
@@ -63,12 +62,11 @@ impl FromStr for Timestamp {
 
 impl fmt::Display for Timestamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let form = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second]Z");
         let written = Self(self.0.min(LAST_MS));
         let seconds = i64::try_from(written.unix_seconds()).unwrap_or_default();
         let text = OffsetDateTime::from_unix_timestamp(seconds)
             .ok()
-            .and_then(|moment| moment.format(&form).ok())
+            .and_then(|moment| moment.format(&Rfc3339).ok())
             .ok_or(fmt::Error)?;
         f.write_str(&text)
     }

@@ -92,9 +92,10 @@ impl Counts {
 
     fn record(&mut self, good: bool, took: Duration) {
         let micros = took.as_micros() as u64;
-        let (count, histogram) = match good {
-            true => (&mut self.good, &mut self.latency),
-            false => (&mut self.bad, &mut self.bad_latency),
+        let (count, histogram) = if good {
+            (&mut self.good, &mut self.latency)
+        } else {
+            (&mut self.bad, &mut self.bad_latency)
         };
         *count += 1;
         histogram.saturating_record(micros);

@@ -221,8 +221,8 @@ fn sealing_key(token: &Secret) -> Key {
 
 /// Computes sixteen bytes that distinguish a user's devices.
 fn fingerprint(device: &DeviceInfo, user_agent: Option<&str>) -> [u8; 16] {
-    let told = device.fingerprint.as_deref().map(|fingerprint| ("fingerprint", fingerprint));
-    let (kind, value) = told.unwrap_or(("user agent", user_agent.unwrap_or_default()));
+    let provided = device.fingerprint.as_deref().map(|fingerprint| ("fingerprint", fingerprint));
+    let (kind, value) = provided.unwrap_or(("user agent", user_agent.unwrap_or_default()));
     let digest = Sha256::new().chain_update(kind).chain_update(value).finalize();
     let mut short = [0; 16];
     short.copy_from_slice(&digest[..16]);

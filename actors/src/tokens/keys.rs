@@ -45,8 +45,8 @@ impl From<KeyError> for RequestError {
 }
 
 impl From<StorageError> for KeyError {
-    fn from(fault: StorageError) -> Self {
-        Self::new(fault)
+    fn from(error: StorageError) -> Self {
+        Self::new(error)
     }
 }
 
@@ -212,7 +212,8 @@ impl Keys {
         }
         let validation = validation(key.algorithm, &self.issuer);
         let token = jsonwebtoken::decode::<ReadClaims>(token, &key.key, &validation).ok()?;
-        (token.claims.tid == self.tenant).then(|| token.claims.verified(number)).flatten()
+        let ReadClaims { tid, sub, sid, exp } = token.claims;
+        VerifiedToken::parse(number, &sub, &sid, exp).filter(|_| tid == self.tenant)
     }
 
     /// True if the key `kid` remains valid until a verified token expires, as for every token that the server issues.

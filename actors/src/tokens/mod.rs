@@ -11,26 +11,28 @@ use janua_storage::capability::sessions::{Claims, Method};
 use janua_storage::ids::{SessionId, TenantNumber, UserId};
 use janua_storage::timestamp::Timestamp;
 use jsonwebtoken::{Algorithm, Validation};
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 pub use cache::{TokenCache, TokenDigest};
 pub use keys::{KeyError, Keys, generate};
 pub use organization::OrganizationClaims;
 
-/// The claims of an access token (RFC 7519 §4.1, OpenID Connect Core §2).
+/// The claims of an access token (RFC 7519 §4.1, OpenID Connect Core §2). The order of the first three
+/// matters to [`VerifiedToken::read`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct TokenClaims {
+    /// Id of the user.
+    pub sub: String,
+    /// Id of the session.
+    pub sid: String,
+    /// Time of expiry, in Unix seconds.
+    pub exp: u64,
     /// The deployment's public URL.
     pub iss: String,
     /// Audience: the tenant's setting, or the issuer.
     pub aud: String,
-    /// Id of the user.
-    pub sub: String,
     /// Id of the tenant.
     pub tid: String,
-    /// Id of the session.
-    pub sid: String,
     /// Id of the organization in which the session acts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub org: Option<String>,
@@ -46,8 +48,6 @@ pub struct TokenClaims {
     pub auth_time: u64,
     /// Time of issue, in Unix seconds.
     pub iat: u64,
-    /// Time of expiry, in Unix seconds.
-    pub exp: u64,
     /// Id of the token.
     pub jti: String,
 }
@@ -91,10 +91,25 @@ pub struct VerifiedToken {
     pub expires: Timestamp,
 }
 
+/// Number of characters of the payload that contain `sub`, `sid` and `exp`.
+const LEADING_CLAIMS: usize = 132;
+
 impl VerifiedToken {
-    /// Reads the claims of a token whose signature was verified with a key of `tenant`.
+    /// Reads the claims of a token whose signature was verified with a key of `tenant`. It reads only
+    /// the beginning of the payload, and returns `None` unless that has the form of [`TokenClaims`].
     pub fn read(token: &str, tenant: TenantNumber) -> Option<Self> {
-        decode_part::<ReadClaims>(token, 1)?.verified(tenant)
+        let (_, payload) = token.split_once('.')?;
+        let json = URL_SAFE_NO_PAD.decode(payload.get(..LEADING_CLAIMS)?).ok()?;
+        let json = str::from_utf8(&json).ok()?;
+        let (user, rest) = json.strip_prefix(r#"{"sub":""#)?.split_once('"')?;
+        let (session, rest) = rest.strip_prefix(r#","sid":""#)?.split_once('"')?;
+        let (expires, _) = rest.strip_prefix(r#","exp":"#)?.split_once(',')?;
+        Self::parse(tenant, user, session, expires.parse().ok()?)
+    }
+
+    fn parse(tenant: TenantNumber, sub: &str, sid: &str, exp: u64) -> Option<Self> {
+        let expires = Timestamp(exp.checked_mul(1000)?);
+        Some(Self { tenant, user: sub.parse().ok()?, session: sid.parse().ok()?, expires })
     }
 }
 
@@ -107,32 +122,16 @@ struct ReadClaims {
     exp: u64,
 }
 
-impl ReadClaims {
-    fn verified(&self, tenant: TenantNumber) -> Option<VerifiedToken> {
-        Some(VerifiedToken {
-            tenant,
-            user: self.sub.parse().ok()?,
-            session: self.sid.parse().ok()?,
-            expires: Timestamp(self.exp.checked_mul(1000)?),
-        })
-    }
-}
-
 /// The tenant and the key id that an unverified token claims.
 pub fn key_of(token: &str) -> Option<(TenantNumber, String)> {
     #[derive(Deserialize)]
     struct Header {
         kid: String,
     }
-    let Header { kid } = decode_part(token, 0)?;
+    let header = URL_SAFE_NO_PAD.decode(token.split('.').next()?).ok()?;
+    let Header { kid } = serde_json::from_slice(&header).ok()?;
     let tenant = kid.split('.').next()?.parse().ok()?;
     Some((tenant, kid))
-}
-
-/// Decodes the header (0) or the claims (1) of a token, and verifies nothing.
-fn decode_part<T: DeserializeOwned>(token: &str, part: usize) -> Option<T> {
-    let json = URL_SAFE_NO_PAD.decode(token.split('.').nth(part)?).ok()?;
-    serde_json::from_slice(&json).ok()
 }
 
 /// Required claims of a token. The caller checks the expiry, because it has the clock.

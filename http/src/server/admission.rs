@@ -109,9 +109,9 @@ mod tests {
     #[test]
     fn a_trusted_proxy_counts_only_toward_the_total() {
         let admission = admission(3, 1);
-        let seats: Vec<_> = (0..3).map(|_| admission.admit(ip("10.0.0.1")).unwrap()).collect();
+        let permits: Vec<_> = (0..3).map(|_| admission.admit(ip("10.0.0.1")).unwrap()).collect();
         assert!(admission.admit(ip("10.0.0.1")).is_none());
-        drop(seats);
+        drop(permits);
         assert!(admission.admit(ip("10.0.0.1")).is_some());
         assert!(admission.by_network.is_empty());
     }

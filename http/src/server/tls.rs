@@ -40,7 +40,7 @@ impl ResolvesServerCert for Current {
 impl Certificate {
     /// Loads the certificate and the key from their files.
     pub fn load(files: TlsFiles) -> io::Result<Self> {
-        let seen = stamps(&files);
+        let seen = file_versions(&files);
         let key = read(&files)?;
         let current = Arc::new(Current(RwLock::new(Arc::new(key))));
         Ok(Self { files, seen, current })
@@ -61,7 +61,7 @@ impl Certificate {
     /// Loads the files again if they have changed. An invalid pair is logged once. This state is
     /// normal for a short time if the files are replaced one after the other.
     pub fn reload_if_changed(&mut self) {
-        let now = stamps(&self.files);
+        let now = file_versions(&self.files);
         if now == self.seen {
             return;
         }
@@ -84,7 +84,7 @@ pub fn expiry(files: &TlsFiles) -> Option<u64> {
     expiry_of(&chain.flatten().next()?)
 }
 
-fn stamps(files: &TlsFiles) -> FileVersions {
+fn file_versions(files: &TlsFiles) -> FileVersions {
     [&files.certificate, &files.key].map(|file| {
         let found = std::fs::metadata(file).ok()?;
         Some((found.modified().ok()?, found.len()))

@@ -27,7 +27,7 @@ const SIXTEEN_BYTES: u8 = 254;
 
 /// Reason why an input cannot be decoded.
 #[derive(Debug)]
-pub struct DecodeError(String);
+pub struct DecodeError(Box<str>);
 
 impl fmt::Display for DecodeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -38,15 +38,18 @@ impl fmt::Display for DecodeError {
 impl std::error::Error for DecodeError {}
 
 impl de::Error for DecodeError {
+    #[cold]
+    #[inline(never)]
     fn custom<T: fmt::Display>(message: T) -> Self {
-        Self(message.to_string())
+        Self(message.to_string().into())
     }
 }
 
 type Result<T> = std::result::Result<T, DecodeError>;
 
+#[inline]
 fn error<T>(message: &str) -> Result<T> {
-    Err(DecodeError(message.into()))
+    Err(de::Error::custom(message))
 }
 
 /// Decoder over the remaining bytes.
@@ -66,6 +69,7 @@ impl<'de> Decoder<'de> {
         self.input
     }
 
+    #[inline]
     fn take(&mut self, length: usize) -> Result<&'de [u8]> {
         let Some((taken, rest)) = self.input.split_at_checked(length) else {
             return error("unexpected end of input");
@@ -74,6 +78,7 @@ impl<'de> Decoder<'de> {
         Ok(taken)
     }
 
+    #[inline]
     fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
         let Some((taken, rest)) = self.input.split_first_chunk() else {
             return error("unexpected end of input");
@@ -82,6 +87,7 @@ impl<'de> Decoder<'de> {
         Ok(*taken)
     }
 
+    #[inline]
     fn byte(&mut self) -> Result<u8> {
         self.array().map(|[byte]| byte)
     }
@@ -142,6 +148,7 @@ impl<'de> Decoder<'de> {
     }
 
     /// Decodes a value that contains others.
+    #[inline]
     fn nested<T>(&mut self, decode: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
         if self.depth == MAX_DEPTH {
             return error("values are nested too deeply");
@@ -152,6 +159,7 @@ impl<'de> Decoder<'de> {
         decoded
     }
 
+    #[inline]
     fn elements<V: Visitor<'de>>(&mut self, left: usize, visitor: V) -> Result<V::Value> {
         self.nested(|decoder| visitor.visit_seq(Elements { decoder, left }))
     }
@@ -160,7 +168,7 @@ impl<'de> Decoder<'de> {
 /// Methods of `Deserializer` that read a number and pass it to the visitor.
 macro_rules! numbers {
     ($($method:ident $visit:ident $read:expr;)*) => {
-        $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+        $(#[inline] fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
             let read: fn(&mut Decoder<'de>) -> Result<_> = $read;
             visitor.$visit(read(self)?)
         })*
@@ -237,6 +245,7 @@ impl<'de> Deserializer<'de> for &mut Decoder<'de> {
         self.elements(length, visitor)
     }
 
+    #[inline]
     fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value> {
         self.elements(length, visitor)
     }
@@ -297,6 +306,7 @@ struct Elements<'a, 'de> {
 }
 
 impl<'de> Elements<'_, 'de> {
+    #[inline]
     fn next<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>> {
         if self.left == 0 {
             return Ok(None);
@@ -309,6 +319,7 @@ impl<'de> Elements<'_, 'de> {
 impl<'de> SeqAccess<'de> for Elements<'_, 'de> {
     type Error = DecodeError;
 
+    #[inline]
     fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>> {
         self.next(seed)
     }
