@@ -140,12 +140,12 @@ impl Shard {
         self.data_versions.check_command(&proposal.command)?;
         let running = self.serving()?;
         running.check_time(proposal.proposed)?;
+        // The instance may have replicated the proposal before its end.
+        let ended = || Unavailable::new(self.unavailable().reason);
         let answer = tokio::select! {
             biased;
-            answer = running.proposals.propose(Box::new(proposal)) => {
-                answer.ok_or_else(|| self.unavailable())?
-            }
-            () = running.over.cancelled() => return Err(self.unavailable()),
+            answer = running.proposals.propose(Box::new(proposal)) => answer.ok_or_else(ended)?,
+            () = running.over.cancelled() => return Err(ended()),
             () = self.leadership_lost(&running) => {
                 return Err(Unavailable::new("the quorum was lost before the proposal was committed"));
             }
