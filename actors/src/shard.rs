@@ -57,7 +57,7 @@ impl ShardHandle {
         self.0.follow().map_err(|_| self.not_leader())
     }
 
-    /// Proposes a command. If the outcome is unknown, the error states that. The proposal continues
+    /// Proposes a command. If the outcome is unknown, the error states that. A queued proposal continues
     /// if the caller is cancelled.
     pub async fn write(&self, proposal: Proposal) -> Result<Outcome, RequestError> {
         // Boxed to keep the futures of all requests small.

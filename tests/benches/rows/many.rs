@@ -97,7 +97,8 @@ impl Filled {
         cost(&self.node, &mut self.refresh, time).await;
         let issued = self.refresh.iter_mut().filter_map(|client| client.collected.take());
         let issued: Vec<_> = issued.collect();
-        let verification = self.verification(&issued[0][0]).await;
+        let verification =
+            self.verification(issued.iter().flatten().next().expect("a token")).await;
         let mut clients = issued.into_iter().map(Me::once_with).collect();
         (cost(&self.node, &mut clients, UNTIL_DONE).await, verification)
     }

@@ -57,7 +57,9 @@ impl Reports {
     /// Writes reports shortly after their arrival. Without reports, it needs no timer.
     pub async fn flush_continually(node: Arc<Node>) {
         loop {
-            Self::flush_all(&node).await;
+            // A task of its own completes the write even if the dispatcher fails.
+            let writer = node.clone();
+            drop(ractor::concurrency::spawn(async move { Self::flush_all(&writer).await }).await);
             node.webhooks.reports().added.notified().await;
             tokio::time::sleep(DELAY).await;
         }

@@ -37,6 +37,11 @@ impl Block {
         &self.last_key
     }
 
+    /// Returns the stored size.
+    pub fn bytes(&self) -> usize {
+        self.stored.len()
+    }
+
     /// Visits the records in order, until the callback breaks.
     pub fn visit<'a, B>(
         &'a self,

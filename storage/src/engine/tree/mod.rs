@@ -22,6 +22,7 @@ mod visit;
 mod walk;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
@@ -56,6 +57,12 @@ pub struct Meta {
     pub digest: Digest,
 }
 
+impl Meta {
+    fn next_index(&self) -> u64 {
+        self.last_applied.map_or(0, |id| id.index + 1)
+    }
+}
+
 #[derive(Serialize, Deserialize)]
 struct StoredMeta {
     last_applied: Option<LogId>,
@@ -88,6 +95,8 @@ pub struct Tree {
     kinds: TreeCache,
     pending: Pending,
     progress: Mutex<Progress>,
+    /// Copy from `progress`, for readers that must not wait for a commit.
+    next_index: AtomicU64,
     damage: OnceLock<String>,
     damaged: Notify,
 }
@@ -107,10 +116,11 @@ impl Tree {
                 return Err(StorageError::Damaged(format!("no head in tree of shard {shard}")));
             }
         };
+        let next_index = AtomicU64::new(meta.next_index());
         let progress = Mutex::new(Progress { meta, ..Progress::default() });
         let (pending, damage, damaged) = Default::default();
         let (cache, kinds) = (TreeCache::new(cache), TreeCache::new(cache));
-        Ok(Self { shard, records, cache, kinds, pending, progress, damage, damaged })
+        Ok(Self { shard, records, cache, kinds, pending, progress, next_index, damage, damaged })
     }
 
     /// Returns the name of the sled tree.
@@ -163,7 +173,7 @@ impl Tree {
 
     /// Returns the index of the next entry to apply.
     pub fn next_index(&self) -> u64 {
-        self.progress.lock().meta.last_applied.map_or(0, |id| id.index + 1)
+        self.next_index.load(Ordering::Acquire)
     }
 
     /// Adds the writes of a run of entries and its position. Enough earlier writes go to sled first.
@@ -210,6 +220,7 @@ impl Tree {
         let meta = &mut progress.meta;
         meta.digest = digest;
         meta.last_applied = last_applied.or(meta.last_applied);
+        self.next_index.store(meta.next_index(), Ordering::Release);
         if let Some(membership) = membership {
             meta.membership = membership;
         }
@@ -217,7 +228,7 @@ impl Tree {
         if let Some(audit) = &mut progress.audit {
             audit.sum = audited;
         }
-        if self.pending.is_overfull() {
+        if self.pending.is_overfull(progress.blocks.bytes()) {
             self.write_down(&mut progress)?;
         }
         Ok(())
@@ -272,6 +283,7 @@ impl Tree {
         let meta = Meta { last_applied, membership, digest };
         let stored = write_meta(&meta)?;
         self.guard(|| self.records.insert(META, stored))?;
+        self.next_index.store(meta.next_index(), Ordering::Release);
         self.progress.lock().meta = meta;
         Ok(())
     }

@@ -60,9 +60,9 @@ impl Pending {
         self.bytes.load(Ordering::Relaxed) >= BYTES || self.writes.read().len() >= RECORDS
     }
 
-    /// Checks whether the batch must be written at once.
-    pub fn is_overfull(&self) -> bool {
-        self.bytes.load(Ordering::Relaxed) >= TOO_MANY_BYTES
+    /// Checks whether the batch must be written at once, given the size of the blocks that it changes.
+    pub fn is_overfull(&self, block_bytes: usize) -> bool {
+        self.bytes.load(Ordering::Relaxed) + block_bytes >= TOO_MANY_BYTES
     }
 
     /// Returns all writes.

@@ -97,18 +97,28 @@ pub fn includes(start: Bound<&[u8]>, key: &[u8]) -> bool {
 /// Stored blocks that the pending writes will change, so that each is searched only once. They are
 /// valid until the database receives the writes.
 #[derive(Default)]
-pub struct ChangedBlocks(BTreeMap<IVec, Option<Block>>);
+pub struct ChangedBlocks {
+    /// Result of the search for each key.
+    found: BTreeMap<IVec, Option<Block>>,
+    bytes: usize,
+}
 
 impl ChangedBlocks {
+    /// Returns the size of the blocks.
+    pub fn bytes(&self) -> usize {
+        self.bytes
+    }
+
     /// Returns the block to which a key belongs; `None` if the key is after all stored ones.
     pub fn find(&mut self, tree: &Tree, key: &IVec) -> Result<Option<Block>, StorageError> {
-        if let Some((_, block)) = self.0.range::<IVec, _>(..=key).next_back()
+        if let Some((_, block)) = self.found.range::<IVec, _>(..=key).next_back()
             && block.as_ref().is_none_or(|block| key <= block.last_key())
         {
             return Ok(block.clone());
         }
         let block = tree.first_block(Bound::Included(key))?;
-        self.0.insert(key.clone(), block.clone());
+        self.bytes += block.as_ref().map_or(0, Block::bytes);
+        self.found.insert(key.clone(), block.clone());
         Ok(block)
     }
 }
