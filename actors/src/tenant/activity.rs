@@ -17,7 +17,7 @@ pub(super) const DELAY: Duration = Duration::from_secs(1);
 const MOST: usize = 50_000;
 
 /// Maximum number of activities in one command, so that other commands are not delayed.
-const AT_ONCE: usize = 500;
+const AT_ONCE: usize = 100;
 
 /// Activity that is not written yet. Its order is that of the records, which are then close together.
 #[derive(Default)]

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use janua_storage::capability::users::Activity;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
 
 use super::TenantInner;
 use super::activity::{self, ActivityBuffer};
@@ -40,6 +41,16 @@ pub(crate) struct State {
     tenant: Arc<TenantInner>,
     limits: ConcurrencyLimits,
     activity: ActivityBuffer,
+    /// The last write of activity.
+    ///
+    /// Invariant: at most one runs. Requests can be faster than writes, and only the buffer has a limit.
+    writing: Option<JoinHandle<()>>,
+}
+
+impl State {
+    fn is_writing(&self) -> bool {
+        self.writing.as_ref().is_some_and(|writing| !writing.is_finished())
+    }
 }
 
 impl Actor for TenantActor {
@@ -54,7 +65,7 @@ impl Actor for TenantActor {
     ) -> Result<State, ActorProcessingErr> {
         *tenant.actor.write() = Some(myself);
         let (limits, activity) = (ConcurrencyLimits::default(), ActivityBuffer::default());
-        Ok(State { tenant, limits, activity })
+        Ok(State { tenant, limits, activity, writing: None })
     }
 
     async fn handle(
@@ -73,14 +84,21 @@ impl Actor for TenantActor {
                     myself.send_after(activity::DELAY, || TenantMessage::WriteActivity(None));
                 }
             }
+            TenantMessage::WriteActivity(None) if state.is_writing() => {
+                myself.send_after(activity::DELAY, || TenantMessage::WriteActivity(None));
+            }
             TenantMessage::WriteActivity(done) => {
                 let written = state.activity.write(&state.tenant);
-                ractor::concurrency::spawn(async move {
+                let previous = state.writing.take();
+                state.writing = Some(ractor::concurrency::spawn(async move {
+                    if let Some(previous) = previous {
+                        drop(previous.await);
+                    }
                     written.await;
                     if let Some(done) = done {
                         let _ = done.send(());
                     }
-                });
+                }));
             }
         }
         Ok(())
