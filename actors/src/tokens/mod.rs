@@ -143,3 +143,23 @@ fn validation(algorithm: Algorithm, issuer: &str) -> Validation {
     validation.set_issuer(&[issuer]);
     validation
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn leading_claims_are_read_only_in_their_exact_form() {
+        let (sub, sid) = (UserId::new(1, 2), SessionId::new(1, 3));
+        let read = |claims: String| {
+            let payload = URL_SAFE_NO_PAD.encode(format!(r#"{{{claims},"iss":"issuer"}}"#));
+            VerifiedToken::read(&format!("header.{payload}.signature"), TenantNumber::DEFAULT)
+        };
+        let token = read(format!(r#""sub":"{sub}","sid":"{sid}","exp":1736937000"#));
+        let claims = token.map(|token| (token.user, token.session, token.expires));
+        assert_eq!(claims, Some((sub, sid, Timestamp(1_736_937_000_000))));
+        assert_eq!(read(format!(r#""sid":"{sid}","sub":"{sub}","exp":1736937000"#)), None);
+        // The number continues after the part that is read.
+        assert_eq!(read(format!(r#""sub":"{sub}","sid":"{sid}","exp":173693700000000"#)), None);
+    }
+}

@@ -34,6 +34,29 @@ async fn nothing_is_acknowledged_before_its_sync() {
     shards.close().await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_proposal_continues_behind_a_slow_batch_and_without_its_writer() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let disk = MemoryDisk::default();
+    let shards = open_on(&disk, dir.path()).await;
+    let shard = shard(&shards);
+    disk.faults().stuck_sync.store(true, Ordering::SeqCst);
+    let mut writers = Vec::new();
+    for number in 0..2 {
+        let (before, mut writer) = (shard.core.log.last(), Box::pin(shard.write(proposal(number))));
+        while shard.core.log.last() == before {
+            assert!(futures::poll!(&mut writer).is_pending());
+            tokio::task::yield_now().await;
+        }
+        writers.push(writer);
+    }
+    drop(writers);
+    disk.faults().stuck_sync.store(false, Ordering::SeqCst);
+    write(&shards, 2..3).await;
+    assert_eq!(numbers(&view(&shards).await), BTreeSet::from([0, 1, 2]));
+    shards.close().await;
+}
+
 /// Checks that after a fault no write is acknowledged, no read is served, and the reason is
 /// reported. After a restart all acknowledged writes exist.
 async fn poisons(fault: impl Fn(&MemoryDisk) -> &AtomicBool, reason: &str) {
