@@ -87,3 +87,10 @@ impl Threads {
 pub fn raise_priority() {
     let _ = rustix::process::nice(URGENT);
 }
+
+/// Gives the calling thread the priority of the main thread, if the system allows it.
+pub fn reset_priority() {
+    if let Ok(usual) = rustix::process::getpriority_process(Some(rustix::process::getpid())) {
+        let _ = rustix::process::setpriority_process(None, usual);
+    }
+}

@@ -12,6 +12,7 @@
 mod audit;
 mod block;
 mod cache;
+mod cleaner;
 pub mod digest;
 mod kinds;
 mod pending;
@@ -33,6 +34,7 @@ use tokio::sync::Notify;
 use self::audit::Audit;
 use self::block::Block;
 use self::cache::{RecordCache, TreeCache};
+use self::cleaner::Cleaner;
 use self::digest::Digest;
 use self::pending::Pending;
 use self::store::guarded;
@@ -93,6 +95,7 @@ pub struct Tree {
     cache: TreeCache,
     /// Kinds of records that exist or are absent.
     kinds: TreeCache,
+    cleaner: Arc<Cleaner>,
     pending: Pending,
     progress: Mutex<Progress>,
     /// Copy from `progress`, for readers that must not wait for a commit.
@@ -107,6 +110,7 @@ impl Tree {
         shard: ShardId,
         records: sled::Tree,
         cache: &Arc<RecordCache>,
+        cleaner: Arc<Cleaner>,
     ) -> Result<Self, StorageError> {
         let stored = guarded(|| records.get(META))?;
         let meta = match stored {
@@ -120,7 +124,18 @@ impl Tree {
         let progress = Mutex::new(Progress { meta, ..Progress::default() });
         let (pending, damage, damaged) = Default::default();
         let (cache, kinds) = (TreeCache::new(cache), TreeCache::new(cache));
-        Ok(Self { shard, records, cache, kinds, pending, progress, next_index, damage, damaged })
+        Ok(Self {
+            shard,
+            records,
+            cache,
+            kinds,
+            cleaner,
+            pending,
+            progress,
+            next_index,
+            damage,
+            damaged,
+        })
     }
 
     /// Returns the name of the sled tree.
@@ -245,9 +260,11 @@ impl Tree {
         if !progress.ahead {
             return Ok(());
         }
-        let mut batch = self.merge(&self.pending.writes(), std::mem::take(&mut progress.blocks))?;
+        let (mut batch, blocks) =
+            self.merge(&self.pending.writes(), std::mem::take(&mut progress.blocks))?;
         batch.insert(META, write_meta(&progress.meta)?);
         self.guard(|| self.records.apply_batch(batch))?;
+        self.cleaner.record_writes(blocks);
         // Readers look in `pending` first, then in the cache, and then in sled.
         for (key, value) in self.pending.writes().iter() {
             self.cache.update(key, value.as_deref());
@@ -291,7 +308,8 @@ impl Tree {
     /// Opens the tree as sled has it.
     #[cfg(test)]
     pub fn reopen(&self) -> Self {
-        Self::open(self.shard, self.records.clone(), self.cache.shared()).expect("a whole tree")
+        Self::open(self.shard, self.records.clone(), self.cache.shared(), self.cleaner.clone())
+            .expect("a whole tree")
     }
 
     /// Stores a value with a wrong checksum.

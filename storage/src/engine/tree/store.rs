@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 
 use super::Tree;
 use super::cache::RecordCache;
+use super::cleaner::Cleaner;
 use crate::engine::files::private_dir;
 use crate::engine::log::writer::panic_text;
 use crate::error::StorageError;
@@ -30,10 +31,14 @@ const GIB: u64 = 1024 * 1024 * 1024;
 /// for each of them.
 const PAGE_CACHE: u64 = 8 * 1024 * 1024;
 
+/// Size of sled's file in bytes above which it is cleaned.
+const CLEANED_ABOVE: u64 = 256 * 1024 * 1024;
+
 /// sled database of a node.
 pub struct Store {
     dir: PathBuf,
     cache: Arc<RecordCache>,
+    cleaner: Arc<Cleaner>,
     db: Mutex<Option<sled::Db>>,
     /// Next generation. None is used twice, not even across databases, since a replaced tree is
     /// dropped by name.
@@ -54,8 +59,10 @@ impl Store {
                 open_guarded(dir).map_err(io::Error::other)?
             }
         };
+        let cleaner = Cleaner::new(CLEANED_ABOVE);
+        cleaner.start(&db);
         let (db, cache) = (Mutex::new(Some(db)), RecordCache::new(cache_bytes));
-        Ok(Self { dir: dir.into(), cache, db, next_generation: AtomicU64::new(0) })
+        Ok(Self { dir: dir.into(), cache, cleaner, db, next_generation: AtomicU64::new(0) })
     }
 
     /// Opens the newest readable tree of a shard, or a new one. Other trees of the shard are
@@ -100,9 +107,10 @@ impl Store {
     /// Replaces the database by a new one. Trees of the old one become unusable.
     pub fn replace(&self) -> Result<(), StorageError> {
         let mut db = self.db.lock();
+        self.cleaner.stop();
         drop_guarded(db.take());
         abandon(&self.dir)?;
-        *db = Some(open_guarded(&self.dir)?);
+        self.cleaner.start(db.insert(open_guarded(&self.dir)?));
         Ok(())
     }
 
@@ -110,6 +118,7 @@ impl Store {
     /// sled's own flush does not guarantee that.
     pub fn close(&self) -> io::Result<()> {
         let Some(db) = self.db.lock().take() else { return Ok(()) };
+        self.cleaner.stop();
         let flushed = guarded(|| db.flush());
         drop_guarded(Some(db));
         flushed.map_err(io::Error::other)?;
@@ -129,7 +138,7 @@ impl Store {
 
     fn open_tree(&self, shard: ShardId, generation: u64) -> Result<Arc<Tree>, StorageError> {
         let records = self.with(|db| db.open_tree(name(shard, generation)))?;
-        Tree::open(shard, records, &self.cache).map(Arc::new)
+        Tree::open(shard, records, &self.cache, self.cleaner.clone()).map(Arc::new)
     }
 
     fn drop_all(&self, shard: ShardId, generations: &[u64]) {
@@ -148,6 +157,12 @@ impl Store {
         let mut generations: Vec<u64> = numbers.collect();
         generations.sort_unstable();
         Ok(generations)
+    }
+}
+
+impl Drop for Store {
+    fn drop(&mut self) {
+        self.cleaner.stop();
     }
 }
 

@@ -56,13 +56,13 @@ impl Tree {
         Ok(block.get(key).map(<[u8]>::to_vec))
     }
 
-    /// Returns the batch that applies writes to the stored blocks.
+    /// Returns the batch that applies writes to the stored blocks, and the number of its blocks.
     pub(super) fn merge(
         &self,
         writes: &BTreeMap<IVec, Option<IVec>>,
         mut blocks: ChangedBlocks,
-    ) -> Result<Batch, StorageError> {
-        let mut batch = Batch::default();
+    ) -> Result<(Batch, u64), StorageError> {
+        let (mut batch, mut written) = (Batch::default(), 0);
         let mut writes = writes.iter().peekable();
         while let Some((first, _)) = writes.peek() {
             let old = blocks.find(self, first)?;
@@ -83,9 +83,10 @@ impl Tree {
             }
             for (key, stored) in block::pack(&records) {
                 batch.insert(key, stored);
+                written += 1;
             }
         }
-        Ok(batch)
+        Ok((batch, written))
     }
 }
 

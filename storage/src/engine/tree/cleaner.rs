@@ -1,0 +1,151 @@
+//! Cleaner of sled's file, which makes the space of outdated pages available again.
+//!
+//! sled reuses a segment of its file after it has moved the last page out of it. It moves one page
+//! for each page that it rewrites. That is too slow for writes under random keys: the file would
+//! grow with the number of writes.
+//!
+//! Decision: sled has no call for this work, so writes to a tiny page trigger it. They run in
+//! bursts when the file has grown. Most pages of older segments are outdated and need no move.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::{Builder, JoinHandle};
+
+use parking_lot::Mutex;
+
+use super::store::guarded;
+use crate::engine::threads::reset_priority;
+
+/// Name of the tree with the tiny page.
+const TREE: &str = "cleaner";
+/// Number of writes to the tiny page for each written block. sled rewrites a page at every tenth
+/// write. With twice as many, it moves the same pages repeatedly and frees no more space.
+const WRITES_PER_BLOCK: u64 = 5;
+/// Ratio of the size at the first burst to the growth between two bursts.
+const GROWTH_RATIO: u64 = 16;
+
+/// Cleaner of a node's database.
+pub struct Cleaner {
+    /// Size in bytes up to which a file is not cleaned.
+    least_bytes: u64,
+    state: Mutex<Option<State>>,
+}
+
+struct State {
+    db: sled::Db,
+    /// Number of blocks written since the start of the last burst.
+    blocks: u64,
+    /// Size in bytes above which the next burst starts.
+    next_burst_bytes: u64,
+    burst: Option<JoinHandle<()>>,
+    is_stopping: Arc<AtomicBool>,
+}
+
+impl Cleaner {
+    /// Creates a cleaner for files above this size.
+    pub fn new(least_bytes: u64) -> Arc<Self> {
+        Arc::new(Self { least_bytes, state: Mutex::default() })
+    }
+
+    /// Sets the database. The cleaner must be new or stopped.
+    pub fn start(&self, db: &sled::Db) {
+        *self.state.lock() = Some(State {
+            db: db.clone(),
+            blocks: 0,
+            next_burst_bytes: self.least_bytes,
+            burst: None,
+            is_stopping: Arc::default(),
+        });
+    }
+
+    /// Ends a running burst and releases the database.
+    pub fn stop(&self) {
+        let Some(state) = self.state.lock().take() else { return };
+        state.is_stopping.store(true, Ordering::Relaxed);
+        // The thread reports its own errors.
+        drop(state.burst.map(JoinHandle::join));
+    }
+
+    /// Counts written blocks, and starts a burst if the file has grown.
+    pub fn record_writes(&self, blocks: u64) {
+        let mut state = self.state.lock();
+        let Some(state) = state.as_mut() else { return };
+        state.blocks += blocks;
+        // A file that cannot be read makes the next write fail.
+        let Ok(bytes) = guarded(|| state.db.size_on_disk()) else { return };
+        if state.burst.take_if(|burst| burst.is_finished()).is_some() {
+            state.next_burst_bytes = bytes + self.least_bytes / GROWTH_RATIO;
+        }
+        if state.burst.is_none() && bytes > state.next_burst_bytes {
+            state.start_burst();
+        }
+    }
+}
+
+impl State {
+    fn start_burst(&mut self) {
+        let (db, is_stopping) = (self.db.clone(), self.is_stopping.clone());
+        let writes = self.blocks * WRITES_PER_BLOCK;
+        let burst = Builder::new().name("sled-cleaner".into()).spawn(move || {
+            reset_priority();
+            if let Err(error) = guarded(|| write_tiny_page(&db, writes, &is_stopping)) {
+                tracing::warn!(%error, "the file of the state could not be cleaned");
+            }
+        });
+        // Without a thread, the next write tries again.
+        if let Ok(burst) = burst {
+            (self.burst, self.blocks) = (Some(burst), 0);
+        }
+    }
+}
+
+fn write_tiny_page(db: &sled::Db, writes: u64, is_stopping: &AtomicBool) -> sled::Result<()> {
+    let tree = db.open_tree(TREE)?;
+    for number in (0..writes).take_while(|_| !is_stopping.load(Ordering::Relaxed)) {
+        // sled skips a write that does not change the value.
+        tree.insert(b"", &[number as u8])?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use xxhash_rust::xxh3::xxh3_64;
+
+    use super::*;
+
+    /// Overwrites random blocks and appends a few, as logins do. Returns the size of the file.
+    fn size_after_writes(cleaner: &Cleaner) -> u64 {
+        const BLOCKS: u64 = 10_000;
+        let folder = tempfile::tempdir().expect("a folder");
+        let config = sled::Config::new().path(folder.path()).flush_every_ms(None);
+        let db = config.open().expect("a database");
+        cleaner.start(&db);
+        for number in BLOCKS..13 * BLOCKS {
+            let bytes = number.to_be_bytes();
+            let key = if number % 10 == 0 { number } else { xxh3_64(&bytes) % BLOCKS };
+            db.insert(key.to_be_bytes(), bytes.repeat(100)).expect("a write");
+            if number % 100 == 0 {
+                cleaner.record_writes(100);
+                wait_for_burst(cleaner);
+            }
+        }
+        cleaner.stop();
+        db.size_on_disk().expect("a size")
+    }
+
+    fn wait_for_burst(cleaner: &Cleaner) {
+        let state = cleaner.state.lock();
+        let burst = state.as_ref().and_then(|state| state.burst.as_ref());
+        while burst.is_some_and(|burst| !burst.is_finished()) {
+            std::thread::yield_now();
+        }
+    }
+
+    #[test]
+    fn the_space_of_overwritten_blocks_is_used_again() {
+        let uncleaned = size_after_writes(&Cleaner::new(u64::MAX));
+        let cleaned = size_after_writes(&Cleaner::new(32 * 1024 * 1024));
+        assert!(cleaned < uncleaned * 2 / 3, "{cleaned} of {uncleaned} bytes");
+    }
+}
