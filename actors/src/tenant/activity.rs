@@ -13,6 +13,9 @@ use super::{TenantInner, TenantMessage, TenantRef};
 /// Time between the first buffered activity and the write.
 pub(super) const DELAY: Duration = Duration::from_secs(1);
 
+/// Maximum time for which the write delays a stop of the node.
+const SHUTDOWN_WAIT: Duration = Duration::from_secs(3);
+
 /// Maximum number of buffered activities. Excess ones are recorded at a later request of their session.
 const MOST: usize = 50_000;
 
@@ -55,7 +58,7 @@ impl ActivityBuffer {
 impl TenantRef {
     /// Writes the buffered activity before the node stops.
     pub(crate) async fn write_activity(&self) {
-        let written = self.send(|done| TenantMessage::WriteActivity(Some(done))).await;
-        drop(written);
+        let written = self.send(|done| TenantMessage::WriteActivity(Some(done)));
+        drop(tokio::time::timeout(SHUTDOWN_WAIT, written).await);
     }
 }

@@ -13,7 +13,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 /// Maximum size of a block with several records, in bytes, apart from its first key and its lengths.
 /// sled reads up to 16 blocks to return one.
-const SIZE: usize = 1024;
+pub const SIZE: usize = 1024;
 
 /// Length of the checksum.
 const CHECKSUM: usize = 8;

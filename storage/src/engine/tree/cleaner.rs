@@ -13,8 +13,10 @@ use std::thread::{Builder, JoinHandle};
 
 use parking_lot::Mutex;
 
+use super::block;
 use super::store::guarded;
 use crate::engine::threads::reset_priority;
+use crate::error::StorageError;
 
 /// Name of the tree with the tiny page.
 const TREE: &str = "cleaner";
@@ -23,6 +25,8 @@ const TREE: &str = "cleaner";
 const WRITES_PER_BLOCK: u64 = 5;
 /// Ratio of the size at the first burst to the growth between two bursts.
 const GROWTH_RATIO: u64 = 16;
+/// Number of written blocks between two checks of the size, which read a folder.
+const CHECK_EVERY: u64 = 1_000;
 
 /// Cleaner of a node's database.
 pub struct Cleaner {
@@ -37,7 +41,7 @@ struct State {
     blocks: u64,
     /// Size in bytes above which the next burst starts.
     next_burst_bytes: u64,
-    burst: Option<JoinHandle<()>>,
+    burst: Option<JoinHandle<Result<(), StorageError>>>,
     is_stopping: Arc<AtomicBool>,
 }
 
@@ -58,44 +62,64 @@ impl Cleaner {
         });
     }
 
-    /// Ends a running burst and releases the database.
-    pub fn stop(&self) {
-        let Some(state) = self.state.lock().take() else { return };
-        state.is_stopping.store(true, Ordering::Relaxed);
-        // The thread reports its own errors.
-        drop(state.burst.map(JoinHandle::join));
+    /// Ends a running burst soon. sled closes a tree only while nothing is written.
+    pub fn interrupt(&self) {
+        if let Some(state) = &*self.state.lock() {
+            state.is_stopping.store(true, Ordering::Relaxed);
+        }
     }
 
-    /// Counts written blocks, and starts a burst if the file has grown.
-    pub fn record_writes(&self, blocks: u64) {
+    /// Ends a running burst and releases the database. Fails if the disk has rejected the burst.
+    pub fn stop(&self) -> Result<(), StorageError> {
+        let Some(state) = self.state.lock().take() else { return Ok(()) };
+        state.is_stopping.store(true, Ordering::Relaxed);
+        state.burst.map_or(Ok(()), join)
+    }
+
+    /// Counts written blocks, and starts a burst if the file has grown. Fails if the disk has rejected
+    /// the last burst.
+    pub fn record_writes(&self, blocks: u64) -> Result<(), StorageError> {
         let mut state = self.state.lock();
-        let Some(state) = state.as_mut() else { return };
+        let Some(state) = state.as_mut() else { return Ok(()) };
+        let is_due = state.blocks % CHECK_EVERY + blocks >= CHECK_EVERY;
         state.blocks += blocks;
-        // A file that cannot be read makes the next write fail.
-        let Ok(bytes) = guarded(|| state.db.size_on_disk()) else { return };
-        if state.burst.take_if(|burst| burst.is_finished()).is_some() {
-            state.next_burst_bytes = bytes + self.least_bytes / GROWTH_RATIO;
+        if let Some(burst) = state.burst.take_if(|burst| burst.is_finished()) {
+            state.next_burst_bytes = state.bytes() + self.least_bytes / GROWTH_RATIO;
+            return join(burst);
         }
-        if state.burst.is_none() && bytes > state.next_burst_bytes {
+        if is_due && state.burst.is_none() && state.bytes() > state.next_burst_bytes {
             state.start_burst();
         }
+        Ok(())
     }
 }
 
 impl State {
+    fn bytes(&self) -> u64 {
+        guarded(|| self.db.size_on_disk()).unwrap_or(self.next_burst_bytes)
+    }
+
     fn start_burst(&mut self) {
+        self.is_stopping.store(false, Ordering::Relaxed);
         let (db, is_stopping) = (self.db.clone(), self.is_stopping.clone());
-        let writes = self.blocks * WRITES_PER_BLOCK;
+        let writes = self.blocks.min(self.bytes() / block::SIZE as u64) * WRITES_PER_BLOCK;
         let burst = Builder::new().name("sled-cleaner".into()).spawn(move || {
             reset_priority();
-            if let Err(error) = guarded(|| write_tiny_page(&db, writes, &is_stopping)) {
-                tracing::warn!(%error, "the file of the state could not be cleaned");
-            }
+            guarded(|| write_tiny_page(&db, writes, &is_stopping))
+                .inspect_err(|error| tracing::warn!(%error, "the state could not be cleaned"))
         });
-        // Without a thread, the next write tries again.
+        // Without a thread, the next check tries again.
         if let Ok(burst) = burst {
             (self.burst, self.blocks) = (Some(burst), 0);
         }
+    }
+}
+
+/// Returns an error of the disk. A damaged page is reported by its own tree, at the next read.
+fn join(burst: JoinHandle<Result<(), StorageError>>) -> Result<(), StorageError> {
+    match burst.join() {
+        Ok(Err(error @ StorageError::Io(_))) => Err(error),
+        _ => Ok(()),
     }
 }
 
@@ -123,14 +147,14 @@ mod tests {
         cleaner.start(&db);
         for number in BLOCKS..13 * BLOCKS {
             let bytes = number.to_be_bytes();
-            let key = if number % 10 == 0 { number } else { xxh3_64(&bytes) % BLOCKS };
+            let key = if number.is_multiple_of(10) { number } else { xxh3_64(&bytes) % BLOCKS };
             db.insert(key.to_be_bytes(), bytes.repeat(100)).expect("a write");
-            if number % 100 == 0 {
-                cleaner.record_writes(100);
+            if number.is_multiple_of(100) {
+                cleaner.record_writes(100).expect("a working disk");
                 wait_for_burst(cleaner);
             }
         }
-        cleaner.stop();
+        cleaner.stop().expect("a working disk");
         db.size_on_disk().expect("a size")
     }
 

@@ -264,7 +264,6 @@ impl Tree {
             self.merge(&self.pending.writes(), std::mem::take(&mut progress.blocks))?;
         batch.insert(META, write_meta(&progress.meta)?);
         self.guard(|| self.records.apply_batch(batch))?;
-        self.cleaner.record_writes(blocks);
         // Readers look in `pending` first, then in the cache, and then in sled.
         for (key, value) in self.pending.writes().iter() {
             self.cache.update(key, value.as_deref());
@@ -272,7 +271,7 @@ impl Tree {
         self.add_kinds();
         self.pending.clear();
         progress.ahead = false;
-        Ok(())
+        self.cleaner.record_writes(blocks)
     }
 
     /// Fills an empty tree with the runs of records that `next` returns, up to an empty one.

@@ -98,6 +98,7 @@ impl Store {
     /// Drops a replaced tree, which may still be in use.
     pub fn drop_tree(&self, tree: &Tree) {
         tree.retire("another one has taken its place");
+        self.cleaner.interrupt();
         let name = tree.name();
         if let Err(error) = self.with(|db| db.drop_tree(&name)) {
             tracing::warn!(%error, "a replaced tree could not be removed");
@@ -107,7 +108,7 @@ impl Store {
     /// Replaces the database by a new one. Trees of the old one become unusable.
     pub fn replace(&self) -> Result<(), StorageError> {
         let mut db = self.db.lock();
-        self.cleaner.stop();
+        drop(self.cleaner.stop());
         drop_guarded(db.take());
         abandon(&self.dir)?;
         self.cleaner.start(db.insert(open_guarded(&self.dir)?));
@@ -118,8 +119,7 @@ impl Store {
     /// sled's own flush does not guarantee that.
     pub fn close(&self) -> io::Result<()> {
         let Some(db) = self.db.lock().take() else { return Ok(()) };
-        self.cleaner.stop();
-        let flushed = guarded(|| db.flush());
+        let flushed = self.cleaner.stop().and_then(|()| guarded(|| db.flush()));
         drop_guarded(Some(db));
         flushed.map_err(io::Error::other)?;
         for_each_file(&self.dir, &mut |path| File::open(path)?.sync_all())
@@ -162,7 +162,7 @@ impl Store {
 
 impl Drop for Store {
     fn drop(&mut self) {
-        self.cleaner.stop();
+        drop(self.cleaner.stop());
     }
 }
 
