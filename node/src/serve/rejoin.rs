@@ -26,7 +26,7 @@ pub fn rejected(folder: &Path, refusal: &Refusal) -> Failure {
     }
     match write_durably(&RealDisk, &folder.join(MARKER), b"") {
         Ok(()) => failed(format!(
-            "{refusal}. The next start moves the old files to {} and joins the cluster anew",
+            "{refusal}. The next start moves the old files to {} and joins the cluster again",
             folder.join(OLD_FILES).display()
         )),
         Err(error) => failed(format!("{refusal}, and the folder cannot be written: {error}")),

@@ -41,7 +41,7 @@ async fn mixed_up_settings_are_reported_and_can_be_corrected() {
     // The log is on a volume of its own, which was not mounted.
     fs::remove_dir_all(folder.join("log")).unwrap();
     let log = refusal(third.setup(), &[]).await;
-    assert!(log.contains("joins the cluster anew"), "{log}");
+    assert!(log.contains("joins the cluster again"), "{log}");
     third.restart().await;
     alice.session.at(third).wait_until_accepted().await;
     has_members(&cluster, 1, &[1, 2, 4]).await;

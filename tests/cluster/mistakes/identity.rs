@@ -39,7 +39,7 @@ async fn a_running_node_is_not_replaced() {
 }
 
 #[tokio::test]
-async fn a_member_with_an_old_disk_image_joins_anew() {
+async fn a_member_with_an_old_disk_image_joins_again() {
     let cluster = Cluster::of(3).await;
     let third = cluster.node(3);
     assert_eq!(third.stop().await, Some(0));

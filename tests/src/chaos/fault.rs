@@ -26,7 +26,7 @@ pub enum Fault {
     Ahead(usize, u64),
     /// A fourth node joins while this one is killed, and leaves while this one is suspended.
     Grown(usize),
-    /// An older image of the node's disk is restored; the node joins anew.
+    /// An older image of the node's disk is restored; the node joins again.
     OldImage(usize),
     /// A second process starts with a copy of the node's folder, and is rejected.
     Copied(usize),

@@ -28,7 +28,7 @@ pub async fn lose_disk(cluster: &Cluster, number: usize, random: &mut SeededRand
     cluster.wait_until_balanced().await;
 }
 
-/// Restores an older image of a node's disk. The node stops, and then joins anew.
+/// Restores an older image of a node's disk. The node stops, and then joins again.
 pub async fn restore_old_image(cluster: &Cluster, number: usize, random: &mut SeededRandom) {
     let node = cluster.node(number);
     node.stop().await;
