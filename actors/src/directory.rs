@@ -16,7 +16,7 @@ use janua_storage::ids::{SessionId, TenantId, TenantNumber, UserId};
 use janua_storage::seal::Key;
 use janua_storage::view::View;
 use parking_lot::RwLock;
-use ractor::{Actor, ActorRef};
+use ractor::ActorRef;
 use tokio::sync::Semaphore;
 
 use crate::cache_versions::CacheVersions;
@@ -232,9 +232,7 @@ impl Directory {
             let node = node.clone();
             shard.observe(Arc::new(move |effects| node.apply_effects(effects)));
         }
-        let (supervisor, _) = Actor::spawn(None, Supervisor, node.clone())
-            .await
-            .map_err(|error| RequestError::unavailable(error.to_string()))?;
+        let supervisor = Supervisor::start(node.clone()).await?;
         let inner = Inner { node, supervisor, tenants: DashMap::new(), numbers: DashMap::new() };
         Ok(Self(Arc::new(inner)))
     }

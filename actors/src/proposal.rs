@@ -203,9 +203,8 @@ impl TenantRef {
             let cached = self.cached().await.or_else(|_| self.0.follow())?;
             proposal.secrets = Some(cached.key.seal(nonce, &idempotency_key.digest, text)?);
         }
-        // Calls to other nodes are rare, and boxed to keep the future small.
         if on_any_leader {
-            let reply = Box::pin(node.write_anywhere(proposal)).await?.reply()?;
+            let reply = node.write_anywhere(proposal).await?.reply()?;
             return Ok(AcceptedCommand { reply, secrets });
         }
         let may_forward = forward_if_not_leader && !first.idempotency_keys.is_empty();
@@ -215,7 +214,7 @@ impl TenantRef {
                 Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. }),
                 Some(proposal),
             ) => {
-                Box::pin(node.write_anywhere(proposal)).await?.result?;
+                node.write_anywhere(proposal).await?.result?;
                 // The node that leads the shard now has the outcome.
                 return Err(self.0.shard.not_leader());
             }

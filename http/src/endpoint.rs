@@ -10,83 +10,22 @@
 //! A handler is `async fn(Call, I) -> Result<O, Error>`. `I` is the type of the body (`Json<T>`,
 //! `Empty`). `O` is the type of the response (`Data<T>`, `Created<T>`, `Done`, …).
 
+mod policy;
+
 use std::future::Future;
 
 use bytes::Bytes;
 use futures::future::{BoxFuture, FutureExt};
 use http::{Method, StatusCode};
-use janua_storage::permission::Permission;
 use utoipa::openapi::schema::Object;
 use utoipa::openapi::{RefOr, Schema};
 
+pub use self::policy::{Access, Limit};
 use crate::call::Call;
 use crate::error::{Code, Error};
 use crate::input::{Input, Schemas};
 use crate::observe::RouteMetrics;
 use crate::output::{Output, Response};
-
-/// Access level of an endpoint.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Access {
-    /// Any caller, for a tenant.
-    Public,
-    /// Any caller, without a tenant: the endpoint belongs to the service.
-    Service,
-    /// A user with an active session.
-    Session,
-    /// The operator of the cluster.
-    Operator,
-    /// A caller with this permission. It is a server whose secret key has the scope, or the
-    /// operator on behalf of the named tenant.
-    Permission(&'static Permission),
-    /// A user with an active session, or a caller with this permission for the whole tenant.
-    SessionOr(&'static Permission),
-    /// A member of the selected organization with this permission, or a caller with the permission for the whole tenant.
-    Organization(&'static Permission),
-    /// A caller with this permission for the whole tenant, or for the organization that the request selects. A server
-    /// need not select one; a user has access to one organization at a time.
-    TenantOrOrganization(&'static Permission),
-    /// The directory of an organization, or a caller with this permission: in the selected organization, or for the whole
-    /// tenant.
-    Scim(&'static Permission),
-}
-
-impl Access {
-    /// The permission that a caller for the whole tenant needs: a server with a secret key, or the operator.
-    pub fn tenant_permission(self) -> Option<&'static Permission> {
-        match self {
-            Self::Permission(permission)
-            | Self::SessionOr(permission)
-            | Self::Organization(permission)
-            | Self::TenantOrOrganization(permission)
-            | Self::Scim(permission) => Some(permission),
-            Self::Public | Self::Service | Self::Session | Self::Operator => None,
-        }
-    }
-
-    /// True if users with a session have access.
-    pub fn allows_sessions(self) -> bool {
-        matches!(self, Self::Session | Self::SessionOr(_)) || self.selects_organization()
-    }
-
-    /// True if a request acts in an organization.
-    pub fn selects_organization(self) -> bool {
-        matches!(self, Self::Organization(_) | Self::TenantOrOrganization(_) | Self::Scim(_))
-    }
-}
-
-/// Rate limit that applies to an endpoint.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Limit {
-    /// `auth`: the endpoint checks a credential, sends a mail or issues a challenge.
-    Authentication,
-    /// `api`: all other endpoints.
-    Api,
-    /// `scim`: the endpoints for directories, with a SCIM token or a secret key. Otherwise `api`.
-    Scim,
-    /// No limit: documents and health checks.
-    Free,
-}
 
 /// Content of a response without the JSON envelope.
 pub struct Content {
@@ -218,6 +157,18 @@ impl Endpoint {
             }
             .boxed()
         };
+        Self::with_handler::<I>(method, path, access, limit, Box::new(answer), O::describe)
+    }
+
+    /// Creates the declaration. All endpoints with the same input share this code.
+    fn with_handler<I: Input>(
+        method: Method,
+        path: &'static str,
+        access: Access,
+        limit: Limit,
+        handler: Handler,
+        output: crate::output::Describe,
+    ) -> Self {
         let metrics = RouteMetrics::new(Some(method.clone()), path);
         Self {
             method,
@@ -230,7 +181,7 @@ impl Endpoint {
             statuses_without_body: Vec::new(),
             input: I::describe,
             query: I::query,
-            output: O::describe,
+            output,
             takes_body: I::TAKES_BODY,
             consumes_token: false,
             idempotent: false,
@@ -238,7 +189,7 @@ impl Endpoint {
             media_types: I::MEDIA_TYPES,
             takes_lines: I::TAKES_LINES,
             metrics,
-            handler: Box::new(answer),
+            handler,
         }
     }
 

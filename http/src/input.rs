@@ -79,9 +79,7 @@ where
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
-        let content = ContentBuilder::new().schema(Some(reference::<T>(schemas))).build();
-        let body = RequestBodyBuilder::new().content(JSON, content);
-        Some(body.required(Some(Required::True)).build())
+        Some(json_body(reference::<T>(schemas), Required::True))
     }
 }
 
@@ -100,19 +98,25 @@ where
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
-        Json::<T>::describe(schemas)
-            .map(|body| RequestBodyBuilder::from(body).required(Some(Required::False)).build())
+        Some(json_body(reference::<T>(schemas), Required::False))
     }
+}
+
+fn json_body(schema: RefOr<Schema>, required: Required) -> RequestBody {
+    let content = ContentBuilder::new().schema(Some(schema)).build();
+    RequestBodyBuilder::new().content(JSON, content).required(Some(required)).build()
 }
 
 /// Validates a value by the rules of its type.
 pub fn validate(value: &impl Validate<Context = ()>) -> Result<(), Error> {
-    value.validate().map_err(|report| {
-        let detail = |(path, error): &(garde::Path, garde::Error)| {
-            validation::detail(in_camel_case(&path.to_string()), error)
-        };
-        Error::invalid(report.iter().map(detail).collect())
-    })
+    value.validate().map_err(validation_error)
+}
+
+fn validation_error(report: garde::Report) -> Error {
+    let detail = |(path, error): &(garde::Path, garde::Error)| {
+        validation::detail(in_camel_case(&path.to_string()), error)
+    };
+    Error::invalid(report.iter().map(detail).collect())
 }
 
 /// Adds the schema of `T` with all schemas that it references, and returns a reference to it.

@@ -169,25 +169,35 @@ fn envelope<T: Serialize>(
     message: Option<&'static str>,
     data: Option<T>,
 ) -> Result<Response, Error> {
-    let mut response = json(&Envelope { success: true, message, data })?;
+    Ok(uncached(status, json(&Envelope { success: true, message, data })?))
+}
+
+/// Sets the status of a response, and forbids caches to store it.
+fn uncached(status: StatusCode, mut response: Response) -> Response {
     *response.status_mut() = status;
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    Ok(response)
+    response
 }
 
 /// Creates a 200 response with a value as JSON, without the envelope.
 pub fn json(value: &impl Serialize) -> Result<Response, Error> {
     let mut body = Vec::with_capacity(512);
-    if let Err(error) = serde_json::to_writer(&mut body, value) {
-        tracing::error!(%error, "a response could not be serialized as JSON");
-        return Err(Error::internal());
-    }
+    serde_json::to_writer(&mut body, value).map_err(serialization_error)?;
+    Ok(json_response(body))
+}
+
+fn serialization_error(error: serde_json::Error) -> Error {
+    tracing::error!(%error, "a response could not be serialized as JSON");
+    Error::internal()
+}
+
+fn json_response(body: Vec<u8>) -> Response {
     let mut response = Response::new(Body::from(body));
     // Reserves capacity for headers that the pipeline adds, because growing the map costs more than
     // creating it.
     response.headers_mut().reserve(20);
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    Ok(response)
+    response
 }
 
 fn described(description: &str, schema: RefOr<Schema>) -> utoipa::openapi::Response {

@@ -115,14 +115,15 @@ struct Inner {
 }
 
 impl Gateway {
-    /// Starts the gateway of a node, with links to all its peers.
-    pub(crate) async fn start(
+    /// Starts the gateway of a node, with links to all its peers. The future is boxed, so that only
+    /// this crate compiles the actors.
+    pub(crate) fn start(
         local: &Arc<Node>,
         links: Arc<dyn Links>,
-    ) -> Result<Self, RequestError> {
+    ) -> BoxFuture<'static, Result<Self, RequestError>> {
         let first_call = u64::from_be_bytes(local.clock.random());
         let first_link = local.clock.now().0;
-        Self::start_with(Arc::downgrade(local), links, (first_call, first_link)).await
+        Box::pin(Self::start_with(Arc::downgrade(local), links, (first_call, first_link)))
     }
 
     async fn start_with(

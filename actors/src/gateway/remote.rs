@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use janua_storage::codec;
 use janua_storage::command::{Outcome, Proposal};
 use janua_storage::ids::{ShardId, TenantNumber};
@@ -44,7 +45,16 @@ enum ReadReply {
 impl Node {
     /// Proposes a command to its tenant's shard, on any node, and returns the outcome. If the
     /// outcome is unknown, the command is proposed again; it must therefore be idempotent.
-    pub(crate) async fn write_anywhere(
+    ///
+    /// Such calls are rare. The future is boxed, which keeps the futures of all other writes small.
+    pub(crate) fn write_anywhere(
+        self: &Arc<Self>,
+        proposal: Proposal,
+    ) -> BoxFuture<'_, Result<Outcome, RequestError>> {
+        Box::pin(self.write_until_known(proposal))
+    }
+
+    async fn write_until_known(
         self: &Arc<Self>,
         proposal: Proposal,
     ) -> Result<Outcome, RequestError> {

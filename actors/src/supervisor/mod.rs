@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use janua_storage::ids::{ShardId, TenantNumber};
 use janua_storage::timestamp::Timestamp;
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
@@ -73,6 +74,18 @@ pub(crate) struct State {
 }
 
 impl Supervisor {
+    /// Starts the supervision tree. The future is boxed, so that only this crate compiles the actors.
+    pub fn start(
+        node: Arc<Node>,
+    ) -> BoxFuture<'static, Result<ActorRef<SupervisorMessage>, RequestError>> {
+        Box::pin(async {
+            let (supervisor, _) = Actor::spawn(None, Self, node)
+                .await
+                .map_err(|error| RequestError::unavailable(error.to_string()))?;
+            Ok(supervisor)
+        })
+    }
+
     /// Records the use of a tenant. Unused tenants need no maintenance.
     pub fn record_use(supervisor: &ActorRef<SupervisorMessage>, tenant: &Arc<TenantInner>) {
         let is_used = &tenant.is_used;

@@ -43,8 +43,8 @@ use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
 use crate::{expiry, idempotency, one_time_token, outbox, subject_index};
 
-/// Every capability.
-pub const ALL: &[&Capability] = &[
+/// Every capability. A constant would compile all commands again in each crate that reads it.
+pub static ALL: &[&Capability] = &[
     &api_keys::CAPABILITY,
     &audit::CAPABILITY,
     &cluster::CAPABILITY,

@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::join_all;
+use futures::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
@@ -56,7 +56,16 @@ pub struct Shards {
 
 impl Shards {
     /// Opens the data folder, initializes an empty one, and waits until each shard has a leader.
-    pub async fn open(options: Options, mut overrides: Overrides) -> Result<Self, OpenError> {
+    ///
+    /// Decision: the future is boxed. Each calling crate would otherwise compile OpenRaft again.
+    pub fn open(
+        options: Options,
+        overrides: Overrides,
+    ) -> BoxFuture<'static, Result<Self, OpenError>> {
+        Box::pin(Self::open_folder(options, overrides))
+    }
+
+    async fn open_folder(options: Options, mut overrides: Overrides) -> Result<Self, OpenError> {
         let dir = options.data_dir.clone();
         let failed = move |problem: String| OpenError::Folder { path: dir.clone(), problem };
         let cluster = overrides.cluster.take();

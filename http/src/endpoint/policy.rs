@@ -1,0 +1,66 @@
+//! Access level and rate limit of an endpoint.
+
+use janua_storage::permission::Permission;
+
+/// Access level of an endpoint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Access {
+    /// Any caller, for a tenant.
+    Public,
+    /// Any caller, without a tenant: the endpoint belongs to the service.
+    Service,
+    /// A user with an active session.
+    Session,
+    /// The operator of the cluster.
+    Operator,
+    /// A caller with this permission. It is a server whose secret key has the scope, or the
+    /// operator on behalf of the named tenant.
+    Permission(&'static Permission),
+    /// A user with an active session, or a caller with this permission for the whole tenant.
+    SessionOr(&'static Permission),
+    /// A member of the selected organization with this permission, or a caller with the permission for the whole tenant.
+    Organization(&'static Permission),
+    /// A caller with this permission for the whole tenant, or for the organization that the request selects. A server
+    /// need not select one; a user has access to one organization at a time.
+    TenantOrOrganization(&'static Permission),
+    /// The directory of an organization, or a caller with this permission: in the selected organization, or for the whole
+    /// tenant.
+    Scim(&'static Permission),
+}
+
+impl Access {
+    /// The permission that a caller for the whole tenant needs: a server with a secret key, or the operator.
+    pub fn tenant_permission(self) -> Option<&'static Permission> {
+        match self {
+            Self::Permission(permission)
+            | Self::SessionOr(permission)
+            | Self::Organization(permission)
+            | Self::TenantOrOrganization(permission)
+            | Self::Scim(permission) => Some(permission),
+            Self::Public | Self::Service | Self::Session | Self::Operator => None,
+        }
+    }
+
+    /// True if users with a session have access.
+    pub fn allows_sessions(self) -> bool {
+        matches!(self, Self::Session | Self::SessionOr(_)) || self.selects_organization()
+    }
+
+    /// True if a request acts in an organization.
+    pub fn selects_organization(self) -> bool {
+        matches!(self, Self::Organization(_) | Self::TenantOrOrganization(_) | Self::Scim(_))
+    }
+}
+
+/// Rate limit that applies to an endpoint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Limit {
+    /// `auth`: the endpoint checks a credential, sends a mail or issues a challenge.
+    Authentication,
+    /// `api`: all other endpoints.
+    Api,
+    /// `scim`: the endpoints for directories, with a SCIM token or a secret key. Otherwise `api`.
+    Scim,
+    /// No limit: documents and health checks.
+    Free,
+}
