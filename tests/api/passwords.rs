@@ -296,8 +296,8 @@ async fn a_breached_password_is_rejected_where_the_tenant_asks_for_that() {
     let create = node.server(Method::POST, "/users");
     let create = create.json(&json!({ "email": "eve@example.com", "password": BREACHED }));
     answer(create).await.expect_error(422, "password_breached");
-    let amend = node.server(Method::PATCH, &format!("/users/{}", alice.id));
-    answer(amend.json(&json!({ "password": BREACHED })))
+    let update = node.server(Method::PATCH, &format!("/users/{}", alice.id));
+    answer(update.json(&json!({ "password": BREACHED })))
         .await
         .expect_error(422, "password_breached");
     node.api.post("/auth/password/forgot", json!({ "email": alice.email })).await.expect_ok(200);

@@ -38,7 +38,7 @@ pub struct Rendered {
 }
 
 #[derive(Template)]
-#[template(path = "letter.html")]
+#[template(path = "mail.html")]
 struct Html<'a> {
     language: &'static str,
     subject: &'a str,
@@ -52,7 +52,7 @@ struct Html<'a> {
 }
 
 #[derive(Template)]
-#[template(path = "letter.txt")]
+#[template(path = "mail.txt")]
 struct Text<'a> {
     brand: &'a str,
     greeting: &'a str,

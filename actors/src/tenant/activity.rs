@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::capability::users::{Activity, Touch};
+use janua_storage::capability::users::{Activity, RecordActivity};
 use janua_storage::ids::{SessionId, UserId};
 use janua_storage::timestamp::Timestamp;
 
@@ -46,8 +46,8 @@ impl ActivityBuffer {
         let (activity, tenant) = (activity.collect::<Vec<_>>(), tenant.clone());
         async move {
             for some in activity.chunks(AT_ONCE).take_while(|_| tenant.shard.is_leader()) {
-                let touch = Touch { activity: some.to_vec() };
-                if let Err(error) = tenant.node.propose(tenant.number, &touch).await {
+                let command = RecordActivity { activity: some.to_vec() };
+                if let Err(error) = tenant.node.propose(tenant.number, &command).await {
                     tracing::debug!(%error, "the last activity of sessions was not recorded");
                 }
             }

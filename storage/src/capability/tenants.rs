@@ -6,8 +6,8 @@ mod reset;
 use serde::{Deserialize, Serialize};
 
 pub use directory::{
-    BackupRecipient, Delist, DirectoryEntry, Enlist, Forget, IncompleteTenant, Reserve,
-    SetRecoveryKey,
+    BackupRecipient, DirectoryEntry, IncompleteTenant, Publish, RemoveIncomplete, Reserve,
+    SetRecoveryKey, Unpublish,
 };
 use directory::{LastTenantNumber, SlugOwner};
 pub use reset::{Cause, Erase, RESTORED, ResetClusterId, ResetOperator, ResetTenantKeys};
@@ -36,9 +36,9 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Rename>(),
         CommandType::of::<RotateSigningKey>(),
         CommandType::of::<Reserve>(),
-        CommandType::of::<Enlist>(),
-        CommandType::of::<Delist>(),
-        CommandType::of::<Forget>(),
+        CommandType::of::<Publish>(),
+        CommandType::of::<Unpublish>(),
+        CommandType::of::<RemoveIncomplete>(),
         CommandType::of::<SetRecoveryKey>(),
         CommandType::of::<Erase>(),
         CommandType::of::<ResetClusterId>(),

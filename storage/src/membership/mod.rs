@@ -278,8 +278,8 @@ impl Membership {
         if self.inner.known.borrow().as_deref().is_some_and(is_draining) {
             return Some("the node is leaving the cluster".into());
         }
-        let astray = || "the node's clock differs from the clocks of a quorum: correct it".into();
-        self.inner.link.clock().is_deviating().then(astray)
+        let problem = || "the node's clock differs from the clocks of a quorum: correct it".into();
+        self.inner.link.clock().is_deviating().then(problem)
     }
 }
 

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use janua_storage::capability::api_keys::ApiKeyKind;
 use janua_storage::capability::tenants::{
-    Create, Delist, DirectoryEntry, Enlist, Erase, Forget, IncompleteTenant, Rename, Reserve,
-    Tenant,
+    Create, DirectoryEntry, Erase, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve,
+    Tenant, Unpublish,
 };
 use janua_storage::command::{Command, EncodedCommand, Rejection};
 use janua_storage::ids::{TenantId, TenantNumber};
@@ -116,8 +116,8 @@ impl Directory {
         let tenant =
             self.make(context, new, &generated.id, number, [&publishable_key, &secret_key]);
         let tenant = tenant.await?;
-        let enlist = Enlist { id: generated.id, number };
-        match self.cluster(&context.for_step(), &enlist).await {
+        let publish = Publish { id: generated.id, number };
+        match self.cluster(&context.for_step(), &publish).await {
             Ok(_) => Ok(CreatedTenant { tenant, settings, publishable_key, secret_key }),
             Err(RequestError::Rejected(Rejection::NotFound, _)) => {
                 // The creation took so long that the sweeper has released the tenant's name.
@@ -126,7 +126,7 @@ impl Directory {
             }
             Err(taken @ RequestError::Rejected(Rejection::SlugTaken, _)) => {
                 self.erase(number).await?;
-                self.forget(number).await?;
+                self.remove_incomplete(number).await?;
                 Err(taken)
             }
             Err(error) => Err(error),
@@ -213,12 +213,12 @@ impl Directory {
     ) -> Result<(), RequestError> {
         let tenant = self.tenant_by_id(id).await?.ok_or(Rejection::NotFound)?;
         let slug = tenant.record().await?.slug;
-        self.cluster(&context.for_step(), &Delist { id: id.clone(), slug }).await?;
+        self.cluster(&context.for_step(), &Unpublish { id: id.clone(), slug }).await?;
         let number = tenant.number();
         self.forget_tenant(id, number);
         self.erase(number).await?;
         self.forget_tenant(id, number);
-        self.forget(number).await
+        self.remove_incomplete(number).await
     }
 
     /// Lists the tenants in the order of their ids.
@@ -264,7 +264,7 @@ pub(crate) async fn remove_incomplete(node: &Arc<Node>) -> Result<(), RequestErr
     for IncompleteTenant { number, .. } in unsettled.into_iter().filter(is_left) {
         erase(node, number).await?;
         let (cluster, context) = (TenantNumber::CLUSTER, Context::system());
-        node.propose_anywhere(cluster, &context, &Forget { number }).await?;
+        node.propose_anywhere(cluster, &context, &RemoveIncomplete { number }).await?;
     }
     Ok(())
 }

@@ -6,7 +6,8 @@
 
 use janua_storage::capability::sessions::{EndAll, EndReason};
 use janua_storage::capability::tenants::{
-    Cause, Delist, Forget, IncompleteTenant, ResetClusterId, ResetOperator, ResetTenantKeys,
+    Cause, IncompleteTenant, RemoveIncomplete, ResetClusterId, ResetOperator, ResetTenantKeys,
+    Unpublish,
 };
 use janua_storage::command::Rejection;
 use janua_storage::ids::{TenantId, TenantNumber};
@@ -70,14 +71,14 @@ impl Directory {
         let mut removed = 0;
         for (id, number) in &known {
             if !self.is_in_its_shard(*number).await? {
-                self.delist(id).await?;
-                self.forget(*number).await?;
+                self.unpublish(id).await?;
+                self.remove_incomplete(*number).await?;
                 removed += 1;
             }
         }
         for IncompleteTenant { number, .. } in unsettled {
             self.erase(number).await?;
-            self.forget(number).await?;
+            self.remove_incomplete(number).await?;
             removed += 1;
         }
         for number in self.numbers_in_shards().await? {
@@ -94,13 +95,13 @@ impl Directory {
         Ok(View::new(&records, number).tenant()?.is_some())
     }
 
-    async fn delist(&self, id: &TenantId) -> Result<(), RequestError> {
-        let delist = Delist { id: id.clone(), slug: String::new() };
-        self.cluster(&Context::system(), &delist).await.map(drop)
+    async fn unpublish(&self, id: &TenantId) -> Result<(), RequestError> {
+        let unpublish = Unpublish { id: id.clone(), slug: String::new() };
+        self.cluster(&Context::system(), &unpublish).await.map(drop)
     }
 
-    pub(super) async fn forget(&self, number: TenantNumber) -> Result<(), RequestError> {
-        self.cluster(&Context::system(), &Forget { number }).await
+    pub(super) async fn remove_incomplete(&self, number: TenantNumber) -> Result<(), RequestError> {
+        self.cluster(&Context::system(), &RemoveIncomplete { number }).await
     }
 
     /// Lists the numbers of all tenants that have a record in any shard.

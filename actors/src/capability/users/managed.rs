@@ -1,7 +1,8 @@
 //! Management of accounts by administrators.
 
 use janua_storage::capability::users::{
-    self as storage, Action, Amend, Changes, Create, Delete, EndSessions, Manage, ManagedUser, User,
+    self as storage, Action, Changes, Create, Delete, EndSessions, Manage, ManagedUser,
+    UpdateAccount, User,
 };
 use janua_storage::command::Rejection;
 use janua_storage::ids::UserId;
@@ -119,7 +120,7 @@ impl TenantRef {
                 None => None,
             };
             let email = email.map(|email| email.as_str().into());
-            PreparedCommand::new(&Amend {
+            PreparedCommand::new(&UpdateAccount {
                 user,
                 changes,
                 email,

@@ -11,7 +11,7 @@ use crate::capability::email_verification;
 use crate::capability::organizations::{self, Member, Membership, Organization};
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::users::{
-    Amend, Changes, Delete, EmailOwner, NewUser, Profile, Status, UPDATED, User,
+    Changes, Delete, EmailOwner, NewUser, Profile, Status, UPDATED, UpdateAccount, User,
 };
 use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;
@@ -297,7 +297,7 @@ fn update_account(
     if is_verified && let Some(mut account) = context.get::<User>(user)? {
         remove_stranger(context, &mut account)?;
     }
-    let amend = Amend {
+    let update_account = UpdateAccount {
         user,
         changes: Changes {
             first_name: Some(first_name),
@@ -309,7 +309,7 @@ fn update_account(
         phone_verified: None,
         password: data.password.take(),
     };
-    amend.apply(context).map(drop)
+    update_account.apply(context).map(drop)
 }
 
 /// Deletes a user: ends the membership, and deletes an account that the directory controls and that belongs to no other

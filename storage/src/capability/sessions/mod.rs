@@ -321,7 +321,7 @@ pub(crate) fn require_live(
 }
 
 /// Records the last activity of a live session.
-pub(crate) fn touch(
+pub(crate) fn record_activity(
     context: &mut ApplyContext<'_, '_>,
     user: UserId,
     session: SessionId,

@@ -24,7 +24,7 @@ pub const PREDECESSOR_GRACE: Duration = Duration::from_secs(10);
 
 /// The number of refresh tokens that a session may use. All of them are stored, so that the reuse
 /// of any is detected. Then the session expires.
-const MOST_SPENT: u32 = 100_000;
+const MAX_GENERATION: u32 = 100_000;
 
 /// The session of a refresh token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -135,7 +135,7 @@ impl Session {
         let idle_timeout = access::idle_timeout(&context.view(), self.user)?;
         if self.expires <= context.now
             || self.is_idle(idle_timeout, context.now)
-            || self.generation >= MOST_SPENT
+            || self.generation >= MAX_GENERATION
         {
             return Err(Rejection::SessionExpired.into());
         }

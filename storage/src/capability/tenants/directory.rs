@@ -85,7 +85,7 @@ pub struct Reserve {
 
 /// Publishes a tenant that was created in its shard.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Enlist {
+pub struct Publish {
     /// The public id.
     pub id: TenantId,
     /// Its number.
@@ -94,7 +94,7 @@ pub struct Enlist {
 
 /// Removes a tenant from the directory. The records in its shard are erased afterwards.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Delist {
+pub struct Unpublish {
     /// The public id.
     pub id: TenantId,
     /// The name in URLs. It can be reused after the tenant was removed.
@@ -104,7 +104,7 @@ pub struct Delist {
 /// Removes the entry of an unfinished creation or deletion. The tenant's shard contains nothing of
 /// it. The number is never reused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Forget {
+pub struct RemoveIncomplete {
     /// Its number.
     pub number: TenantNumber,
 }
@@ -159,8 +159,8 @@ impl Reserve {
     }
 }
 
-impl Command for Enlist {
-    const NAME: &'static str = "tenants.enlist";
+impl Command for Publish {
+    const NAME: &'static str = "tenants.publish";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -181,8 +181,8 @@ impl Command for Enlist {
     }
 }
 
-impl Command for Delist {
-    const NAME: &'static str = "tenants.delist";
+impl Command for Unpublish {
+    const NAME: &'static str = "tenants.unpublish";
     type Reply = TenantNumber;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
@@ -198,8 +198,8 @@ impl Command for Delist {
     }
 }
 
-impl Command for Forget {
-    const NAME: &'static str = "tenants.forget";
+impl Command for RemoveIncomplete {
+    const NAME: &'static str = "tenants.remove_incomplete";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -43,7 +43,7 @@ pub struct ImportedUser {
 
 /// Changes an account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Amend {
+pub struct UpdateAccount {
     /// Its user.
     pub user: UserId,
     /// Changes that users may make themselves.
@@ -58,13 +58,13 @@ pub struct Amend {
     pub password: Option<String>,
 }
 
-impl std::fmt::Debug for Amend {
+impl std::fmt::Debug for UpdateAccount {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Amend").field("user", &self.user).finish_non_exhaustive()
+        f.debug_struct("UpdateAccount").field("user", &self.user).finish_non_exhaustive()
     }
 }
 
-/// Suspends, reactivates, unlocks, logs out or deletes a user.
+/// Suspends, reactivates or unlocks a user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manage {
     /// The user.
@@ -188,8 +188,8 @@ impl Command for Import {
     }
 }
 
-impl Command for Amend {
-    const NAME: &'static str = "users.amend";
+impl Command for UpdateAccount {
+    const NAME: &'static str = "users.update_account";
     type Reply = ManagedUser;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {

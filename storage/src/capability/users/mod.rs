@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use administration::change_email;
 pub use administration::{
-    Action, Amend, Create, Delete, EndSessions, Import, ImportedUser, Manage, ManagedUser,
+    Action, Create, Delete, EndSessions, Import, ImportedUser, Manage, ManagedUser, UpdateAccount,
 };
 pub use erasure::Erasure;
 pub(crate) use erasure::delete;
@@ -34,10 +34,10 @@ pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Update>(),
         CommandType::of::<DeleteOwnAccount>(),
-        CommandType::of::<Touch>(),
+        CommandType::of::<RecordActivity>(),
         CommandType::of::<Create>(),
         CommandType::of::<Import>(),
-        CommandType::of::<Amend>(),
+        CommandType::of::<UpdateAccount>(),
         CommandType::of::<Manage>(),
         CommandType::of::<EndSessions>(),
         CommandType::of::<Delete>(),
@@ -210,7 +210,7 @@ pub struct DeleteOwnAccount {
 
 /// Records the last activity of some users.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Touch {
+pub struct RecordActivity {
     /// The activity.
     pub activity: Vec<Activity>,
 }
@@ -340,8 +340,8 @@ impl Command for DeleteOwnAccount {
     }
 }
 
-impl Command for Touch {
-    const NAME: &'static str = "users.touch";
+impl Command for RecordActivity {
+    const NAME: &'static str = "users.record_activity";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -353,7 +353,7 @@ impl Command for Touch {
                 user.profile.last_active = seen;
                 context.put::<User>(id, &user)?;
             }
-            sessions::touch(context, id, session, seen)?;
+            sessions::record_activity(context, id, session, seen)?;
         }
         Ok(())
     }

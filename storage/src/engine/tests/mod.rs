@@ -11,7 +11,7 @@ use super::files::memory::MemoryDisk;
 use super::files::{Disk, RealDisk};
 use super::*;
 use crate::authorization::Principal;
-use crate::capability::users::{Amend, Changes};
+use crate::capability::users::{Changes, UpdateAccount};
 use crate::codec;
 use crate::command::EncodedCommand;
 use crate::event::Origin;
@@ -77,7 +77,7 @@ fn proposal(number: u64) -> Proposal {
 /// A proposal of at least this size, which leaves nothing in the state: the user does not exist.
 fn large_proposal(number: u64, bytes: usize) -> Proposal {
     let changes = Changes { metadata: Some("x".repeat(bytes)), ..Changes::default() };
-    let amend = Amend {
+    let update_account = UpdateAccount {
         user: UserId::new(0, 0),
         changes,
         email: None,
@@ -85,7 +85,7 @@ fn large_proposal(number: u64, bytes: usize) -> Proposal {
         phone_verified: None,
         password: None,
     };
-    let command = EncodedCommand::new(&amend).expect("a command");
+    let command = EncodedCommand::new(&update_account).expect("a command");
     Proposal { command, ..proposal(number) }
 }
 

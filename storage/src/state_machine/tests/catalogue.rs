@@ -42,7 +42,7 @@ const SILENT: &[(&str, &str)] = &[
     ("single_sign_on.record_test_login", "result of a test"),
     ("single_sign_on.revoke_setup_links", "the links were not used"),
     ("tenants.erase", "the audit log is erased as well"),
-    ("users.touch", "times of the last activity"),
+    ("users.record_activity", "times of the last activity"),
 ];
 
 /// Fails if a command has changed the state of a tenant without an event, or has written an undeclared detail.

@@ -1,6 +1,6 @@
 //! Changes of addresses: the reader of the new one confirms, and that of the old one can undo.
 
-use super::fixtures::{amend, set_password};
+use super::fixtures::{set_password, update_account};
 use super::mails::{confirm_as, limit, mail, outgoing};
 use super::*;
 use crate::capability::email_verification::{Confirm, Confirmation, RequestChange};
@@ -61,7 +61,10 @@ fn a_request_for_another_address_expires_and_can_be_replaced() {
 fn a_requested_address_is_not_confirmed_after_another_session_was_ended() {
     for (name, end) in [
         ("a password", set_password(true)),
-        ("a password by an operator", amend(|amend| amend.password = Some("new".into()))),
+        (
+            "a password by an operator",
+            update_account(|update| update.password = Some("new".into())),
+        ),
         ("the end of the session", request(acting(1), &Revoke { session: session(2) })),
         ("the end of the others", request(acting(1), &RevokeOthers)),
         ("the end of all", request(Principal::Operator, &EndSessions { user: user(1) })),

@@ -3,7 +3,7 @@
 
 use super::fixtures::{MAGIC_LINK, mail};
 use super::*;
-use crate::capability::users::{Amend, Changes, Delete, DeleteOwnAccount};
+use crate::capability::users::{Changes, Delete, DeleteOwnAccount, UpdateAccount};
 use crate::outbox::{Channel, Message, Remove};
 use crate::subject_index::SubjectEntry;
 
@@ -41,7 +41,7 @@ fn no_mail_is_sent_to_an_address_that_was_changed() {
     let mut world = World::new();
     world.with_all_pending(1);
     world.with_all_pending(2);
-    let amend = Amend {
+    let update_account = UpdateAccount {
         user: user(1),
         changes: Changes::default(),
         email: Some(email(3)),
@@ -49,7 +49,7 @@ fn no_mail_is_sent_to_an_address_that_was_changed() {
         phone_verified: None,
         password: None,
     };
-    assert!(world.propose(amend).is_ok());
+    assert!(world.propose(update_account).is_ok());
     assert_eq!(world.lengths(), (2, 1));
     let left = world.list::<Message>(Channel::Mail).into_iter().map(|mail| mail.id);
     let of_other = [1, MAGIC_LINK].map(|number| mail(2, number, Channel::Mail).mail.id);

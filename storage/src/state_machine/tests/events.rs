@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use super::fixtures::amend;
+use super::fixtures::update_account;
 use super::*;
 use crate::capability::audit::{EventFilter, index};
 use crate::capability::sessions::LOGIN_FAILED;
@@ -150,7 +150,7 @@ fn the_index_contains_no_address_of_a_deleted_user() {
     let mut world = World::new();
     world.register(1).expect("a session");
     // Their first address belongs to no user afterwards.
-    world.must(amend(|amend| amend.email = Some(email(3))));
+    world.must(update_account(|update| update.email = Some(email(3))));
     assert_eq!(world.guess_wrong(3), Err(Rejection::InvalidCredentials));
     let delete = DeleteOwnAccount { verified: Some(1) };
     assert_eq!(world.propose_as(acting(1), delete), Ok(()));

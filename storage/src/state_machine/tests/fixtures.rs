@@ -11,7 +11,7 @@ use crate::capability::passkeys::{self, AllowedUser, Ceremony, CeremonyPurpose, 
 use crate::capability::passwords::SetPassword;
 use crate::capability::phones::{Allowance, SendCode};
 use crate::capability::sessions::{Method, Transfer};
-use crate::capability::users::{Amend, Changes, Update};
+use crate::capability::users::{Changes, Update, UpdateAccount};
 use crate::capability::{magic_links, password_reset};
 use crate::ids::{CredentialId, MessageId};
 use crate::outbox::{Channel, Length, OutgoingMessage, TokenMail};
@@ -130,8 +130,8 @@ pub(super) fn reset() -> Request {
     request(Principal::Anonymous, &password_reset::Complete { token, password, notice })
 }
 
-pub(super) fn amend(change: impl FnOnce(&mut Amend)) -> Request {
-    let mut amend = Amend {
+pub(super) fn update_account(change: impl FnOnce(&mut UpdateAccount)) -> Request {
+    let mut update_account = UpdateAccount {
         user: user(1),
         changes: Changes::default(),
         email: None,
@@ -139,8 +139,8 @@ pub(super) fn amend(change: impl FnOnce(&mut Amend)) -> Request {
         phone_verified: None,
         password: None,
     };
-    change(&mut amend);
-    request(Principal::Operator, &amend)
+    change(&mut update_account);
+    request(Principal::Operator, &update_account)
 }
 
 /// Opens the verification link in a client of this user, or in an anonymous one.

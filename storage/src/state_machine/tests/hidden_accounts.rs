@@ -1,6 +1,6 @@
 //! Tests of hidden accounts: only a reader of its mail learns that an address has an account.
 
-use super::fixtures::{account, amend, notice, secret};
+use super::fixtures::{account, notice, secret, update_account};
 use super::mails::{confirm_as, register};
 use super::*;
 use crate::capability::email_verification::Confirmation;
@@ -38,10 +38,10 @@ fn a_password_is_accepted_once_the_address_is_verified() {
 fn a_password_is_accepted_once_an_administrator_has_verified_the_address() {
     let mut world = World::new();
     world.register_hidden();
-    world.must(amend(|amend| amend.email_verified = Some(true)));
+    world.must(update_account(|update| update.email_verified = Some(true)));
     started(world.log_in(1, 2, 100));
     // Another address later on does not lock them out.
-    world.must(amend(|amend| amend.email = Some(email(2))));
+    world.must(update_account(|update| update.email = Some(email(2))));
     started(world.log_in(1, 3, 100));
 }
 

@@ -2,8 +2,8 @@
 //! any proof and in any order.
 
 use super::fixtures::{
-    account_of_owner, amend, confirm, enable, enroll, link, log_in_with_provider, notice,
-    provider_login, register_passkey, reset, secret, set_password,
+    account_of_owner, confirm, enable, enroll, link, log_in_with_provider, notice, provider_login,
+    register_passkey, reset, secret, set_password, update_account,
 };
 use super::mails::{confirm_as, limit, mail, outgoing};
 use super::*;
@@ -283,11 +283,11 @@ fn a_provider_signs_nobody_in_to_an_account_whose_address_was_never_verified() {
 #[test]
 fn an_operator_determines_the_owner_of_an_account() {
     let mut world = World::with_stranger();
-    world.must(amend(|amend| amend.email_verified = Some(true)));
+    world.must(update_account(|update| update.email_verified = Some(true)));
     world.begin_app_enrolment(AddressProof::MagicLink);
     assert_eq!((world.count::<Passkey>(), world.count::<Identity>()), (1, 1));
     // Another address has another owner.
-    world.must(amend(|amend| amend.email = Some(email(7))));
+    world.must(update_account(|update| update.email = Some(email(7))));
     world.issue(secret(1, 71), &MagicLink { email: email(7), ..magic_link(1) });
     assert!(world.redeem_link(secret(1, 71), 65, 66).is_ok());
     world.assert_owned(AddressProof::MagicLink, "another address");

@@ -1,8 +1,8 @@
 //! A proof is valid while nothing about its user has changed, and a session authorizes commands while it lasts.
 
 use super::fixtures::{
-    FIRST_FACTOR, MAGIC_LINK, TRANSFER, amend, confirm, enable, enroll, link, log_in_with_provider,
-    passkey, register_passkey, reset, secret, set_password,
+    FIRST_FACTOR, MAGIC_LINK, TRANSFER, confirm, enable, enroll, link, log_in_with_provider,
+    passkey, register_passkey, reset, secret, set_password, update_account,
 };
 use super::*;
 use crate::capability::oauth::{FlowOutcome, RedeemCode, Unlink};
@@ -56,8 +56,12 @@ fn a_proof_ends_with_every_change_that_concerns_it() {
         ("a password", nothing, set_password(true)),
         ("a password that ends no session", nothing, set_password(false)),
         ("a reset", nothing, reset()),
-        ("a password by an operator", nothing, amend(|amend| amend.password = Some("new".into()))),
-        ("another address", nothing, amend(|amend| amend.email = Some(email(3)))),
+        (
+            "a password by an operator",
+            nothing,
+            update_account(|update| update.password = Some("new".into())),
+        ),
+        ("another address", nothing, update_account(|update| update.email = Some(email(3)))),
         ("a suspension", suspended, manage(Action::Reactivate)),
         ("the end of all sessions", nothing, end_sessions),
         ("the end of the others", nothing, request(acting(1), &RevokeOthers)),
@@ -87,7 +91,7 @@ fn a_proof_ends_with_every_change_that_concerns_it() {
 fn a_proof_outlives_changes_that_do_not_concern_it() {
     let mut world = World::unverified();
     world.must(update(Changes::default()));
-    world.must(amend(|amend| amend.email_verified = Some(true)));
+    world.must(update_account(|update| update.email_verified = Some(true)));
     world.must(manage(Action::Unlock));
     world.must(manage(Action::Reactivate));
     assert!(GRANTS.iter().all(|number| world.is_pending(1, *number)));
@@ -153,7 +157,7 @@ fn a_session_that_has_ended_authorizes_nothing() {
 #[test]
 fn a_code_for_a_number_is_removed_with_the_number() {
     let changes = || Changes { phone_number: Some(Some("+4967890".into())), ..Changes::default() };
-    for change in [update(changes()), amend(|amend| amend.changes = changes())] {
+    for change in [update(changes()), update_account(|update| update.changes = changes())] {
         let mut world = World::with_stranger();
         assert_eq!((world.count::<PhoneCode>(), world.length(Channel::Sms)), (1, 1));
         world.must(change);

@@ -9,7 +9,7 @@ use crate::capability::passkeys::RecordInvalidSignature;
 use crate::capability::tenants::{
     Algorithm, Cause, Configure, ResetTenantKeys, RotateSigningKey, SigningKey, Tenant,
 };
-use crate::capability::users::{Activity, Touch};
+use crate::capability::users::{Activity, RecordActivity};
 use crate::capability::{email_verification, passkeys, phones, tenants, users};
 use crate::ids::TenantId;
 use crate::outbox::Channel;
@@ -32,7 +32,9 @@ fn changes_of_accounts_have_events() {
         request(Principal::Operator, &users::Create { user: new_user(2) }),
         request(
             Principal::System,
-            &Touch { activity: vec![Activity { user: user(1), session: session(1), seen: START }] },
+            &RecordActivity {
+                activity: vec![Activity { user: user(1), session: session(1), seen: START }],
+            },
         ),
     ]);
     let (challenge, user) = (secret(1, 8), Some(user(1)));

@@ -10,7 +10,7 @@ use crate::capability::scim::{
     ResourceIds, RevokeToken, ScimUser, Scope, UserData, Write,
 };
 use crate::capability::sessions::Session;
-use crate::capability::users::{Action, Amend, Changes, Manage, Status};
+use crate::capability::users::{Action, Changes, Manage, Status, UpdateAccount};
 use crate::permission::{Permission, Permissions};
 
 const TOKEN: SecretHash = SecretHash([200; 32]);
@@ -338,7 +338,7 @@ fn a_token_is_valid_until_it_is_replaced_or_revoked() {
 fn a_directory_without_the_domain_deletes_or_suspends_no_account_of_a_proven_owner() {
     let mut world = World::with_directory();
     world.provision_user(2);
-    let verify = Amend {
+    let verify = UpdateAccount {
         user: user(2),
         changes: Changes::default(),
         email: None,

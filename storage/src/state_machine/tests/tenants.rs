@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::capability::sessions::{EndAll, EndReason, Session};
-use crate::capability::tenants::{Delist, Enlist, Erase, Forget, IncompleteTenant, Reserve};
+use crate::capability::tenants::{
+    Erase, IncompleteTenant, Publish, RemoveIncomplete, Reserve, Unpublish,
+};
 use crate::ids::TenantId;
 
 const CLUSTER: TenantNumber = TenantNumber::CLUSTER;
@@ -20,17 +22,17 @@ impl World {
         self.propose_for(CLUSTER, Reserve { id: id(name), slug: slug.into() })
     }
 
-    fn delist(&mut self, name: &str) -> Result<TenantNumber, Rejection> {
-        let delist = Delist { id: id(&format!("ten_{name}")), slug: name.into() };
-        self.propose_for(CLUSTER, delist)
+    fn unpublish(&mut self, name: &str) -> Result<TenantNumber, Rejection> {
+        let unpublish = Unpublish { id: id(&format!("ten_{name}")), slug: name.into() };
+        self.propose_for(CLUSTER, unpublish)
     }
 
-    fn forget(&mut self, number: TenantNumber) -> Result<(), Rejection> {
-        self.propose_for(CLUSTER, Forget { number })
+    fn remove_incomplete(&mut self, number: TenantNumber) -> Result<(), Rejection> {
+        self.propose_for(CLUSTER, RemoveIncomplete { number })
     }
 
-    fn enlist(&mut self, name: &str, number: TenantNumber) -> Result<(), Rejection> {
-        self.propose_for(CLUSTER, Enlist { id: id(&format!("ten_{name}")), number })
+    fn publish(&mut self, name: &str, number: TenantNumber) -> Result<(), Rejection> {
+        self.propose_for(CLUSTER, Publish { id: id(&format!("ten_{name}")), number })
     }
 
     fn known(&self) -> Vec<String> {
@@ -45,9 +47,9 @@ fn a_tenant_is_known_once_it_is_enlisted_and_not_before() {
     assert_eq!(world.reserve("acme"), Ok(TenantNumber(2)));
     assert_eq!(world.reserve("acme"), Err(Rejection::SlugTaken));
     assert!(world.known().is_empty());
-    assert_eq!(world.enlist("other", TenantNumber(2)), Err(Rejection::NotFound));
+    assert_eq!(world.publish("other", TenantNumber(2)), Err(Rejection::NotFound));
     for _ in 0..2 {
-        assert_eq!(world.enlist("acme", TenantNumber(2)), Ok(()), "a step can be repeated");
+        assert_eq!(world.publish("acme", TenantNumber(2)), Ok(()), "a step can be repeated");
     }
     assert_eq!(world.known(), ["ten_acme"]);
     assert!(
@@ -59,13 +61,13 @@ fn a_tenant_is_known_once_it_is_enlisted_and_not_before() {
 fn a_name_is_free_again_once_its_tenant_is_forgotten_and_a_number_never() {
     let mut world = World::new();
     world.reserve("acme").expect("a number");
-    world.enlist("acme", TenantNumber(2)).expect("a tenant");
-    assert_eq!(world.delist("acme"), Ok(TenantNumber(2)));
-    assert_eq!(world.delist("acme"), Err(Rejection::NotFound));
+    world.publish("acme", TenantNumber(2)).expect("a tenant");
+    assert_eq!(world.unpublish("acme"), Ok(TenantNumber(2)));
+    assert_eq!(world.unpublish("acme"), Err(Rejection::NotFound));
     assert!(world.known().is_empty());
     assert_eq!(world.reserve("acme"), Err(Rejection::SlugTaken), "its records are still there");
-    assert_eq!(world.enlist("acme", TenantNumber(2)), Err(Rejection::NotFound), "it is leaving");
-    assert_eq!(world.forget(TenantNumber(2)), Ok(()));
+    assert_eq!(world.publish("acme", TenantNumber(2)), Err(Rejection::NotFound), "it is leaving");
+    assert_eq!(world.remove_incomplete(TenantNumber(2)), Ok(()));
     assert_eq!(world.reserve("acme"), Ok(TenantNumber(3)));
 }
 
@@ -76,11 +78,11 @@ fn an_id_belongs_to_one_tenant_from_its_reservation_until_it_is_forgotten() {
     for (name, slug) in [("ten_acme", "other"), ("other", "acme"), ("acme", "other")] {
         assert_eq!(world.reserve_as(name, slug), Err(Rejection::SlugTaken), "{name} {slug}");
     }
-    world.enlist("acme", TenantNumber(2)).expect("a tenant");
+    world.publish("acme", TenantNumber(2)).expect("a tenant");
     assert_eq!(world.reserve_as("ten_acme", "other"), Err(Rejection::SlugTaken));
-    world.delist("acme").expect("a number");
+    world.unpublish("acme").expect("a number");
     assert_eq!(world.reserve_as("ten_acme", "other"), Err(Rejection::SlugTaken), "it is leaving");
-    world.forget(TenantNumber(2)).expect("a forgotten tenant");
+    world.remove_incomplete(TenantNumber(2)).expect("a removed entry");
     world.reserve_as("plain", "other").expect("a number");
     assert_eq!(world.reserve_as("ten_acme", "plain"), Err(Rejection::SlugTaken));
     world.reserve_as("ten_acme", "acme").expect("a number");
@@ -90,16 +92,16 @@ fn an_id_belongs_to_one_tenant_from_its_reservation_until_it_is_forgotten() {
 fn an_enlisted_id_belongs_to_no_other_tenant() {
     let mut world = World::new();
     world.reserve("acme").expect("a number");
-    world.enlist("acme", TenantNumber(2)).expect("a tenant");
-    assert_eq!(world.enlist("acme", TenantNumber(3)), Err(Rejection::SlugTaken));
+    world.publish("acme", TenantNumber(2)).expect("a tenant");
+    assert_eq!(world.publish("acme", TenantNumber(3)), Err(Rejection::SlugTaken));
 }
 
 #[test]
 fn a_reservation_that_was_given_up_enlists_no_tenant() {
     let mut world = World::new();
     world.reserve("acme").expect("a number");
-    world.forget(TenantNumber(2)).expect("a forgotten tenant");
-    assert_eq!(world.enlist("acme", TenantNumber(2)), Err(Rejection::NotFound));
+    world.remove_incomplete(TenantNumber(2)).expect("a removed entry");
+    assert_eq!(world.publish("acme", TenantNumber(2)), Err(Rejection::NotFound));
 }
 
 #[test]

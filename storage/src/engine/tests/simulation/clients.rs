@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::history::{Event, History};
 use super::machine::{Directory, Node};
 use crate::authorization::Principal;
-use crate::capability::users::{Amend, Changes, Create, NewUser, User};
+use crate::capability::users::{Changes, Create, NewUser, UpdateAccount, User};
 use crate::command::{EncodedCommand, Outcome, Proposal};
 use crate::engine::tests::Dice;
 use crate::engine::{Shard, Unavailable};
@@ -87,7 +87,7 @@ fn create(key: u64) -> EncodedCommand {
 }
 
 fn update(key: u64, value: u64) -> EncodedCommand {
-    let amend = Amend {
+    let update_account = UpdateAccount {
         user: user(key),
         changes: Changes { metadata: Some(value.to_string()), ..Changes::default() },
         email: None,
@@ -95,7 +95,7 @@ fn update(key: u64, value: u64) -> EncodedCommand {
         phone_verified: None,
         password: None,
     };
-    EncodedCommand::new(&amend).expect("a command")
+    EncodedCommand::new(&update_account).expect("a command")
 }
 
 /// State shared by the clients.
@@ -188,7 +188,7 @@ impl Client {
                 });
                 match result.await {
                     Some(Ok(outcome)) => return done(value, &outcome),
-                    Some(Err(problem)) => self.heed(&problem),
+                    Some(Err(problem)) => self.follow_hint(&problem),
                     None => self.leader = None,
                 }
             }
@@ -215,7 +215,7 @@ impl Client {
                         let value = user.profile.metadata.parse().expect("a number");
                         return self.shared.history.note(Event::Read { key, question, value });
                     }
-                    Some(Err(problem)) => self.heed(&problem),
+                    Some(Err(problem)) => self.follow_hint(&problem),
                     None => self.leader = None,
                 }
             }
@@ -234,7 +234,7 @@ impl Client {
         })
     }
 
-    fn heed(&mut self, problem: &Unavailable) {
+    fn follow_hint(&mut self, problem: &Unavailable) {
         self.leader = problem.leader();
     }
 

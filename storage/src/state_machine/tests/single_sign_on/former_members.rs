@@ -1,6 +1,6 @@
 //! Accounts of people who have left the organization of their identity provider.
 
-use super::super::fixtures::amend;
+use super::super::fixtures::update_account;
 use super::*;
 use crate::capability::organizations::RemoveMember;
 
@@ -13,7 +13,7 @@ impl World {
     }
 
     fn move_employee(&mut self) {
-        self.must(amend(|amend| (amend.user, amend.email) = (user(5), Some(email(5)))));
+        self.must(update_account(|update| (update.user, update.email) = (user(5), Some(email(5)))));
     }
 
     fn dismiss_employee(&mut self) {
