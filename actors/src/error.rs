@@ -176,7 +176,7 @@ impl From<Rejection> for RequestError {
     fn from(rejection: Rejection) -> Self {
         let details = match rejection {
             Rejection::CredentialExists => vec![Detail::new("id", "is registered already")],
-            Rejection::TooMany => vec![Detail::new("id", "is one more than the maximum number")],
+            Rejection::TooMany => vec![Detail::new("id", "exceeds the maximum number")],
             Rejection::UnknownPermission(ref permission) => {
                 let message = format!("{permission} is an unknown permission; define it first");
                 vec![Detail::new("permissions", message)]

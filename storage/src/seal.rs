@@ -71,7 +71,7 @@ impl Key {
             .aead()?
             .open_in_place(nonce, Aad::from(context), &mut content)
             .map_err(|_| {
-                StorageError::Damaged("a sealed secret does not open with this key".into())
+                StorageError::Damaged("a sealed secret cannot be decrypted with this key".into())
             })?
             .len();
         content.truncate(length);

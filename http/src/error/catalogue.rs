@@ -93,7 +93,7 @@ catalogue! {
     AccountSuspended(AccountSuspended) = row(S::FORBIDDEN, "account_suspended",
         "The account is suspended; ask an administrator")
         .form(None,
-            "The account is suspended. Ask whoever runs {brand}.",
+            "The account is suspended. Contact the administrator of {brand}.",
             "La cuenta está suspendida. Pregunta a quien administra {brand}.");
     /// The resource does not exist, or the caller may not see it.
     ResourceNotFound(NotFound, RoleNotFound) = row(S::NOT_FOUND, "resource_not_found",
@@ -132,7 +132,7 @@ catalogue! {
     DomainTaken(DomainTaken) = row(S::CONFLICT, "domain_taken",
         "Another organization has verified the domain; remove it there first")
         .form(Some("domain"),
-            "Another organization uses this domain already. Ask whoever has sent you the link.",
+            "Another organization uses this domain already. Contact the sender of the link.",
             "Otra organización ya usa este dominio. Pregunta a quien te ha enviado el enlace.");
     /// The permission is defined already.
     PermissionAlreadyExists(PermissionAlreadyExists) = row(S::CONFLICT, "permission_already_exists",

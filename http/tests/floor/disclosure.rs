@@ -128,7 +128,7 @@ async fn a_hidden_registration_does_not_reveal_an_existing_account() {
     server.register("known@example.com").await;
     configure(&server, "default", json!({ "hideExistingAccounts": true })).await;
     let chosen = "Nine-purple-clouds-47!";
-    let mut heard = Vec::new();
+    let mut observed = Vec::new();
     for email in ["known@example.com", "other@example.com"] {
         let body = json!({ "email": email, "password": chosen });
         let registered = server.post("/auth/register", body.clone()).await;
@@ -141,11 +141,11 @@ async fn a_hidden_registration_does_not_reveal_an_existing_account() {
             let answer = server.post("/auth/login", body.clone()).await;
             answers.push(json!([answer.status, answer.json()["error"]["code"]]));
         }
-        heard.push(answers);
+        observed.push(answers);
     }
-    assert_eq!(heard[0], heard[1]);
-    assert_eq!(heard[0][1], json!([401, "invalid_credentials"]));
-    assert_eq!(heard[0][6], json!([423, "account_locked"]));
+    assert_eq!(observed[0], observed[1]);
+    assert_eq!(observed[0][1], json!([401, "invalid_credentials"]));
+    assert_eq!(observed[0][6], json!([423, "account_locked"]));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -33,7 +33,7 @@ fn update_shards(shards: &Shards) {
         let members = shard.members();
         let leads = f64::from(u8::from(members.is_some()));
         gauge!("janua_shard_leader", "shard" => id.clone()).set(leads);
-        // Only the leader knows the progress of the replicas.
+        // Only the leader has the progress of the replicas.
         let lag = members.map_or(0, |members| {
             let replicas = members.voters.union(&members.learners);
             replicas.map(|node| members.lag(*node).min(members.last)).max().unwrap_or_default()

@@ -96,7 +96,7 @@ impl ClusterPort {
             address: self.cluster_address.clone(),
             run: u64::from_be_bytes(clock.random()) | 1,
         };
-        // The members that an outdated node knows replace a missing configuration.
+        // The members in the records of an outdated node replace a missing configuration.
         let former = outdated.iter().flat_map(|old| old.peers.values().cloned());
         let members: Vec<String> = config.cluster.join.iter().cloned().chain(former).collect();
         let joins = !has_data && !members.is_empty();

@@ -106,7 +106,7 @@ pub enum Cause {
     /// This node does not lead the shard. It read and proposed nothing, so the caller can retry on
     /// the leader at once.
     NotLeader {
-        /// Leader, if this node knows one.
+        /// Leader, if one is known.
         leader: Option<u64>,
     },
     /// Some nodes do not support the command yet. Nothing was proposed.

@@ -172,7 +172,7 @@ impl Shard {
         })
     }
 
-    /// Returns the reason why the group does not serve, as far as this node knows.
+    /// Returns the reason why the group does not serve, according to this node.
     pub(super) fn quorum_problem(&self) -> Option<String> {
         let running = self.running()?;
         let metrics = running.metrics.borrow_watched();

@@ -100,7 +100,7 @@ impl Lobby<'_> {
             io::Result::Ok(hello)
         };
         let hello = greeted.await.ok();
-        // A member that returns contacts every address that it knows, before it names any node.
+        // A member that returns contacts every stored address, before it names any node.
         let returns =
             hello.as_ref().is_some_and(|hello| hello.cluster.is_some() && hello.from != 0);
         let member = hello.map(|hello| hello.address);

@@ -194,7 +194,7 @@ impl Membership {
         Ok(Some(Self { inner, _keeping: AbortOnDropHandle::new(keeping) }))
     }
 
-    /// Returns the nodes that were not removed, as far as this one knows.
+    /// Returns the nodes that were not removed, according to this one.
     pub fn nodes(&self) -> Result<Vec<Node>, StorageError> {
         self.inner.nodes()
     }

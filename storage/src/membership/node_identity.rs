@@ -23,7 +23,7 @@ pub struct NodeIdentity {
     pub shards: u16,
     /// Number of the node's starts.
     pub incarnation: u64,
-    /// Agreed data version, as far as the node knows.
+    /// Last agreed data version that the node has received.
     pub agreed: u16,
     /// The node has created the cluster in this folder.
     pub founded: bool,

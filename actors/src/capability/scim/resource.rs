@@ -155,7 +155,7 @@ impl Reader<'_> {
         for id in self.view.scim_ids_with(self.scope, attribute, &name)? {
             let other = self.view.get::<ScimGroup>((self.scope, GroupId::from_bytes(id)))?;
             if other.is_some_and(|other| other.indexed == data.indexed) {
-                let detail = Detail::new("displayName", "is that of another group");
+                let detail = Detail::new("displayName", "is already used by another group");
                 let details = vec![detail.of_kind(Problem::Scim(UNIQUENESS))];
                 return Err(RequestError::Rejected(Rejection::MemberAlreadyExists, details));
             }

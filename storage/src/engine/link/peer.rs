@@ -49,7 +49,7 @@ pub enum PeerError {
     #[error("too many requests are in flight to node {0}")]
     Busy(u64),
     /// The peer returned an error.
-    #[error("node {0} says: {1}")]
+    #[error("node {0} returned an error: {1}")]
     Failed(u64, String),
     /// The deadline has passed.
     #[error("node {0} has not answered in time")]

@@ -123,7 +123,7 @@ impl Link {
         progress.keep_peer_writes(Box::new(move || seen.encode()));
     }
 
-    /// Returns the nodes that this one knows, with the addresses of those that it reaches.
+    /// Returns the known nodes, with the addresses of the reachable ones.
     pub(super) fn known_peers(&self) -> Vec<KnownPeer> {
         let nodes: Vec<u64> = self.peers.lock().keys().copied().take(MAX_KNOWN).collect();
         let known = nodes.into_iter().map(|node| {
@@ -166,7 +166,7 @@ impl Link {
         }
     }
 
-    /// Records the process of a member, its address, and the addresses that it knows. An address of
+    /// Records the process of a member, its address, and the addresses that it reports. An address of
     /// another node counts only while this node does not reach that node.
     pub(super) fn record_process(&self, hello: &Hello) {
         if hello.from == 0 || hello.run == 0 {

@@ -48,18 +48,18 @@ pub struct Hello {
     pub run: u64,
     /// Number of log writes with which the sender's process has started, once its log is open.
     pub writes: Option<u64>,
-    /// Other nodes that the sender knows.
+    /// Other nodes, as the sender has recorded them.
     pub peers: Vec<KnownPeer>,
 }
 
-/// Node that the sender of a hello knows.
+/// Node that the sender of a hello reports.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct KnownPeer {
     /// Number of the node.
     pub node: u64,
     /// Address of the node, if the sender reaches it.
     pub address: Option<String>,
-    /// Process with the most log writes, as far as the sender knows.
+    /// Process with the most log writes, according to the sender.
     pub run: u64,
     /// Number of these writes.
     pub writes: u64,

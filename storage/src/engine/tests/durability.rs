@@ -94,13 +94,13 @@ async fn effects_are_reported_before_the_reply() {
     let overrides = Overrides { logic: Arc::new(Telling), ..Overrides::default() };
     let shards =
         Shards::open(options(dir.path(), 1), overrides).await.expect("an open data folder");
-    let heard = Arc::new(parking_lot::Mutex::new(0));
-    let hearing = heard.clone();
-    let observer = move |effects: &[Effect]| *hearing.lock() += effects.len();
+    let notified = Arc::new(parking_lot::Mutex::new(0));
+    let observer = notified.clone();
+    let observer = move |effects: &[Effect]| *observer.lock() += effects.len();
     shard(&shards).observe(Arc::new(observer));
     for number in 1..=10 {
         shard(&shards).write(proposal(number)).await.expect("a write").result.expect("a reply");
-        assert_eq!(*heard.lock(), number as usize);
+        assert_eq!(*notified.lock(), number as usize);
     }
     shards.close().await;
 }

@@ -70,7 +70,7 @@ impl Tree {
             return Ok(true);
         }
         if audit.sum != progress.meta.digest {
-            return Err(self.report_damage("its records do not add up"));
+            return Err(self.report_damage("its records do not match its digest"));
         }
         Ok(false)
     }

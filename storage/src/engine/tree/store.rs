@@ -180,7 +180,7 @@ fn open_guarded(dir: &Path) -> Result<sled::Db, StorageError> {
         // The receiver is gone after a timeout.
         drop(sender.send(guarded(|| config.open())));
     })?;
-    let timed_out = |_| Err(StorageError::Damaged("sled does not come to an end".into()));
+    let timed_out = |_| Err(StorageError::Damaged("sled did not open in time".into()));
     opened.recv_timeout(timeout).unwrap_or_else(timed_out)
 }
 

@@ -25,7 +25,7 @@ impl Tree {
         let mut sum = sum?;
         sum.add(rest.map_err(|panic| self.report_damage(panic_text(&*panic)))??.0);
         if sum != self.meta().digest {
-            return Err(self.report_damage("its records do not add up"));
+            return Err(self.report_damage("its records do not match its digest"));
         }
         Ok(())
     }

@@ -52,7 +52,7 @@ impl Tree {
         let walked = start(&meta).and_then(|()| self.walk_chunks(&mut visit));
         self.progress.lock().walk = None;
         if walked? != meta.digest {
-            return Err(self.report_damage("its records do not add up"));
+            return Err(self.report_damage("its records do not match its digest"));
         }
         self.check_usable()?;
         Ok(meta)

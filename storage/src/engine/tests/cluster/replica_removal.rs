@@ -20,10 +20,10 @@ async fn a_removed_replica_is_deleted_and_may_return() {
     tokio::time::timeout(WAIT_LIMIT, shows).await.expect("it has let it go");
     assert!(!leader.has_removed(2).await.expect("a leader"));
     shard(&second.shards).has_removed(3).await.expect_err("no leader");
-    until("nothing was heard for long", || removed.is_orphaned()).await;
+    until("no message has arrived for long", || removed.is_orphaned()).await;
     removed.remove_replica(async { false }.boxed()).await;
     assert_eq!(followed(&third).len(), 20);
-    until("nothing was heard for long", || removed.is_orphaned()).await;
+    until("no message has arrived for long", || removed.is_orphaned()).await;
     let voted = removed.core.log.voted_term();
     removed.remove_replica(async { true }.boxed()).await;
     assert!(followed(&third).is_empty() && !removed.is_orphaned() && !removed.is_member());
@@ -179,7 +179,7 @@ async fn a_removed_node_is_ready_without_the_shard() {
     leader.set_voters([1, 2].into()).await.expect("voters");
     leader.remove_learners([3].into()).await.expect("no learner");
     let removed = shard(&third.shards);
-    until("nothing was heard for long", || removed.is_orphaned()).await;
+    until("no message has arrived for long", || removed.is_orphaned()).await;
     assert!(removed.known_leader().is_none());
     assert!(removed.quorum_problem().is_none());
 }

@@ -92,7 +92,7 @@ pub fn check_end(nodes: &[Node], history: &History) {
         marked_once(shard, history);
     }
     if let Some(key) = history.unexplained() {
-        panic!("no truth explains what was heard of key {key}:\n{}", history.describe(Some(key)));
+        panic!("the history of key {key} is not linearizable:\n{}", history.describe(Some(key)));
     }
 }
 
