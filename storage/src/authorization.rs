@@ -33,7 +33,7 @@ pub enum Principal {
     User {
         /// The user.
         user: UserId,
-        /// Their session.
+        /// Session of the user.
         session: SessionId,
     },
     /// Server with a secret API key.

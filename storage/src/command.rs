@@ -74,7 +74,7 @@ impl Reply for TenantNumber {
 /// A command as the log contains it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EncodedCommand {
-    /// Its name.
+    /// Name of the command.
     pub name: String,
     /// The data version that it requires.
     pub since: u16,

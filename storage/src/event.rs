@@ -97,7 +97,7 @@ pub struct Event {
 /// An event of a command, before it is appended to the chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PendingEvent {
-    /// Its type.
+    /// Type of the event.
     pub event_type: EventType,
     /// The user whom it is about.
     pub user: Option<UserId>,

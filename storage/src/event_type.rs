@@ -12,9 +12,9 @@ use crate::timestamp::Timestamp;
 /// A type of event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct EventType {
-    /// Its name in the audit log.
+    /// Name of the event in the audit log.
     pub audit_name: &'static str,
-    /// Its name in webhooks and in `/events`.
+    /// Name of the event in webhooks and in `/events`.
     pub webhook_name: &'static str,
     /// The event in a few words.
     pub description: &'static str,
@@ -27,9 +27,9 @@ pub struct EventType {
 /// A detail of events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct DetailType {
-    /// Its name.
+    /// Name of the detail.
     pub name: &'static str,
-    /// Its meaning.
+    /// Meaning of the detail.
     pub description: &'static str,
     /// A typical value, which also defines the JSON type.
     pub example: Example,

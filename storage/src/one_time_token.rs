@@ -46,7 +46,7 @@ pub enum Grant {
     Login,
     /// A session that exists.
     Session {
-        /// Its user.
+        /// User of the token.
         user: UserId,
         /// The session.
         session: SessionId,

@@ -101,14 +101,14 @@ pub struct MessageAddress {
     pub tenant: TenantNumber,
     /// The way to its recipient.
     pub channel: Channel,
-    /// Its id.
+    /// Id of the message.
     pub id: MessageId,
 }
 
 /// A message that a command may send.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutgoingMessage {
-    /// Its id.
+    /// Id of the message.
     pub id: MessageId,
     /// The way to its recipient.
     pub channel: Channel,
@@ -147,7 +147,7 @@ impl Reply for MailRequested {
 pub struct Remove {
     /// The way to its recipient.
     pub channel: Channel,
-    /// Its id.
+    /// Id of the message.
     pub id: MessageId,
 }
 

@@ -16,11 +16,11 @@ use crate::machine::cpu_of;
 
 /// A response.
 pub struct Answer {
-    /// Its status.
+    /// Status of the response.
     pub status: StatusCode,
-    /// Its headers.
+    /// Headers of the response.
     pub headers: HeaderMap,
-    /// Its body.
+    /// Body of the response.
     pub body: Bytes,
 }
 

@@ -13,9 +13,9 @@ use crate::users::User;
 pub struct Customer {
     /// Id, `org_…`.
     pub id: String,
-    /// Its domain.
+    /// Domain of the customer.
     pub domain: String,
-    /// Its owner.
+    /// Owner of the customer.
     pub owner: User,
 }
 

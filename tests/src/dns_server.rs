@@ -15,7 +15,7 @@ type Records = Arc<Mutex<HashMap<String, String>>>;
 
 /// A running server; ended when dropped.
 pub struct DnsServer {
-    /// Its address.
+    /// Address of the server.
     pub address: SocketAddr,
     records: Records,
     answering: JoinHandle<()>,

@@ -46,12 +46,12 @@ pub(crate) struct TenantInner {
 }
 
 impl TenantRef {
-    /// Its public id.
+    /// Public id of the tenant.
     pub fn id(&self) -> &TenantId {
         &self.0.id
     }
 
-    /// Its internal number.
+    /// Internal number of the tenant.
     pub fn number(&self) -> TenantNumber {
         self.0.number
     }

@@ -68,11 +68,11 @@ pub enum ApiKeyKind {
 /// An API key with one of its secrets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApiKey {
-    /// Its id.
+    /// Id of the key.
     pub id: ApiKeyId,
-    /// Its kind.
+    /// Kind of the key.
     pub kind: ApiKeyKind,
-    /// Its display name.
+    /// Display name of the key.
     pub name: String,
     /// Permissions of a secret key.
     pub scopes: Permissions,
@@ -82,7 +82,7 @@ pub struct ApiKey {
     pub created: Timestamp,
     /// Expiry of the secret.
     pub expires: Option<Timestamp>,
-    /// Its own rate limit.
+    /// Own rate limit of the key.
     pub rate_limit: Option<Rate>,
 }
 
@@ -134,13 +134,13 @@ pub struct Create {
 pub struct Update {
     /// The key.
     pub id: ApiKeyId,
-    /// Its display name.
+    /// Display name of the key.
     pub name: Option<String>,
     /// Permissions of a secret key.
     pub scopes: Option<Permissions>,
-    /// Its expiry; `Some(None)` for never.
+    /// Expiry of the key; `Some(None)` for never.
     pub expires: Option<Option<Timestamp>>,
-    /// Its own rate limit; `Some(None)` for that of all keys.
+    /// Own rate limit of the key; `Some(None)` for that of all keys.
     pub rate_limit: Option<Option<Rate>>,
 }
 

@@ -76,13 +76,13 @@ pub static ALL: &[&Capability] = &[
 
 /// A capability's part of the state machine.
 pub struct Capability {
-    /// Its commands.
+    /// Commands of the capability.
     pub commands: &'static [CommandType],
-    /// Its types of records.
+    /// Types of records of the capability.
     pub records: &'static [RecordType],
     /// The payloads of its one-time tokens.
     pub tokens: &'static [TokenType],
-    /// Its types of events.
+    /// Types of events of the capability.
     pub events: &'static [EventType],
     /// Removes its records of a user whose account ends.
     pub erase_user: Option<EraseUser>,
@@ -98,7 +98,7 @@ impl Capability {
 
 /// A registered command.
 pub struct CommandType {
-    /// Its name in the log.
+    /// Name of the command in the log.
     pub name: &'static str,
     /// The data version that introduced it.
     pub since: u16,
@@ -148,7 +148,7 @@ fn apply<C: Command>(
 
 /// A registered type of record.
 pub struct RecordType {
-    /// Its number in keys.
+    /// Number of the type in keys.
     pub kind: u8,
     /// True if a restored cluster deletes its records.
     pub single_use: bool,
@@ -195,7 +195,7 @@ impl RecordType {
 
 /// A registered payload of one-time tokens.
 pub struct TokenType {
-    /// Its name in tokens.
+    /// Name of the type in tokens.
     pub name: &'static str,
     #[cfg(test)]
     pub(crate) format: golden::Format,

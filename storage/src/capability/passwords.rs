@@ -100,7 +100,7 @@ pub struct LogIn {
 pub struct RecordFailedLogin {
     /// The normalized address.
     pub email: String,
-    /// Its user, if it has one.
+    /// User of the address, if it has one.
     pub user: Option<UserId>,
     /// The lockout policy.
     pub policy: LockoutPolicy,

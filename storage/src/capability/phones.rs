@@ -41,7 +41,7 @@ pub struct PhoneCode {
     pub code: [u8; 32],
     /// The number of wrong codes so far.
     pub guesses: u32,
-    /// Its expiry.
+    /// Expiry of the code.
     pub expires: Timestamp,
 }
 

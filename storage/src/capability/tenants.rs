@@ -74,9 +74,9 @@ pub const UPDATED: EventType = EventType::new("tenant.updated", "Tenant settings
 /// A tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tenant {
-    /// Its public id.
+    /// Public id of the tenant.
     pub id: TenantId,
-    /// Its internal number.
+    /// Internal number of the tenant.
     pub number: TenantNumber,
     /// The display name.
     pub name: String,
@@ -177,9 +177,9 @@ impl Record for BootstrapKey {
 pub struct Create {
     /// The tenant.
     pub tenant: Tenant,
-    /// Its first signing key.
+    /// First signing key of the tenant.
     pub signing_key: SigningKey,
-    /// Its first API keys.
+    /// First API keys of the tenant.
     pub api_keys: Vec<ApiKey>,
     /// True if the command replaces the remains of an unfinished creation.
     pub replace: bool,
@@ -190,7 +190,7 @@ pub struct Create {
 pub struct CreateCluster {
     /// The cluster.
     pub cluster: Cluster,
-    /// Its tenants.
+    /// Tenants of the cluster.
     pub tenants: Vec<(TenantId, TenantNumber)>,
     /// Tenants of the keys that do not contain their tenant.
     pub keys: Vec<(SecretHash, TenantNumber)>,

@@ -31,17 +31,17 @@ const LONGEST_DERIVED: usize = 56;
 /// A new organization.
 #[derive(Debug, Clone, Default)]
 pub struct NewOrganization {
-    /// Its display name.
+    /// Display name of the organization.
     pub name: String,
-    /// Its name in URLs. It is derived from the display name if it is absent.
+    /// Name of the organization in URLs. It is derived from the display name if it is absent.
     pub slug: Option<String>,
-    /// Its main domain.
+    /// Main domain of the organization.
     pub domain: Option<String>,
     /// URL of its logo.
     pub logo: Option<String>,
     /// The rules for its members.
     pub settings: Settings,
-    /// Its first owner, if a server creates it. A user who creates an organization owns it.
+    /// First owner of the organization, if a server creates it. A user who creates an organization owns it.
     pub owner: Option<UserId>,
 }
 

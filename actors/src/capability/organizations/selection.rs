@@ -23,7 +23,7 @@ pub const SELECTOR: &str = "X-Organization-ID";
 pub struct AccessToken {
     /// The token: a JWT.
     pub token: String,
-    /// Its expiry.
+    /// Expiry of the token.
     pub expires: Timestamp,
 }
 

@@ -45,7 +45,7 @@ pub enum DenialReason {
 }
 
 impl DenialReason {
-    /// Its name in responses.
+    /// Name of the reason in responses.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::InsufficientPrivileges => "insufficient_privileges",

@@ -23,11 +23,11 @@ use crate::tenant::TenantRef;
 /// A role of an organization.
 #[derive(Debug, Clone)]
 pub struct RoleInfo {
-    /// Its id.
+    /// Id of the role.
     pub id: RoleId,
-    /// Its display name.
+    /// Display name of the role.
     pub name: String,
-    /// Its description.
+    /// Description of the role.
     pub description: String,
     /// The permissions that it grants.
     pub permissions: Vec<Permission>,
@@ -38,9 +38,9 @@ pub struct RoleInfo {
 /// A new custom role.
 #[derive(Debug, Clone)]
 pub struct NewRole {
-    /// Its display name.
+    /// Display name of the role.
     pub name: String,
-    /// Its description.
+    /// Description of the role.
     pub description: String,
     /// The permissions that it grants.
     pub permissions: Permissions,
@@ -49,9 +49,9 @@ pub struct NewRole {
 /// Changes of a custom role. `None` leaves a value.
 #[derive(Debug, Clone, Default)]
 pub struct RoleChanges {
-    /// Its display name.
+    /// Display name of the role.
     pub name: Option<String>,
-    /// Its description.
+    /// Description of the role.
     pub description: Option<String>,
     /// The permissions that it grants.
     pub permissions: Option<Permissions>,

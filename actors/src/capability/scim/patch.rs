@@ -33,7 +33,7 @@ pub enum Operator {
 /// One operation.
 #[derive(Debug, Clone)]
 pub struct PatchOperation {
-    /// Its kind.
+    /// Kind of the operation.
     pub operator: Operator,
     /// The attribute that it changes; `None` for the whole resource.
     pub path: Option<String>,

@@ -40,13 +40,13 @@ pub enum Mutability {
 /// An attribute.
 #[derive(Debug, Clone, Copy)]
 pub struct Attribute {
-    /// Its name.
+    /// Name of the attribute.
     pub name: &'static str,
-    /// Its description.
+    /// Description of the attribute.
     pub description: &'static str,
-    /// Its data type.
+    /// Data type of the attribute.
     pub data_type: DataType,
-    /// Its mutability.
+    /// Mutability of the attribute.
     pub mutability: Mutability,
     /// True if it has a list of values.
     pub is_multi_valued: bool,
@@ -294,13 +294,13 @@ const ENTERPRISE_ATTRIBUTES: &[Attribute] = &[
 /// A schema.
 #[derive(Debug)]
 pub struct Schema {
-    /// Its URN.
+    /// URN of the schema.
     pub id: &'static str,
-    /// Its display name.
+    /// Display name of the schema.
     pub name: &'static str,
-    /// Its description.
+    /// Description of the schema.
     pub description: &'static str,
-    /// Its attributes.
+    /// Attributes of the schema.
     pub attributes: &'static [Attribute],
 }
 
@@ -329,7 +329,7 @@ impl ResourceType {
     /// Both types.
     pub const ALL: [Self; 2] = [Self::User, Self::Group];
 
-    /// Its name in `meta.resourceType`.
+    /// Name of the type in `meta.resourceType`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::User => "User",
@@ -345,7 +345,7 @@ impl ResourceType {
         }
     }
 
-    /// Its schema.
+    /// Schema of the type.
     pub fn schema(self) -> &'static Schema {
         match self {
             Self::User => &SCHEMAS[0],

@@ -59,7 +59,7 @@ pub enum BulkOutcome {
     Stored(Vec<ResourceId>),
     /// The first operation that failed.
     Failed {
-        /// Its position.
+        /// Position of the operation.
         index: usize,
         /// The reason.
         error: RequestError,

@@ -69,7 +69,7 @@ pub enum SecondFactor {
 }
 
 impl SecondFactor {
-    /// Its name in the API.
+    /// Name of the factor in the API.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Totp => "totp",

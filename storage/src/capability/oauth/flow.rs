@@ -43,7 +43,7 @@ pub enum Purpose {
     LogIn,
     /// Linking the provider to an account.
     Link {
-        /// Its user.
+        /// User of the ceremony.
         user: UserId,
         /// The session that has started it.
         session: SessionId,
@@ -68,7 +68,7 @@ impl TokenPayload for Flow {
 pub struct Begin {
     /// Hash of the `state`.
     pub state: SecretHash,
-    /// Its payload.
+    /// Payload of the token.
     pub flow: Flow,
 }
 

@@ -32,7 +32,7 @@ const MOST_WAITING: u32 = 10_000;
 /// An invitation that was not accepted yet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invitation {
-    /// Its id.
+    /// Id of the invitation.
     pub id: InvitationId,
     /// The organization.
     pub organization: OrganizationId,
@@ -137,7 +137,7 @@ pub struct RegisterByInvitation {
     pub token: SecretHash,
     /// The account, with the invited address.
     pub user: NewUser,
-    /// Its first session.
+    /// First session of the user.
     pub session: NewSession,
 }
 

@@ -31,11 +31,11 @@ pub struct Create {
 /// Changes of an organization. `None` leaves a value, `Some(None)` clears it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Changes {
-    /// Its display name.
+    /// Display name of the organization.
     pub name: Option<String>,
-    /// Its name in URLs.
+    /// Name of the organization in URLs.
     pub slug: Option<String>,
-    /// Its main domain.
+    /// Main domain of the organization.
     pub domain: Option<Option<String>>,
     /// URL of its logo.
     pub logo: Option<Option<String>>,
@@ -43,7 +43,7 @@ pub struct Changes {
     pub plan: Option<String>,
     /// Status of its subscription. Only a server can change it.
     pub subscription_status: Option<String>,
-    /// Its settings.
+    /// Settings of the organization.
     pub settings: SettingsChanges,
 }
 

@@ -140,11 +140,11 @@ ids! {
 /// An organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Organization {
-    /// Its permanent id.
+    /// Permanent id of the organization.
     pub id: OrganizationId,
-    /// Its display name.
+    /// Display name of the organization.
     pub name: String,
-    /// Its name in URLs, unique in the tenant.
+    /// Name of the organization in URLs, unique in the tenant.
     pub slug: String,
     /// The main domain of the organization, as its owner has entered it.
     pub domain: Option<String>,

@@ -20,7 +20,7 @@ pub const CHALLENGE_TTL_MS: u64 = 5 * 60 * 1000;
 /// The payload of a challenge that an authenticator has to sign.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ceremony {
-    /// Its purpose.
+    /// Purpose of the ceremony.
     pub purpose: CeremonyPurpose,
     /// State of the verifier, encrypted with the tenant's key.
     pub state: Sealed,
@@ -31,7 +31,7 @@ pub struct Ceremony {
 pub enum CeremonyPurpose {
     /// Registration of a passkey.
     Register {
-        /// Its user.
+        /// User of the ceremony.
         user: UserId,
         /// The session that registers it.
         session: SessionId,
@@ -76,7 +76,7 @@ pub struct Assertion {
     pub user: UserId,
     /// The passkey.
     pub id: CredentialId,
-    /// Its signature counter.
+    /// Signature counter of the passkey.
     pub counter: u32,
     /// True if the passkey was copied to other devices of its user.
     pub backed_up: bool,

@@ -112,7 +112,7 @@ impl Record for CredentialOwner {
 pub struct Begin {
     /// Hash of the challenge.
     pub challenge: SecretHash,
-    /// Its payload.
+    /// Payload of the token.
     pub ceremony: Ceremony,
 }
 
@@ -150,7 +150,7 @@ pub struct RecordInvalidSignature {
 pub struct Rename {
     /// The passkey.
     pub id: CredentialId,
-    /// Its new name.
+    /// New name of the passkey.
     pub name: String,
 }
 

@@ -25,11 +25,11 @@ const MOST_FURTHER_ROLES: usize = 20;
 /// A role that an organization has created.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Role {
-    /// Its id.
+    /// Id of the role.
     pub id: CustomRoleId,
-    /// Its display name.
+    /// Display name of the role.
     pub name: String,
-    /// Its description.
+    /// Description of the role.
     pub description: String,
     /// The permissions that it grants.
     pub permissions: Permissions,
@@ -95,9 +95,9 @@ pub struct CreateRole {
 pub struct UpdateRole {
     /// The role.
     pub id: CustomRoleId,
-    /// Its display name.
+    /// Display name of the role.
     pub name: Option<String>,
-    /// Its description.
+    /// Description of the role.
     pub description: Option<String>,
     /// The permissions that it grants.
     pub permissions: Option<Permissions>,

@@ -20,9 +20,9 @@ const MOST_DEFINED: usize = 500;
 pub struct PermissionDefinition {
     /// The permission.
     pub permission: Permission,
-    /// Its display name.
+    /// Display name of the permission.
     pub name: String,
-    /// Its description.
+    /// Description of the permission.
     pub description: String,
     /// The group in which it is listed.
     pub category: String,

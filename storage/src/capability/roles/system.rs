@@ -61,7 +61,7 @@ impl SystemRole {
     /// All system roles, from the highest to the lowest.
     pub const ALL: [Self; 4] = [Self::Owner, Self::Admin, Self::Member, Self::Viewer];
 
-    /// Its name in members and invitations. With the prefix `role_` it is the id of the role.
+    /// Name of the role in members and invitations. With the prefix `role_` it is the id of the role.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Owner => "owner",
@@ -71,7 +71,7 @@ impl SystemRole {
         }
     }
 
-    /// Its display name.
+    /// Display name of the role.
     pub const fn title(self) -> &'static str {
         match self {
             Self::Owner => "Owner",
@@ -81,7 +81,7 @@ impl SystemRole {
         }
     }
 
-    /// Its description.
+    /// Description of the role.
     pub const fn description(self) -> &'static str {
         match self {
             Self::Owner => "Full access, including the deletion of the organization",
@@ -103,7 +103,7 @@ impl SystemRole {
 }
 
 impl RoleId {
-    /// Its name in members and invitations: the name of a system role, or the id of a custom one.
+    /// Name of the role in members and invitations: the name of a system role, or the id of a custom one.
     pub fn name(self) -> String {
         match self {
             Self::System(role) => role.name().into(),

@@ -26,9 +26,9 @@ ids! {
 /// A group. Its members are records of their own.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScimGroup {
-    /// Its id.
+    /// Id of the group.
     pub id: GroupId,
-    /// Its display name.
+    /// Display name of the group.
     pub name: String,
     /// The attributes except the members: a JSON object in text form.
     pub attributes: String,
@@ -78,7 +78,7 @@ impl Record for UserGroup {
 /// The new content of a group, without its members.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupData {
-    /// Its display name.
+    /// Display name of the group.
     pub name: String,
     /// The attributes except the members: a JSON object in text form.
     pub attributes: String,

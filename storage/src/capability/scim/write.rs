@@ -21,7 +21,7 @@ pub enum Change {
     UpdateUser {
         /// The user.
         id: UserId,
-        /// Its version.
+        /// Version of the resource.
         expected: u32,
         /// The new resource.
         data: UserData,
@@ -30,14 +30,14 @@ pub enum Change {
     DeleteUser {
         /// The user.
         id: UserId,
-        /// Its version.
+        /// Version of the resource.
         expected: u32,
     },
     /// Creates or replaces a group.
     SaveGroup {
         /// The group.
         id: GroupId,
-        /// Its version; `None` for a new group.
+        /// Version of the resource; `None` for a new group.
         expected: Option<u32>,
         /// The new content.
         data: GroupData,
@@ -50,7 +50,7 @@ pub enum Change {
     DeleteGroup {
         /// The group.
         id: GroupId,
-        /// Its version.
+        /// Version of the resource.
         expected: u32,
     },
 }

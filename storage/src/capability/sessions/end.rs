@@ -25,11 +25,11 @@ const REMOVED_AT_ONCE: usize = 500;
 /// The reason for which a session has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EndReason {
-    /// Its user logged out.
+    /// The user logged out.
     LoggedOut,
-    /// Its user revoked it.
+    /// The user revoked the session.
     Revoked,
-    /// Its user changed their password.
+    /// The user changed their password.
     PasswordChanged,
     /// The account was deleted.
     AccountDeleted,
@@ -39,16 +39,16 @@ pub enum EndReason {
     Displaced,
     /// It has expired.
     Expired,
-    /// Its user set a new password by a mailed token.
+    /// The user set a new password by a mailed token.
     PasswordReset,
-    /// Its user was suspended.
+    /// The user was suspended.
     Suspended,
     /// The cluster was restored to an earlier state, which may not contain the end of the session.
     Restored,
 }
 
 impl EndReason {
-    /// Its name in events.
+    /// Name of the reason in events.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::LoggedOut => "logout",
@@ -123,7 +123,7 @@ pub struct RevokeOthers;
 /// Ends a session that has expired, before a response reports it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Expire {
-    /// Its user.
+    /// User of the session.
     pub user: UserId,
     /// The session.
     pub session: SessionId,

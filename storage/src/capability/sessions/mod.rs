@@ -124,7 +124,7 @@ impl Method {
 /// An active session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Session {
-    /// Its id, the `sid` of its tokens.
+    /// Id of the session, the `sid` of its tokens.
     pub id: SessionId,
     /// The user of the session.
     pub user: UserId,
@@ -223,7 +223,7 @@ pub struct AccessGrant {
 /// A new session: the values that the proposer generates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewSession {
-    /// Its id.
+    /// Id of the session.
     pub session: SessionId,
     /// Id of the device, if it is a new one.
     pub device: DeviceId,
@@ -233,7 +233,7 @@ pub struct NewSession {
     pub origin: Origin,
     /// Hash of its first refresh token.
     pub token: SecretHash,
-    /// Its first access token.
+    /// First access token of the session.
     pub access: AccessGrant,
     /// The connection of an organization, if the login is a single sign-on.
     pub connection: Option<ConnectionId>,

@@ -29,7 +29,7 @@ const MAX_GENERATION: u32 = 100_000;
 /// The session of a refresh token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RefreshToken {
-    /// Its user.
+    /// User of the session.
     pub user: UserId,
     /// The session.
     pub session: SessionId,

@@ -28,7 +28,7 @@ pub struct Transfer {
 /// The payload of such a code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionTransfer {
-    /// Its user.
+    /// User of the session.
     pub user: UserId,
     /// The session.
     pub session: SessionId,

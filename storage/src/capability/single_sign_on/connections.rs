@@ -27,7 +27,7 @@ const BASIC_ROLE: RoleId = RoleId::System(SystemRole::Member);
 /// A connection to an OpenID provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Connection {
-    /// Its id.
+    /// Id of the connection.
     pub id: ConnectionId,
     /// The organization.
     pub organization: OrganizationId,

@@ -64,7 +64,7 @@ impl Record for BackupRecipient {
 pub struct IncompleteTenant {
     /// The public id.
     pub id: TenantId,
-    /// Its number.
+    /// Number of the tenant.
     pub number: TenantNumber,
     /// The name in URLs.
     pub slug: String,
@@ -88,7 +88,7 @@ pub struct Reserve {
 pub struct Publish {
     /// The public id.
     pub id: TenantId,
-    /// Its number.
+    /// Number of the tenant.
     pub number: TenantNumber,
 }
 
@@ -105,7 +105,7 @@ pub struct Unpublish {
 /// it. The number is never reused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveIncomplete {
-    /// Its number.
+    /// Number of the tenant.
     pub number: TenantNumber,
 }
 

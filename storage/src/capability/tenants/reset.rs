@@ -40,14 +40,14 @@ pub struct ResetOperator {
 /// The reason for which a tenant is reset. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Cause {
-    /// Its cluster was restored from a backup.
+    /// The cluster was restored from a backup.
     Restored,
-    /// Its cluster was recovered from one node of an older one.
+    /// The cluster was recovered from one node of an older one.
     Recovered,
 }
 
 impl Cause {
-    /// Its name in events.
+    /// Name of the cause in events.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Restored => "restored",

@@ -44,7 +44,7 @@ pub struct ImportedUser {
 /// Changes an account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpdateAccount {
-    /// Its user.
+    /// Id of the user.
     pub user: UserId,
     /// Changes that users may make themselves.
     pub changes: Changes,
@@ -94,7 +94,7 @@ pub struct EndSessions {
 /// Deletes an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delete {
-    /// Its user.
+    /// Id of the user.
     pub user: UserId,
 }
 

@@ -220,7 +220,7 @@ pub struct RecordActivity {
 pub struct Activity {
     /// The user.
     pub user: UserId,
-    /// Their session.
+    /// Session of the user.
     pub session: SessionId,
     /// Time of the request.
     pub seen: Timestamp,

@@ -14,7 +14,7 @@ use crate::timestamp::Timestamp;
 /// A new account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewUser {
-    /// Its id.
+    /// Id of the user.
     pub id: UserId,
     /// Normalized address.
     pub email: String,
@@ -122,7 +122,7 @@ impl NewUser {
 pub struct Registration {
     /// The account.
     pub user: NewUser,
-    /// Its first session; `None` if the tenant hides which addresses have an account.
+    /// First session of the user; `None` if the tenant hides which addresses have an account.
     pub session: Option<NewSession>,
 }
 
@@ -131,7 +131,7 @@ pub struct Registration {
 pub struct RegisteredUser {
     /// The account. If the address already had one and the tenant hides that, no user has this id.
     pub profile: Profile,
-    /// Its first session.
+    /// First session of the user.
     pub session: Option<StartedSession>,
     /// The user with the address.
     pub email_owner: UserId,

@@ -56,7 +56,7 @@ impl Replay {
 /// One event for one webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delivery {
-    /// Its id.
+    /// Id of the delivery.
     pub id: DeliveryId,
     /// Sequence of the event; 0 for a test event.
     pub sequence: u64,
@@ -68,7 +68,7 @@ pub struct Delivery {
     pub attempts: u32,
     /// The last attempt.
     pub last_attempt: Attempt,
-    /// Its state.
+    /// State of the delivery.
     pub state: DeliveryState,
     /// Time since which later events wait behind it; `None` if they never do.
     pub holds_since: Option<Timestamp>,
@@ -91,13 +91,13 @@ pub enum DeliveryState {
 /// One request to an endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
-    /// Its time.
+    /// Time of the attempt.
     pub at: Timestamp,
     /// The URL.
     pub url: String,
     /// Time until the response or the failure, in milliseconds.
     pub duration_ms: u64,
-    /// Its result.
+    /// Result of the attempt.
     pub result: AttemptResult,
 }
 

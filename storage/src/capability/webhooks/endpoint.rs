@@ -25,7 +25,7 @@ const MOST: usize = 1000;
 /// A webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Webhook {
-    /// Its id.
+    /// Id of the webhook.
     pub id: WebhookId,
     /// The organization whose events it receives; `None` for all events of the tenant.
     pub organization: Option<OrganizationId>,
@@ -96,7 +96,7 @@ fn owner_key(organization: Option<OrganizationId>) -> [u8; 16] {
 /// Creates a webhook of the tenant, or of the organization that the request selects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
-    /// Its id.
+    /// Id of the webhook.
     pub id: WebhookId,
     /// The URL of the endpoint.
     pub url: String,

@@ -21,7 +21,7 @@ pub struct DeliveryReport {
     pub tenant: TenantNumber,
     /// The webhook.
     pub webhook: WebhookId,
-    /// Its new cursor; `None` if only a test event was sent.
+    /// New cursor of the webhook; `None` if only a test event was sent.
     pub cursor: Option<Cursor>,
     /// The results of deliveries, oldest first. Only the last of many successful ones are included.
     pub deliveries: Vec<Delivery>,

@@ -109,7 +109,7 @@ pub struct Machine {
     pub node: u64,
     /// Address of the machine.
     pub address: u64,
-    /// Its node may create the cluster.
+    /// True if the node may create the cluster.
     pub founds: bool,
     /// The other nodes have to reject its node.
     pub is_mistaken: bool,
