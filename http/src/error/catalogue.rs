@@ -4,6 +4,8 @@
 //! A row lists, in parentheses, the rejections that have the code. Status, name and message follow.
 //! The message tells the client what to do.
 
+use std::borrow::Cow;
+
 use http::StatusCode as S;
 use janua_storage::command::Rejection;
 
@@ -209,6 +211,25 @@ catalogue! {
         S::SERVICE_UNAVAILABLE, "service_unavailable",
         "Temporarily unavailable; try again")
         .sample(Sample::RetryAfter(1));
+}
+
+/// Returns the message of a rejection that shares its code with others, if it has its own.
+pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
+    let message = match rejection {
+        Rejection::MissingPermission(permission) => {
+            return Some(format!("The caller needs the permission {permission}").into());
+        }
+        Rejection::TooMany => "The maximum number is reached; remove another one first",
+        Rejection::RoleNotFound => "The organization has no such role; see GET /roles",
+        Rejection::AddressNotManaged => {
+            "The identity provider must send a verified address of the organization's domains; verify the domain first"
+        }
+        Rejection::InvitedAddressDiffers => {
+            "The invitation is for another e-mail address; sign in with that one"
+        }
+        _ => return None,
+    };
+    Some(message.into())
 }
 
 /// Codes of endpoints that set a password.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use janua_actors::error::RequestError;
 use janua_storage::command::Rejection;
 
+use super::catalogue::own_message;
 use super::{Code, Error};
 use crate::forwarding::RetryReason;
 use crate::limits::RateLimitStatus;
@@ -17,7 +18,8 @@ const ONE_MINUTE: Duration = Duration::from_secs(60);
 
 impl From<Rejection> for Error {
     fn from(rejection: Rejection) -> Self {
-        let error = Self::from(Code::from(&rejection));
+        let code = Code::from(&rejection);
+        let error = Self::new(code, own_message(&rejection).unwrap_or(code.message().into()));
         match rejection {
             Rejection::AccountLocked { retry_after } => error.after(retry_after),
             Rejection::LimitReached { retry_after, level } => {
@@ -28,21 +30,6 @@ impl From<Rejection> for Error {
                 tracing::warn!(?rejection, "a request could not be served");
                 error.after(ONE_SECOND)
             }
-            Rejection::TooMany => {
-                error.with_message("The maximum number is reached; remove another one first")
-            }
-            Rejection::RoleNotFound => {
-                error.with_message("The organization has no such role; see GET /roles")
-            }
-            Rejection::MissingPermission(permission) => {
-                error.with_message(format!("The caller needs the permission {permission}"))
-            }
-            Rejection::AddressNotManaged => {
-                error.with_message("The identity provider must send a verified address of the organization's domains; verify the domain first")
-            }
-            Rejection::InvitedAddressDiffers => error.with_message(
-                "The invitation is for another e-mail address; sign in with that one",
-            ),
             _ => error,
         }
     }
