@@ -151,7 +151,10 @@ impl<R: Read> Opener<R> {
         self.read(&mut content)?;
         let opened = self.chunks.open(&mut content, last);
         opened.map_err(|()| {
-            ArchiveError::Damaged(format!("the part that ends at byte {} cannot be decrypted", self.at))
+            ArchiveError::Damaged(format!(
+                "the part that ends at byte {} cannot be decrypted",
+                self.at
+            ))
         })?;
         (self.content, self.used, self.ended) = (content, 0, last);
         Ok(())
