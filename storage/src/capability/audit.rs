@@ -29,7 +29,7 @@ use self::canonical::Form;
 use self::index::{AddressEntry, ListBounds, ListEntry};
 use self::retention::Retention;
 use self::tree::Node;
-use super::organizations::{Membership, OrganizationId};
+use super::organizations::OrganizationId;
 use super::{Capability, RecordType};
 use crate::error::StorageError;
 use crate::event::{Detail, Event, Origin, PendingEvent, Personal};
@@ -172,11 +172,8 @@ fn organization_of(
 ) -> Result<Option<OrganizationId>, StorageError> {
     let selected = pending.organization.or(context.organization_id());
     let (None, Some(user)) = (selected, pending.user) else { return Ok(selected) };
-    let memberships = context.view().first::<Membership>(user, 2)?;
-    Ok(match &*memberships {
-        [(_, Membership(only))] => Some(*only),
-        _ => None,
-    })
+    let ids = context.view().organization_ids(user)?;
+    Ok(ids.first().copied().filter(|_| ids.len() == 1))
 }
 
 fn first_16_bytes(bytes: &[u8]) -> [u8; 16] {

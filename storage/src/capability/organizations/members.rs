@@ -3,7 +3,7 @@
 //! Invariant: an organization that has members has an owner. An organization without members has no owner only if a
 //! server has created it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -63,13 +63,15 @@ impl Reply for Member {
     }
 }
 
-/// Entry of a user's organizations.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Membership(pub OrganizationId);
+/// The organizations of a user. The record is absent if there are none.
+///
+/// Decision: each request of the user reads them. One record is cached, unlike a range of records.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Memberships(BTreeSet<OrganizationId>);
 
-impl Record for Membership {
+impl Record for Memberships {
     const KIND: u8 = 27;
-    type Key<'a> = (UserId, OrganizationId);
+    type Key<'a> = UserId;
 }
 
 /// Entry of the members with a role, in the order of their ids.
@@ -148,11 +150,12 @@ impl Member {
         if context.contains::<Self>(key)? {
             return Err(Rejection::MemberAlreadyExists.into());
         }
-        if context.list::<Membership>(self.user)?.len() >= MOST_PER_USER {
+        let mut ids = context.view().organization_ids(self.user)?;
+        if ids.len() >= MOST_PER_USER {
             return Err(Rejection::TooMany.into());
         }
-        context
-            .put::<Membership>((self.user, self.organization), &Membership(self.organization))?;
+        ids.insert(self.organization);
+        context.put::<Memberships>(self.user, &Memberships(ids))?;
         search::add(context, self.organization, profile)?;
         self.save(context, None)?;
         let added = event(MEMBER_ADDED, self.user, self.organization);
@@ -174,7 +177,13 @@ impl Member {
     fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         scim::remove_user(context, Scope::Organization(self.organization), self.user)?;
         context.delete::<Self>((self.organization, self.user));
-        context.delete::<Membership>((self.user, self.organization));
+        let mut ids = context.view().organization_ids(self.user)?;
+        ids.remove(&self.organization);
+        if ids.is_empty() {
+            context.delete::<Memberships>(self.user);
+        } else {
+            context.put::<Memberships>(self.user, &Memberships(ids))?;
+        }
         if let Some(user) = context.get::<User>(self.user)? {
             search::remove(context, self.organization, &user.profile)?;
         }
@@ -301,7 +310,7 @@ pub(super) fn erase_user(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
 ) -> Result<(), ApplyError> {
-    for Membership(id) in context.list::<Membership>(user.profile.id)? {
+    for id in context.view().organization_ids(user.profile.id)? {
         let Some(member) = context.get::<Member>((id, user.profile.id))? else { continue };
         let counts = context.get::<MemberCounts>(id)?.unwrap_or_default();
         let organization = context.get::<Organization>(id)?;
@@ -334,7 +343,7 @@ pub(crate) fn mark_earlier_memberships(
     context: &mut ApplyContext<'_, '_>,
     user: UserId,
 ) -> Result<(), StorageError> {
-    for Membership(organization) in context.list::<Membership>(user)? {
+    for organization in context.view().organization_ids(user)? {
         if let Some(member) = context.get::<Member>((organization, user))? {
             Member { precedes_owner: true, ..member.clone() }.save(context, Some(&member))?;
         }
@@ -343,13 +352,18 @@ pub(crate) fn mark_earlier_memberships(
 }
 
 impl View<'_> {
+    /// The ids of a user's organizations, including those that are being removed.
+    pub fn organization_ids(&self, user: UserId) -> Result<BTreeSet<OrganizationId>, StorageError> {
+        Ok(self.get::<Memberships>(user)?.unwrap_or_default().0)
+    }
+
     /// The organizations of a user, each with the membership, in the order of their creation.
     pub fn organizations_of(
         &self,
         user: UserId,
     ) -> Result<Vec<(Organization, Member)>, StorageError> {
         let mut found = Vec::new();
-        for Membership(id) in self.list::<Membership>(user)? {
+        for id in self.organization_ids(user)? {
             if let (Some(organization), Some(member)) = (self.get(id)?, self.get((id, user))?) {
                 found.push((organization, member));
             }

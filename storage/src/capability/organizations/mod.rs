@@ -16,7 +16,7 @@ pub use invitations::{
 };
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_changes::{AddMember, Leave, RemoveMember, SetRole, Transfer};
-pub use members::{Member, MemberCounts, Membership, select};
+pub use members::{Member, MemberCounts, Memberships, select};
 pub(crate) use members::{RoleHolder, mark_earlier_memberships, member};
 pub use removal::Removal;
 pub use search::{ListFilter, SearchEntry};
@@ -53,7 +53,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Organization>(),
         RecordType::of::<SlugOwner>(),
         RecordType::of::<Member>(),
-        RecordType::of::<Membership>(),
+        RecordType::of::<Memberships>(),
         RecordType::of::<RoleHolder>(),
         RecordType::of::<SearchEntry>(),
         RecordType::of::<Invitation>(),

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use serde::{Deserialize, Serialize};
 
 use super::members::RoleHolder;
-use super::{Member, Membership, OrganizationId};
+use super::{Member, OrganizationId};
 use crate::capability::roles::RoleId;
 use crate::capability::users::{Profile, User};
 use crate::error::StorageError;
@@ -117,7 +117,7 @@ pub(crate) fn update(
     if names(before) == names(after) {
         return Ok(());
     }
-    for Membership(organization) in context.list::<Membership>(after.id)? {
+    for organization in context.view().organization_ids(after.id)? {
         remove(context, organization, before)?;
         add(context, organization, after)?;
     }

@@ -8,7 +8,7 @@
 //! assign the roles of the member.
 
 use super::{DirectoryUser, Scope};
-use crate::capability::organizations::{Member, Membership};
+use crate::capability::organizations::Member;
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::capability::users::User;
 use crate::command::ApplyError;
@@ -24,7 +24,7 @@ pub(super) fn controls(
 ) -> Result<bool, StorageError> {
     let User { profile, owner_proven, .. } = &user.account;
     let has_created = user.record.as_ref().is_some_and(|record| record.has_created_account);
-    let is_only_here = context.list::<Membership>(profile.id)?.len() <= 1;
+    let is_only_here = context.view().organization_ids(profile.id)?.len() <= 1;
     Ok(scope == Scope::Tenant
         || (has_created && is_only_here && !owner_proven)
         || owns_domain(&context.view(), scope, &profile.email)?)

@@ -1,7 +1,7 @@
 //! Suspension of users by their directory.
 
 use super::{ScimUser, Scope};
-use crate::capability::organizations::{self, Member, Membership};
+use crate::capability::organizations::{self, Member};
 use crate::capability::users::{Action, EndSessions, Manage, Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::ids::UserId;
@@ -22,7 +22,7 @@ pub(super) fn suspend(
         return Ok(());
     }
     // The owner of an address may not know the organization that has created the account.
-    let is_only_here = context.list::<Membership>(user)?.len() <= 1;
+    let is_only_here = context.view().organization_ids(user)?.len() <= 1;
     if has_authority || (is_only_here && !record.has_created_account) {
         Manage { user, action: Action::Suspend }.apply(context)?;
         record.has_suspended_account = true;

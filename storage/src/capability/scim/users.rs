@@ -8,7 +8,7 @@ use super::index::{self, IndexedValues};
 use super::status::{reactivate, release, suspend};
 use super::{ScimGroup, Scope};
 use crate::capability::email_verification;
-use crate::capability::organizations::{self, Member, Membership, Organization};
+use crate::capability::organizations::{self, Member, Organization};
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::users::{
     Changes, Delete, EmailOwner, NewUser, Profile, Status, UPDATED, UpdateAccount, User,
@@ -325,7 +325,7 @@ pub(super) fn delete(
         return Delete { user }.apply(context);
     };
     let deletes_account =
-        controls(context, scope, &present)? && context.list::<Membership>(user)?.len() <= 1;
+        controls(context, scope, &present)? && context.view().organization_ids(user)?.len() <= 1;
     if let Some(mut record) = present.record.filter(|_| deletes_account) {
         record.has_suspended_account = false;
         context.put::<ScimUser>((scope, user), &record)?;

@@ -17,24 +17,39 @@ use crate::error::StorageError;
 /// Memory that a record takes besides its key and value, in bytes.
 const OVERHEAD: usize = 80;
 
-/// Cached record. Its hash identifies it in the cache, and its key excludes collisions.
+/// Byte between the key and the value of a record that exists.
+const PRESENT: u8 = 1;
+
+/// Cached record, or its absence. Its hash identifies it in the cache, and its key excludes collisions.
 #[derive(Clone)]
 struct Entry {
     tree: u32,
     key_length: u32,
+    /// The key alone, or followed by `PRESENT` and the value.
     key_and_value: Box<[u8]>,
 }
 
 impl Entry {
-    fn new(tree: u32, key: &[u8], value: &[u8]) -> Self {
-        Self { tree, key_length: key.len() as u32, key_and_value: [key, value].concat().into() }
+    fn new(tree: u32, key: &[u8], value: Option<&[u8]>) -> Self {
+        let bytes = value.map_or_else(|| key.to_vec(), |value| [key, &[PRESENT], value].concat());
+        Self { tree, key_length: key.len() as u32, key_and_value: bytes.into() }
     }
 
-    /// Returns the value, unless this is another record with the same hash.
-    fn into_value(self, tree: u32, key: &[u8]) -> Option<Vec<u8>> {
-        let mut bytes = self.key_and_value.into_vec();
-        let is_same_key = bytes.drain(..self.key_length as usize).as_slice() == key;
-        (self.tree == tree && is_same_key).then_some(bytes)
+    /// False for another record with the same hash.
+    fn has_key(&self, tree: u32, key: &[u8]) -> bool {
+        self.tree == tree && self.key_and_value[..self.key_length as usize] == *key
+    }
+
+    fn is_present(&self) -> bool {
+        self.key_and_value.len() > self.key_length as usize
+    }
+
+    fn into_value(self) -> Option<Vec<u8>> {
+        self.is_present().then(|| {
+            let mut bytes = self.key_and_value.into_vec();
+            bytes.drain(..=self.key_length as usize);
+            bytes
+        })
     }
 }
 
@@ -86,29 +101,26 @@ impl TreeCache {
     ) -> Result<Option<Vec<u8>>, StorageError> {
         // Without a time limit, this thread would wait for another reader of the record.
         match self.shared.records.get_value_or_guard(&self.hash(key), Some(Duration::ZERO)) {
-            GuardResult::Value(entry) => match entry.into_value(self.tree, key) {
-                Some(value) => Ok(Some(value)),
-                None => load(),
-            },
-            GuardResult::Timeout => load(),
+            GuardResult::Value(entry) if entry.has_key(self.tree, key) => Ok(entry.into_value()),
+            GuardResult::Value(_) | GuardResult::Timeout => load(),
             GuardResult::Guard(guard) => {
                 let loaded = load()?;
-                if let Some(value) = &loaded {
-                    // The record has changed meanwhile, and the cache stays without it.
-                    drop(guard.insert(Entry::new(self.tree, key, value)));
-                }
+                // This fails if the record has changed meanwhile, and the cache stays without it.
+                drop(guard.insert(Entry::new(self.tree, key, loaded.as_deref())));
                 Ok(loaded)
             }
         }
     }
 
     /// Replaces a record that the database has received, if it is cached.
+    ///
+    /// Decision: a new record does not take the place of its absence. Most are never read, such as
+    /// the outcomes of requests.
     pub fn update(&self, key: &[u8], value: Option<&[u8]>) {
         let (hash, records) = (self.hash(key), &self.shared.records);
-        let is_replaced = records.contains_key(&hash)
-            && value.is_some_and(|value| {
-                records.replace(hash, Entry::new(self.tree, key, value), true).is_ok()
-            });
+        let is_replaced = value.is_some()
+            && records.peek(&hash).is_some_and(|cached| cached.is_present())
+            && records.replace(hash, Entry::new(self.tree, key, value), true).is_ok();
         // This also makes the guard of a concurrent reader fail.
         if !is_replaced {
             records.remove(&hash);
@@ -165,10 +177,32 @@ mod tests {
     }
 
     #[test]
+    fn a_record_is_absent_until_it_is_written() {
+        let cache = cache();
+        assert_eq!(read(&cache, None), None);
+        assert_eq!(read(&cache, Some("not read")), None);
+        cache.update(b"a", Some(b""));
+        assert_eq!(read(&cache, Some("")), Some(Vec::new()));
+        assert_eq!(read(&cache, None), Some(Vec::new()));
+    }
+
+    #[test]
+    fn a_record_that_is_created_while_it_is_read_is_not_cached_as_absent() {
+        let cache = cache();
+        let old = cache.get(b"a", || {
+            cache.update(b"a", Some(b"new"));
+            Ok(None)
+        });
+        assert_eq!(old.expect("a read"), None);
+        assert_eq!(read(&cache, Some("new")).as_deref(), Some(b"new".as_slice()));
+    }
+
+    #[test]
     fn another_record_with_the_same_hash_is_not_returned() {
         let cache = cache();
         for (tree, key) in [(cache.tree, "b"), (cache.tree, "ab"), (cache.tree + 1, "a")] {
-            cache.shared.records.insert(cache.hash(b"a"), Entry::new(tree, key.as_bytes(), b"x"));
+            let other = Entry::new(tree, key.as_bytes(), Some(b"x"));
+            cache.shared.records.insert(cache.hash(b"a"), other);
             assert_eq!(read(&cache, None), None);
         }
     }

@@ -1,5 +1,5 @@
 //! Cache of the kinds of records that a tenant has. Many tenants have no organizations, for example,
-//! and each request looks for those of its user. The cache saves these scans of the database.
+//! and each request looks for those of its user. One entry replaces those of all their absent records.
 //!
 //! Invariant: a kind without records is cached under the same conditions as a record (see `cache`).
 

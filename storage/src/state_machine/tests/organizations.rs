@@ -9,7 +9,7 @@ use super::*;
 use crate::capability::limits::{Bucket, Limit};
 use crate::capability::organizations::{
     AcceptInvitation, AddMember, Changes, Create, Delete, Invitation, InvitationId, Invite, Leave,
-    ListFilter, Member, MemberCounts, Membership, Organization, OrganizationId,
+    ListFilter, Member, MemberCounts, Memberships, Organization, OrganizationId,
     RegisterByInvitation, Removal, RemoveMember, ResendInvitation, RevokeInvitation, RoleHolder,
     SearchEntry, SetRole, Settings, SlugOwner, Transfer, Update,
 };
@@ -372,7 +372,7 @@ fn a_deleted_organization_is_removed_in_steps() {
     assert!(steps > 1, "so many members are more than one step");
     let prefixes = [
         record::range::<Member>(TENANT, ()),
-        record::range::<Membership>(TENANT, ()),
+        record::range::<Memberships>(TENANT, ()),
         record::range::<RoleHolder>(TENANT, ()),
         record::range::<SearchEntry>(TENANT, ()),
         record::range::<MemberCounts>(TENANT, ()),
