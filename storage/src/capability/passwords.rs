@@ -220,12 +220,14 @@ impl Command for LogIn {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidCredentials)?;
-        require_unlocked(context, &user.profile.email)?;
+        let lockout = require_unlocked(context, &user.profile.email)?;
         user.require_password(Some(self.verified))?;
         if user.status == Status::Suspended {
             return Err(Rejection::AccountSuspended.into());
         }
-        context.delete::<Lockout>(&user.profile.email);
+        if lockout.is_some() {
+            context.delete::<Lockout>(&user.profile.email);
+        }
         if let (Some(password), Some(phc)) = (&mut user.password, self.rehashed) {
             password.phc = phc;
         }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::end::{self, EndReason};
 use super::{AccessGrant, Claims, REUSE_DETECTED, Rotation, Session};
 use crate::capability::organizations::access::{self, Authentication};
-use crate::capability::users::{Status, User};
+use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
 use crate::event::PendingEvent;
@@ -82,8 +82,7 @@ impl Command for Refresh {
         let Some(mut session) = context.get::<Session>((token.user, token.session))? else {
             return Err(context.view().rejection_of_ended(token.session)?.into());
         };
-        let mut user = context.get::<User>(token.user)?.ok_or(Rejection::InvalidToken)?;
-        session.require_renewable(context, &user)?;
+        session.require_renewable(context)?;
         let earlier_successor = if session.token == self.presented {
             self.rotate(context, &mut session)?;
             None
@@ -95,7 +94,10 @@ impl Command for Refresh {
                 {
                     Some(rotation.successor)
                 }
-                _ => return Err(revoke_reused(context, &mut user, &session)?),
+                _ => {
+                    revoke_reused(context, &session)?;
+                    return Err(ApplyError::FailedAttempt(Rejection::TokenUsed));
+                }
             }
         };
         let claims = session.claims(&self.access, context.now);
@@ -123,15 +125,11 @@ impl Refresh {
 }
 
 impl Session {
-    /// Checks that the session of `user` may receive another refresh token.
+    /// Checks that the session may receive another refresh token. A suspended user has no session.
     pub(super) fn require_renewable(
         &self,
         context: &ApplyContext<'_, '_>,
-        user: &User,
     ) -> Result<(), ApplyError> {
-        if user.status == Status::Suspended {
-            return Err(Rejection::AccountSuspended.into());
-        }
         let idle_timeout = access::idle_timeout(&context.view(), self.user)?;
         if self.expires <= context.now
             || self.is_idle(idle_timeout, context.now)
@@ -158,14 +156,10 @@ impl Session {
 
 /// Ends the session of a token that was used a second time: the token was stolen, and either the
 /// client or another party has used it.
-fn revoke_reused(
-    context: &mut ApplyContext<'_, '_>,
-    user: &mut User,
-    session: &Session,
-) -> Result<ApplyError, StorageError> {
+fn revoke_reused(context: &mut ApplyContext<'_, '_>, session: &Session) -> Result<(), ApplyError> {
+    let mut user = context.get::<User>(session.user)?.ok_or(Rejection::InvalidToken)?;
     let detected = PendingEvent::new(REUSE_DETECTED, session.user);
     context.record(detected.with("sessionId", session.id.to_string().as_str()));
-    end::end(context, user, session, EndReason::ReuseDetected)?;
-    user.save(context)?;
-    Ok(ApplyError::FailedAttempt(Rejection::TokenUsed))
+    end::end(context, &mut user, session, EndReason::ReuseDetected)?;
+    Ok(user.save(context)?)
 }

@@ -88,7 +88,7 @@ impl SessionTransfer {
             return Err(context.view().rejection_of_ended(self.session)?.into());
         };
         let user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidToken)?;
-        session.require_renewable(context, &user)?;
+        session.require_renewable(context)?;
         subject_index::revoke_transfers(context, self.user, self.session)?;
         session.replace_token(context, new.token)?;
         session.rotation = None;
