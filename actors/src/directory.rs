@@ -390,7 +390,7 @@ impl Directory {
         let verified = cached.keys.verify(token, &kid, number, now).ok_or(otherwise)?;
         // The key of a cached token is not verified again.
         if cached.keys.is_valid_until_expiry(&verified, &kid, now) {
-            self.0.node.tokens.add(digest);
+            self.0.node.tokens.add(digest, verified.expires, now);
         }
         Ok(verified)
     }

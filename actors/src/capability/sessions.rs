@@ -204,7 +204,7 @@ impl TenantRef {
         let organization = OrganizationClaims::read(&self.0.view(&records), claims)?;
         let audience = &cached.settings.tokens.audience;
         let token = cached.keys.sign(claims, audience, organization, repeatable)?;
-        self.0.node.tokens.add(TokenDigest::of(&token));
+        self.0.node.tokens.add(TokenDigest::of(&token), claims.expires, claims.issued);
         Ok(token)
     }
 

@@ -1,33 +1,38 @@
 //! Cache of tokens with a verified signature. It contains only a digest of each token, so that it is large enough for
 //! all sessions in use. The claims are read from the token again.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 
+use janua_storage::timestamp::Timestamp;
 use parking_lot::RwLock;
 use sha2::{Digest as _, Sha256};
 
 /// Number of parts, each with its own lock.
 const PARTS: usize = 64;
 
-/// Maximum number of tokens in one part. It is just below a size at which the set would allocate more memory.
-const MOST: usize = 28_000;
+/// Maximum number of tokens that remain in a full part. A third more still fit into 32,768 slots of 21 bytes.
+const MOST_KEPT: usize = 21_000;
 
 /// The first 128 bits of the SHA-256 of a token. A forged token with the digest of another token takes more than 2¹⁰⁰ attempts,
 /// even if the cache is full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct TokenDigest(u128);
+pub struct TokenDigest([u32; 4]);
 
 impl TokenDigest {
     /// Computes the digest of a token.
     pub fn of(token: &str) -> Self {
         let digest: [u8; 32] = Sha256::digest(token.as_bytes()).into();
-        Self(digest.into_iter().take(16).fold(0, |digest, byte| digest << 8 | u128::from(byte)))
+        let (words, _) = digest.as_chunks();
+        Self(std::array::from_fn(|index| u32::from_be_bytes(words[index])))
     }
 }
 
+/// Expiry of each token, in Unix minutes, rounded down.
+type Part = HashMap<TokenDigest, u32>;
+
 /// Bounded set of tokens with a verified signature. The expiry of a token and the validity of its session are checked
 /// for every request.
-pub struct TokenCache([RwLock<HashSet<TokenDigest>>; PARTS]);
+pub struct TokenCache([RwLock<Part>; PARTS]);
 
 impl Default for TokenCache {
     fn default() -> Self {
@@ -38,41 +43,69 @@ impl Default for TokenCache {
 impl TokenCache {
     /// True if the signature of the token was verified.
     pub fn contains(&self, token: TokenDigest) -> bool {
-        self.part(token).read().contains(&token)
+        self.part(token).read().contains_key(&token)
     }
 
-    /// Adds a token with a verified signature. If there is no space, half of the other tokens are removed.
-    pub fn add(&self, token: TokenDigest) {
+    /// Adds a token with a verified signature. The cache grows only for tokens that have not expired.
+    pub fn add(&self, token: TokenDigest, expires: Timestamp, now: Timestamp) {
         let mut part = self.part(token).write();
-        if part.len() >= MOST {
-            let mut stays = false;
-            part.retain(|_| {
-                stays = !stays;
-                stays
-            });
+        if part.len() == part.capacity() {
+            *part = with_free_space(&part, now);
         }
-        part.insert(token);
+        part.insert(token, minutes(expires));
     }
 
-    fn part(&self, token: TokenDigest) -> &RwLock<HashSet<TokenDigest>> {
-        &self.0[token.0 as usize % PARTS]
+    fn part(&self, token: TokenDigest) -> &RwLock<Part> {
+        &self.0[token.0[0] as usize % PARTS]
     }
+}
+
+/// Copies the tokens that have not expired, or half of them if they are too many.
+fn with_free_space(part: &Part, now: Timestamp) -> Part {
+    let valid = || part.iter().filter(|(_, expires)| **expires >= minutes(now));
+    let count = valid().count();
+    let step = if count > MOST_KEPT { 2 } else { 1 };
+    let mut kept = Part::with_capacity(count / step * 4 / 3 + 1);
+    kept.extend(valid().step_by(step));
+    kept
+}
+
+fn minutes(time: Timestamp) -> u32 {
+    u32::try_from(time.unix_seconds() / 60).unwrap_or(u32::MAX)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    const HOUR: u64 = 3_600_000;
+
+    /// Returns a token of the first part.
+    fn token(number: u32) -> TokenDigest {
+        TokenDigest([0, number, 0, 0])
+    }
+
     #[test]
     fn the_cache_is_bounded_and_keeps_new_tokens() {
         let cache = TokenCache::default();
-        let token = |number: usize| TokenDigest((number * PARTS) as u128);
-        for number in 0..3 * MOST {
-            cache.add(token(number));
+        for number in 0..100_000 {
+            cache.add(token(number), Timestamp(HOUR), Timestamp(0));
             assert!(cache.contains(token(number)));
+            assert!(cache.0[0].read().capacity() < 32_768);
         }
-        let cached = (0..3 * MOST).filter(|number| cache.contains(token(*number))).count();
-        assert!((MOST / 2..=MOST).contains(&cached), "{cached}");
+        assert!(cache.0[0].read().len() > MOST_KEPT / 2);
         assert!(!cache.contains(TokenDigest::of("another token")));
+    }
+
+    #[test]
+    fn expired_tokens_make_space_for_new_ones() {
+        let cache = TokenCache::default();
+        // A thousand tokens are valid at any time.
+        for number in 0..20_000 {
+            let now = u64::from(number) * HOUR / 1000;
+            cache.add(token(number), Timestamp(now + HOUR), Timestamp(now));
+            assert!(cache.contains(token(number.saturating_sub(999))));
+        }
+        assert!(cache.0[0].read().capacity() < 2_048);
     }
 }
