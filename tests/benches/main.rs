@@ -96,6 +96,10 @@ pub struct Effort {
     pub users: usize,
 }
 
+/// The allocator of Janua, so that the reference `bare_hyper` has the same one.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() {
     let cli = Cli::parse();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();

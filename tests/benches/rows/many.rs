@@ -24,6 +24,9 @@ use crate::table::{Table, median, spread};
 /// Number of users for comparison.
 const FEW: usize = 1000;
 
+/// Number of users for which most targets are defined.
+const MANY: usize = 100_000;
+
 /// Duration of the writes before a process is killed.
 const WRITES: Duration = Duration::from_secs(1);
 
@@ -103,13 +106,13 @@ impl Filled {
         (cost(&self.node, &mut clients, UNTIL_DONE).await, verification)
     }
 
-    /// Returns the CPU time of a login without its hash, of `me` and of a refresh, in microseconds. Every access token
+    /// Returns the CPU time of `me`, of a refresh and of a login without its hash, in microseconds. Every access token
     /// was used before.
     async fn costs(&mut self, time: Duration) -> [f64; 3] {
         [
-            cost(&self.node, &mut self.login, time).await,
             cost(&self.node, &mut self.me, time).await,
             cost(&self.node, &mut self.refresh, time).await,
+            cost(&self.node, &mut self.login, time).await,
         ]
     }
 
@@ -207,8 +210,15 @@ fn add_first_uses(table: &mut Table, work: &str, rounds: Vec<(f64, f64)>) {
     );
 }
 
-/// Measures the rows.
+/// Measures the rows with 100,000 users, and then with all.
 pub async fn measure(effort: Effort, table: &mut Table) {
+    if effort.users > MANY {
+        measure_size(Effort { users: MANY, ..effort }, table).await;
+    }
+    measure_size(effort, table).await;
+}
+
+async fn measure_size(effort: Effort, table: &mut Table) {
     let count = effort.users;
     let mut many = Filled::with(count).await;
     let (ours, theirs) = restarts(&mut many, effort).await;
@@ -222,16 +232,17 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     );
     let first_uses = many.first_uses(effort.rounds).await;
     add_first_uses(table, &format!("after a restart, {count} users"), first_uses);
-    let mut few = Filled::with(FEW).await;
-    few.first_uses(1).await;
     let mut rounds = Vec::new();
     for _ in 0..effort.rounds {
+        // Logins and refreshes add records, so each round needs a new small node.
+        let mut few = Filled::with(FEW).await;
+        few.first_uses(1).await;
         rounds.push((many.costs(effort.time).await, few.costs(effort.time).await));
     }
     let works = [
-        ("`GET /users/me` with a known token", 1, "at most 1.5; 2 at 1,000,000"),
-        ("login less hashing", 0, "at most 1.15"),
-        ("`POST /auth/refresh`", 2, "at most 1.15"),
+        ("`GET /users/me` with a known token", 0, "at most 1.5; 2 at 1,000,000"),
+        ("login less hashing", 2, "at most 1.15"),
+        ("`POST /auth/refresh`", 1, "at most 1.15"),
     ];
     for (work, index, target) in works {
         let costs = rounds.iter().map(|(many, few)| (many[index], few[index]));
@@ -241,7 +252,11 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     for _ in 0..effort.rounds {
         first_uses.push(many.first_use_after_refresh(effort.time).await);
     }
-    add_first_uses(table, &format!("after its refresh, {count} users"), first_uses);
+    add_first_uses(
+        table,
+        &format!("that the node has issued, without verification, {count} users"),
+        first_uses,
+    );
     tokio::time::sleep(QUIET).await;
     let (idle, most) = memory_of(many.node.process_id());
     table.add(

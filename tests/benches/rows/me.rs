@@ -73,7 +73,7 @@ async fn cold(effort: Effort, node: &Node, bare: &Bare, sessions: Vec<Session>, 
         (ours, theirs) = (measured.summary(), format!("bare hyper: {}", reference.summary()));
     }
     table.add(
-        "`GET /users/me` with new tokens, 64 connections",
+        "`GET /users/me` with new tokens of the same node, 64 connections",
         ours,
         theirs,
         spread(&ratios),
