@@ -43,7 +43,7 @@ pub enum Purpose {
     LogIn,
     /// Linking the provider to an account.
     Link {
-        /// User of the ceremony.
+        /// User who links the provider.
         user: UserId,
         /// The session that has started it.
         session: SessionId,
