@@ -196,7 +196,7 @@ async fn a_password_is_not_shown_to_a_server_without_tls_or_with_a_foreign_certi
 
 #[tokio::test]
 async fn a_mail_to_a_deleted_user_is_not_sent() {
-    let port = smtp::free_port();
+    let port = janua_tests::ports::free_port();
     let node = Node::with("mail.smtp_url", format!("smtp://127.0.0.1:{port}")).start().await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
     for email in [&alice.email, &bob.email] {
@@ -238,7 +238,7 @@ async fn stored_mails_of_a_deleted_user_are_deleted() {
 
 #[tokio::test]
 async fn a_mail_is_retried_after_a_kill_and_blocks_no_request() {
-    let port = smtp::free_port();
+    let port = janua_tests::ports::free_port();
     let node = Node::with("mail.smtp_url", format!("smtp://127.0.0.1:{port}")).start().await;
     node.register("alice").await;
     node.log.wait_for("tried again").await;

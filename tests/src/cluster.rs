@@ -9,7 +9,6 @@
 //! ```
 
 use std::collections::BTreeSet;
-use std::net::TcpListener;
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -356,8 +355,7 @@ impl Status {
 
 /// Returns a free local address.
 pub fn free_address() -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
-    listener.local_addr().expect("an address").to_string()
+    format!("127.0.0.1:{}", crate::ports::free_port())
 }
 
 /// Returns true if a node is ready.

@@ -37,6 +37,7 @@ pub mod node;
 pub mod oidc_provider;
 pub mod organizations;
 pub mod partial_request;
+pub mod ports;
 pub mod process;
 pub mod program;
 pub mod random;

@@ -154,12 +154,6 @@ impl Drop for MailServer {
     }
 }
 
-/// Returns a port that is free at the moment.
-pub fn free_port() -> u16 {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-    listener.local_addr().expect("its address").port()
-}
-
 fn received_mail(line: &Value) -> ReceivedMail {
     ReceivedMail {
         from: text(&line["sender"]),
