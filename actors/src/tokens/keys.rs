@@ -50,9 +50,6 @@ impl From<StorageError> for KeyError {
     }
 }
 
-/// Time in seconds by which a replica may have missed the rotation of a key.
-const REPLICA_LAG: u64 = 600;
-
 const SEALED_AS: &[u8] = b"signing key";
 
 /// Generates a signing key. Its private part is encrypted with the tenant's key.
@@ -222,7 +219,7 @@ impl Keys {
     /// True if the key `kid` remains valid until a verified token expires, as for every token that the server issues.
     /// A token that somebody made with a stolen key may expire later.
     pub fn is_valid_until_expiry(&self, token: &VerifiedToken, kid: &str, now: Timestamp) -> bool {
-        let latest = Timestamp(now.0.saturating_add((LONGEST_ACCESS_TTL - REPLICA_LAG) * 1000));
+        let latest = Timestamp(now.0.saturating_add(LONGEST_ACCESS_TTL * 1000));
         let key = self.verifying.iter().find(|key| key.kid == kid);
         key.is_some_and(|key| token.expires <= key.retires.unwrap_or(latest))
     }
