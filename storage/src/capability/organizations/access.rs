@@ -162,3 +162,11 @@ fn has_second_factor(
     let Some(id) = authentication.connection else { return Ok(false) };
     Ok(view.get::<Connection>((organization, id))?.is_some())
 }
+
+impl View<'_> {
+    /// True if a normalized address is in a verified domain of the organization. A member with such an address is a
+    /// managed member; every other member is a guest.
+    pub fn manages(&self, organization: OrganizationId, email: &str) -> Result<bool, StorageError> {
+        Ok(self.organization_by_address(email)?.is_some_and(|owner| owner.id == organization))
+    }
+}
