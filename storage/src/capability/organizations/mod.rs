@@ -1,6 +1,7 @@
 //! Organizations: the customers of a tenant's application, each with members, roles and rules.
 
 pub mod access;
+pub(crate) mod authors;
 mod invitations;
 mod lifecycle;
 mod member_changes;

@@ -19,6 +19,9 @@ use crate::timestamp::Timestamp;
 pub struct ScimToken {
     /// The organization whose members the directory provisions.
     pub organization: OrganizationId,
+    /// The member who issued the token, or who created the setup link that issued it. `None` if a server did; the
+    /// token then counts as an owner's.
+    pub author: Option<UserId>,
     /// True if groups may assign roles. The issuer of the token held the permissions of an administrator.
     pub assigns_roles: bool,
     /// Expiry of a token that was replaced.
@@ -147,7 +150,8 @@ impl Command for IssueToken {
         let administrator = [RoleId::System(SystemRole::Admin)];
         let none = Permissions::default();
         let assigns_roles = roles::can_grant(context, organization, administrator, &none)?;
-        let token = ScimToken { organization, assigns_roles, expires: None };
+        let author = organizations::authors::current(context)?;
+        let token = ScimToken { organization, author, assigns_roles, expires: None };
         context.put::<ScimToken>(self.token, &token)?;
         let replaced = present.map(|present| present.current).filter(|_| replaced_until.is_some());
         let created = context.now;

@@ -36,6 +36,8 @@ pub(crate) static SETUP_PERMISSIONS: [Permission; 3] = [
 pub struct SetupLink {
     /// The organization.
     pub organization: OrganizationId,
+    /// The member who created the link; `None` if a server did.
+    pub author: Option<UserId>,
     /// Hash of the token in the link.
     pub token: SecretHash,
     /// Time of expiry.
@@ -153,7 +155,8 @@ impl Command for CreateSetupLink {
         let email = self.mail.as_ref().map(|(email, _)| email.clone());
         let payload = SetupToken { organization, connection, email };
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;
-        let link = SetupLink { organization, token: self.token, expires };
+        let author = organizations::authors::current(context)?;
+        let link = SetupLink { organization, author, token: self.token, expires };
         context.put::<SetupLink>((organization, self.token), &link)?;
         if let Some((email, mail)) = self.mail {
             self.limit.take(context, &email)?;
