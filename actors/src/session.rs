@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::capability::organizations::access;
-use janua_storage::capability::sessions::{Expire, Session, activity_resolution};
-use janua_storage::capability::users::{Activity, Status, User};
+use janua_storage::capability::organizations::{OrganizationId, Timeouts, access};
+use janua_storage::capability::sessions::{Expire, Session};
+use janua_storage::capability::users::{Activity, RecordActivity, Status, User};
 use janua_storage::command::Rejection;
 use janua_storage::engine;
 use janua_storage::ids::{SessionId, UserId};
@@ -22,20 +22,16 @@ pub struct ActiveSession {
     pub user: User,
     /// The session.
     pub session: Session,
-    /// Milliseconds without activity after which the session ends.
-    pub idle_timeout: Option<u64>,
+    /// The only organization in which the session can act, if it is restricted.
+    pub restriction: Option<OrganizationId>,
+    timeouts: Timeouts,
 }
 
 impl ActiveSession {
-    /// True if the session has expired, or had no activity for too long.
-    fn has_ended(&self, now: Timestamp) -> bool {
-        self.session.expires <= now || self.session.is_idle(self.idle_timeout, now)
-    }
-
     /// True if the recorded activity is too old.
     fn needs_activity(&self, now: Timestamp) -> bool {
         let recorded = self.session.last_active.min(self.user.profile.last_active);
-        now.since(recorded) >= Duration::from_millis(activity_resolution(self.idle_timeout))
+        now.since(recorded) >= Duration::from_millis(self.timeouts.resolution())
     }
 }
 
@@ -52,12 +48,15 @@ impl TenantRef {
         let now = self.0.node.clock.now();
         let records = self.0.shard.read().await?;
         let mut active = self.load_session(&records, user, session)?;
-        if active.has_ended(now) {
+        if active.timeouts.has_ended(&active.session, now) {
             // Boxed to keep the future small, because this is rare.
             return Box::pin(self.expire_session(user, session)).await.map(Arc::new);
         }
-        if active.needs_activity(now) && self.record_activity(Activity { user, session, seen: now })
-        {
+        let activity = Activity { user, session, seen: now };
+        if !active.timeouts.newly_elapsed(&active.session, now).is_empty() {
+            return Box::pin(self.commit_activity(activity)).await.map(Arc::new);
+        }
+        if active.needs_activity(now) && self.record_activity(activity) {
             (active.session.last_active, active.user.profile.last_active) = (now, now);
         }
         Ok(Arc::new(active))
@@ -77,8 +76,18 @@ impl TenantRef {
         if user.status == Status::Suspended {
             return Err(Rejection::AccountSuspended.into());
         }
-        let idle_timeout = access::idle_timeout(&view, user.profile.id)?;
-        Ok(ActiveSession { user, session, idle_timeout })
+        let restriction = access::restriction(&view, session.user, session.connection)?;
+        let timeouts = Timeouts::of(&view, session.user)?;
+        Ok(ActiveSession { user, session, restriction, timeouts })
+    }
+
+    /// Writes the first activity after the timeout of an organization.
+    ///
+    /// Invariant: a timeout is committed before it is reported, so that no buffered activity revokes it.
+    async fn commit_activity(&self, activity: Activity) -> Result<ActiveSession, RequestError> {
+        let Activity { user, session, .. } = activity;
+        self.propose(&Context::system(), RecordActivity { activity: vec![activity] }).await?;
+        self.load_session(&self.0.shard.read().await?, user, session)
     }
 
     /// Sends the activity to the tenant's actor, which writes it in the background.

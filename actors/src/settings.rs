@@ -27,6 +27,25 @@ pub enum Registration {
     Closed,
 }
 
+/// Policy for organizations.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Organizations {
+    /// The parties that may create an organization.
+    pub creation: Creation,
+}
+
+/// The parties that may create an organization.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Creation {
+    /// Users and servers.
+    #[default]
+    Anyone,
+    /// Servers only.
+    Servers,
+}
+
 /// The complete settings of a tenant. Times are whole seconds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -41,6 +60,8 @@ pub struct Settings {
     pub registration: Registration,
     /// True if registration does not reveal that an address has an account.
     pub hide_existing_accounts: bool,
+    /// Policy for organizations.
+    pub organizations: Organizations,
     /// Lifetimes and signature algorithm of tokens.
     pub tokens: Tokens,
     /// Requirements for passwords.
@@ -199,6 +220,7 @@ impl Default for Settings {
             magic_link_signup: false,
             registration: Registration::Open,
             hide_existing_accounts: false,
+            organizations: Organizations::default(),
             tokens: Tokens {
                 access_ttl: 3600,
                 session_ttl: 7 * 24 * 3600,

@@ -8,14 +8,15 @@ use janua_storage::command::Rejection;
 use janua_storage::permission::Permission;
 
 use crate::caller::{Caller, Credential};
-use crate::endpoint::Access;
+use crate::endpoint::{Access, Endpoint};
 use crate::error::{Code, Error};
 use crate::headers;
 use crate::request_head::RequestHead;
 use crate::router::Parameters;
 
 /// Checks the caller against the access level that the endpoint declares.
-pub fn check(access: Access, caller: &Caller) -> Result<(), Error> {
+pub fn check(endpoint: &Endpoint, caller: &Caller) -> Result<(), Error> {
+    let access = endpoint.access;
     match (access, &caller.credential) {
         (Access::Service | Access::Public, _) => Ok(()),
         (Access::Operator, Credential::Operator) => Ok(()),
@@ -24,7 +25,13 @@ pub fn check(access: Access, caller: &Caller) -> Result<(), Error> {
             Code::AuthenticationRequired,
             "Send the operator token as Authorization: Bearer jop_…",
         )),
-        (_, Credential::Session(_)) if access.allows_sessions() => Ok(()),
+        (_, Credential::Session(session)) if access.allows_sessions() => {
+            // The selection of an organization compares it with the restriction.
+            let is_admitted = session.active.restriction.is_none()
+                || endpoint.allows_restricted_session
+                || access.selects_organization();
+            if is_admitted { Ok(()) } else { Err(Rejection::RestrictedSession.into()) }
+        }
         (Access::Scim(_), Credential::Directory(_)) => Ok(()),
         _ => match access.tenant_permission() {
             Some(permission) => check_permission(access, permission, caller),

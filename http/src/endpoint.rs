@@ -22,7 +22,7 @@ use utoipa::openapi::{RefOr, Schema};
 
 pub use self::policy::{Access, Limit};
 use crate::call::Call;
-use crate::error::{Code, Error};
+use crate::error::{Code, Error, IN_ORGANIZATION};
 use crate::input::{Input, Schemas};
 use crate::observe::RouteMetrics;
 use crate::output::{Output, Response};
@@ -70,6 +70,8 @@ pub struct Endpoint {
     pub consumes_token: bool,
     /// True if the operation is idempotent, so that it needs no idempotency record.
     pub idempotent: bool,
+    /// True if a restricted session may call the endpoint although it selects no organization.
+    pub allows_restricted_session: bool,
     /// True if a secret in the body identifies the tenant.
     pub tenant_from_body: bool,
     /// The media types of the body.
@@ -185,6 +187,7 @@ impl Endpoint {
             takes_body: I::TAKES_BODY,
             consumes_token: false,
             idempotent: false,
+            allows_restricted_session: false,
             tenant_from_body: false,
             media_types: I::MEDIA_TYPES,
             takes_lines: I::TAKES_LINES,
@@ -216,6 +219,12 @@ impl Endpoint {
     /// Marks the operation as idempotent, regardless of its method.
     pub fn idempotent(mut self) -> Self {
         self.idempotent = true;
+        self
+    }
+
+    /// Admits the session of a guest that is restricted to one organization. The handler reveals nothing about others.
+    pub fn allows_restricted_session(mut self) -> Self {
+        self.allows_restricted_session = true;
         self
     }
 
@@ -275,6 +284,7 @@ impl Endpoint {
                 Code::SessionExpired,
                 Code::SessionRevoked,
                 Code::AccountSuspended,
+                Code::InsufficientPermissions,
             ]),
             Access::Operator => codes.extend([
                 Code::AuthenticationRequired,
@@ -296,12 +306,7 @@ impl Endpoint {
             ]),
         }
         if self.access.selects_organization() {
-            codes.extend([
-                Code::OrganizationNotFound,
-                Code::IpNotAllowed,
-                Code::SsoRequired,
-                Code::MfaRequired,
-            ]);
+            codes.extend(IN_ORGANIZATION);
         }
         codes.extend(&self.errors);
         codes.sort_unstable_by_key(|code| (code.status(), code.as_str()));

@@ -15,7 +15,9 @@ use http::header::{ALLOW, CONNECTION, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICAT
 pub use janua_actors::error::{Detail, Problem};
 use serde::Serialize;
 
-pub use self::catalogue::{Code, NEW_PASSWORD, REAUTHENTICATION};
+pub use self::catalogue::{
+    Code, IN_ORGANIZATION, NEW_PASSWORD, REAUTHENTICATION, RESTRICTED_SESSION,
+};
 pub(crate) use self::code::Sample;
 use crate::forwarding::RetryReason;
 use crate::limits::RateLimitStatus;

@@ -222,7 +222,7 @@ async fn handle<'a, B: Stream>(
     let caller = resolved?;
     context.tenant = caller.tenant.clone();
     context.credentials.operator |= matches!(caller.credential, Credential::Operator);
-    access::check(endpoint.access, &caller)?;
+    access::check(endpoint, &caller)?;
 
     let selected =
         access::select_organization(endpoint.access, request, client, &parameters, &caller).await;

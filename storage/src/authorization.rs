@@ -9,10 +9,9 @@ use std::net::IpAddr;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::api_keys::ApiKey;
-use crate::capability::organizations::access::{self, Authentication};
-use crate::capability::organizations::{self, OrganizationId};
+use crate::capability::organizations::{self, OrganizationId, access};
 use crate::capability::scim::ScimToken;
-use crate::capability::sessions::{self, Session};
+use crate::capability::sessions;
 use crate::capability::single_sign_on::{SETUP_PERMISSIONS, require_setup_link};
 use crate::command::{ApplyError, Rejection};
 use crate::error::StorageError;
@@ -86,6 +85,23 @@ impl Principal {
         }
     }
 
+    /// True for a party that the tenant trusts: a secret key within its scopes, the operator, or the cluster itself.
+    pub fn is_server(&self) -> bool {
+        matches!(self, Self::ApiKey { .. } | Self::Operator | Self::System)
+    }
+
+    /// Rejects a secret key whose scopes do not cover an effect of its request.
+    pub(crate) fn require_scope(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        scope: &Permission,
+    ) -> Result<(), ApplyError> {
+        if self.is_server() && !self.permissions(context)?.covers(scope) {
+            return Err(Rejection::MissingPermission(scope.clone()).into());
+        }
+        Ok(())
+    }
+
     /// The permissions that the principal holds now.
     pub(crate) fn permissions(
         &self,
@@ -112,17 +128,42 @@ impl Authorization {
         now: Timestamp,
         address: Option<IpAddr>,
     ) -> Result<(), ApplyError> {
+        self.check_with(view, now, |context| {
+            context.address = address;
+            self.verify(context)?;
+            self.require_within_restriction(context)
+        })
+    }
+
+    /// Runs a check of `apply` on the present records.
+    pub(crate) fn check_with(
+        &self,
+        view: &View<'_>,
+        now: Timestamp,
+        check: impl FnOnce(&mut ApplyContext<'_, '_>) -> Result<(), ApplyError>,
+    ) -> Result<(), ApplyError> {
         let mut transaction = Transaction::new(view.records);
-        self.verify(&ApplyContext::new(&mut transaction, view.tenant, now, self), address)
+        check(&mut ApplyContext::new(&mut transaction, view.tenant, now, self))
+    }
+
+    /// Rejects a restricted session that acts outside its organization.
+    pub(crate) fn require_within_restriction(
+        &self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<(), ApplyError> {
+        // In an organization, `verify` has compared it with the restriction.
+        if self.organization.is_none() && matches!(self.principal, Principal::User { .. }) {
+            let session = context.session()?;
+            if access::restriction(&context.view(), session.user, session.connection)?.is_some() {
+                return Err(Rejection::RestrictedSession.into());
+            }
+        }
+        Ok(())
     }
 
     /// Rejects a proposal whose credential has ended or has lost the permission, and one that the organization does not
-    /// accept. `address` is that of the client.
-    pub(crate) fn verify(
-        &self,
-        context: &ApplyContext<'_, '_>,
-        address: Option<IpAddr>,
-    ) -> Result<(), ApplyError> {
+    /// accept.
+    pub(crate) fn verify(&self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         match self.principal {
             Principal::User { user, session } => sessions::require_live(context, user, session)?,
             Principal::ApiKey { key, secret } => ApiKey::require_live(context, key, &secret)?,
@@ -132,14 +173,10 @@ impl Authorization {
             Principal::SetupLink(token) => require_setup_link(context, token, self)?,
             Principal::Anonymous | Principal::Operator | Principal::System => {}
         }
-        if let (Some(organization), Principal::User { user, session }) =
-            (self.organization, self.principal)
-        {
-            let session = context.get::<Session>((user, session))?;
-            let session = session.ok_or(Rejection::SessionRevoked)?;
-            let (view, authentication) = (context.view(), Authentication::from(&session));
-            let permission = self.permission.as_ref();
-            access::authorize(&view, organization, authentication, address, permission)?;
+        if let (Some(organization), Principal::User { .. }) = (self.organization, self.principal) {
+            let session = context.session()?;
+            let request = context.request_of(&session);
+            access::authorize(&context.view(), organization, request, self.permission.as_ref())?;
             return Ok(());
         }
         if let Some(organization) = self.organization {

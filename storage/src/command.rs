@@ -26,6 +26,9 @@ pub trait Command: Serialize + DeserializeOwned {
     /// The data version that introduced the command.
     const SINCE: u16 = OLDEST;
 
+    /// True if a restricted session may propose the command outside its organization.
+    const ALLOWS_RESTRICTED_SESSION: bool = false;
+
     /// The result of an accepted command.
     type Reply: Reply;
 
@@ -244,6 +247,24 @@ pub enum Rejection {
     DomainTaken,
     /// The identity provider of an organization has sent no verified address of the organization's domains.
     AddressNotManaged,
+    /// A directory has sent an address outside the verified domains of its organization.
+    UnverifiedDomain,
+    /// The tenant accepts no new accounts.
+    RegistrationClosed,
+    /// The action needs an owner of the organization, or a server.
+    OwnerRequired,
+    /// The action needs a server.
+    ServerRequired,
+    /// The session comes from the connection of an organization that does not manage the user, and acts only there.
+    RestrictedSession,
+    /// The session of a guest had no activity for longer than the organization allows.
+    SessionTimedOut,
+    /// A directory would delete an owner.
+    OwnerNotDeletable,
+    /// A managed member whom a directory has provisioned would leave.
+    ProvisionedMember,
+    /// A user who is no member would link a connection of the organization.
+    MembershipRequired,
 }
 
 impl Rejection {

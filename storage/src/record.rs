@@ -172,6 +172,15 @@ macro_rules! numbers {
 
 numbers! { u8 u32 u64 }
 
+impl<T: KeyPart> KeyPart for Option<T> {
+    fn append(&self, key: &mut Vec<u8>) {
+        self.is_some().append(key);
+        if let Some(part) = self {
+            part.append(key);
+        }
+    }
+}
+
 impl<A: KeyPart, B: KeyPart> KeyPart for (A, B) {
     fn append(&self, key: &mut Vec<u8>) {
         self.0.append(key);

@@ -220,7 +220,16 @@ async fn of_domains() -> Vec<(u16, String)> {
     let rival = Customer { domain: acme.domain, ..Customer::create(&node, "rival").await };
     let added = rival.add_domain().await;
     dns.publish(&added.text_of("txtName"), &added.text_of("txtValue"));
-    vec![not_verified, met(rival.verify_domain().await)]
+    let employee = node.api.registration("bob@acme.example", PASSWORD).await.expect_ok(201);
+    let session = Session::of(&node.api, employee.data());
+    let user = session.me().await.text_of("id");
+    let add = node.server(Method::POST, &format!("/organizations/{}/members", acme.id));
+    answer(add.json(&json!({ "userId": user }))).await.expect_ok(201);
+    let (path, resource) =
+        (format!("/scim/v2/Users/{user}"), json!({ "userName": "bob@acme.example" }));
+    assert_eq!(node.server_within(&acme.id, Method::PUT, &path, resource).await.status, 200);
+    let leave = session.post(&format!("/organizations/{}/leave", acme.id), json!({})).await;
+    vec![not_verified, met(rival.verify_domain().await), met(leave)]
 }
 
 async fn open_callback(node: &Node, issuer: &Issuer, page: &str, claims: Value) -> Response {

@@ -49,6 +49,12 @@ impl Node {
         answer(request.json(&body)).await.expect_ok(201);
     }
 
+    /// Verifies a domain of an organization by the secret key.
+    pub async fn verifies_domain(&self, organization: &str, domain: &str) {
+        let request = self.server(Method::POST, &format!("/organizations/{organization}/domains"));
+        answer(request.json(&json!({ "domain": domain, "verified": true }))).await.expect_ok(201);
+    }
+
     /// Sends a request with the secret key that names its organization in a header.
     pub async fn server_within(
         &self,

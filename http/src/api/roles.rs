@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 use super::organizations::Member;
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use crate::error::{Code, Error};
+use crate::error::{Code, Error, IN_ORGANIZATION};
 use crate::input::{Empty, Json};
 use crate::openapi::Tag;
 use crate::output::{Created, Data, Done};
@@ -54,25 +54,16 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(
                 "List all permissions: those of every tenant, and those that the tenant defines",
             )
-            .errors(&[
-                Code::OrganizationNotFound,
-                Code::IpNotAllowed,
-                Code::SsoRequired,
-                Code::MfaRequired,
-            ]),
+            .allows_restricted_session()
+            .errors(IN_ORGANIZATION),
         post("/permissions", Access::Permission(WRITE_ROLES), Limit::Api, define)
             .describes("Define a permission of the tenant's application")
             .errors(&[Code::PermissionAlreadyExists]),
         post("/users/{userId}/permissions/check", CHECK, Limit::Api, check)
             .describes("Check permissions of the current user, or of another one with `users:read`")
             .idempotent()
-            .errors(&[
-                Code::OrganizationNotFound,
-                Code::InsufficientPermissions,
-                Code::IpNotAllowed,
-                Code::SsoRequired,
-                Code::MfaRequired,
-            ]),
+            .allows_restricted_session()
+            .errors(IN_ORGANIZATION),
     ]
 }
 

@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
-use crate::error::{Code, Detail, Error};
+use crate::error::{Code, Detail, Error, RESTRICTED_SESSION};
 use crate::input::{Empty, Json, OptionalJson};
 use crate::openapi::Tag;
 use crate::output::{Data, Done};
@@ -40,7 +40,8 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::SessionExpired,
                 Code::AccountSuspended,
                 Code::SsoRequired,
-            ]),
+            ])
+            .errors(RESTRICTED_SESSION),
         post("/auth/logout", Access::Public, Limit::Api, log_out)
             .describes("End the session of a refresh token or of the access token")
             .tenant_from_body()

@@ -76,6 +76,7 @@ fn bounds(at: &str) -> (u64, u64) {
 fn values(at: &str) -> Option<Vec<Value>> {
     match at {
         "registration" => Some(["open", "invite", "closed"].map(Value::from).into()),
+        "organizations.creation" => Some(["anyone", "servers"].map(Value::from).into()),
         "tokens.signingAlgorithm" => {
             Some(["ES256", "EdDSA", "RS256", "HS256"].map(Value::from).into())
         }

@@ -64,7 +64,8 @@ catalogue! {
         .rejects_token();
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions(InsufficientPermissions, SecretReplaced, ExceedsOwnKey,
-        MissingPermission, InvitedAddressDiffers) = row(S::FORBIDDEN, "insufficient_permissions",
+        MissingPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, ServerRequired,
+        RestrictedSession, MembershipRequired) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
     /// The session has no second factor, and the action requires one.
     MfaRequired(MfaRequired) = row(S::FORBIDDEN, "mfa_required",
@@ -88,9 +89,12 @@ catalogue! {
     TenantMismatch() = row(S::FORBIDDEN, "tenant_mismatch",
         "API key, access token and X-Tenant-ID must name the same tenant");
     /// The last login of the session is too old for the action.
-    ReauthenticationRequired(ReauthenticationRequired) = row(
+    ReauthenticationRequired(ReauthenticationRequired, SessionTimedOut) = row(
         S::FORBIDDEN, "reauthentication_required",
-        "This action requires a recent login; send the password, or sign in again");
+        "This action requires a recent login; send the password, or sign in again")
+        .form(None,
+            "Sign in again to continue.",
+            "Vuelve a iniciar sesión para continuar.");
     /// An administrator has suspended the account.
     AccountSuspended(AccountSuspended) = row(S::FORBIDDEN, "account_suspended",
         "The account is suspended; ask an administrator")
@@ -125,11 +129,17 @@ catalogue! {
             "Somebody with this address is a member already.",
             "Alguien con esta dirección ya es miembro.");
     /// The organization would have no owner.
-    LastOwner(LastOwner) = row(S::CONFLICT, "last_owner",
+    LastOwner(LastOwner, OwnerNotDeletable) = row(S::CONFLICT, "last_owner",
         "The organization needs an owner; make another member the owner first")
         .form(None,
             "The organization needs an owner. Make another member the owner first.",
             "La organización necesita un propietario. Haz propietario a otro miembro primero.");
+    /// The directory of the organization manages the membership.
+    MemberProvisioned(ProvisionedMember) = row(S::CONFLICT, "member_provisioned",
+        "The directory of the organization manages your membership; ask its administrator")
+        .form(None,
+            "Your organization manages your membership. Ask its administrator to remove you.",
+            "Tu organización gestiona tu pertenencia. Pide a quien la administra que te dé de baja.");
     /// Another organization has proven the domain.
     DomainTaken(DomainTaken) = row(S::CONFLICT, "domain_taken",
         "Another organization has verified the domain; remove it there first")
@@ -164,7 +174,7 @@ catalogue! {
     UnsupportedMediaType() = row(S::UNSUPPORTED_MEDIA_TYPE, "unsupported_media_type",
         "Send the body as Content-Type: application/json");
     /// The organization does not accept e-mail addresses of the domain.
-    EmailDomainNotAllowed(DomainNotAllowed, AddressNotManaged) = row(S::UNPROCESSABLE_ENTITY, "email_domain_not_allowed",
+    EmailDomainNotAllowed(DomainNotAllowed, AddressNotManaged, UnverifiedDomain) = row(S::UNPROCESSABLE_ENTITY, "email_domain_not_allowed",
         "The organization does not accept e-mail addresses of this domain; see its allowedDomains")
         .form(Some("email"),
             "The organization does not accept addresses of this domain.",
@@ -227,6 +237,28 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::InvitedAddressDiffers => {
             "The invitation is for another e-mail address; sign in with that one"
         }
+        Rejection::UnverifiedDomain => {
+            "The address is in no verified domain of the organization; verify the domain, or invite the person"
+        }
+        Rejection::RegistrationClosed => {
+            "The tenant accepts no new accounts; see its setting registration"
+        }
+        Rejection::OwnerRequired => "Only an owner of the organization or a server may do this",
+        Rejection::ServerRequired => {
+            "Only a server may do this; send a secret key as X-API-Key, and no access token"
+        }
+        Rejection::RestrictedSession => {
+            "This session comes from the identity provider of one organization and acts only there; sign in another way"
+        }
+        Rejection::MembershipRequired => {
+            "Only members can link the identity provider of an organization; ask for an invitation"
+        }
+        Rejection::SessionTimedOut => {
+            "The session was inactive for longer than the organization allows; sign in again"
+        }
+        Rejection::OwnerNotDeletable => {
+            "A directory cannot delete an owner; deactivate the user, or change the role first"
+        }
         _ => return None,
     };
     Some(message.into())
@@ -238,3 +270,20 @@ pub const NEW_PASSWORD: &[Code] = &[Code::WeakPassword, Code::PasswordBreached];
 /// Codes of endpoints that require the password, or a recent login without one.
 pub const REAUTHENTICATION: &[Code] =
     &[Code::InvalidCredentials, Code::AccountLocked, Code::ReauthenticationRequired];
+
+/// Codes of endpoints at which a member acts in an organization.
+pub const IN_ORGANIZATION: &[Code] = &[
+    Code::OrganizationNotFound,
+    Code::IpNotAllowed,
+    Code::SsoRequired,
+    Code::MfaRequired,
+    Code::ReauthenticationRequired,
+];
+
+/// Codes of endpoints that issue tokens, and therefore apply the rules of an organization to a restricted session.
+pub const RESTRICTED_SESSION: &[Code] = &[
+    Code::InsufficientPermissions,
+    Code::AccountSuspended,
+    Code::IpNotAllowed,
+    Code::ReauthenticationRequired,
+];

@@ -35,6 +35,13 @@ impl From<Rejection> for Error {
     }
 }
 
+impl Error {
+    /// True if the error reports a rejection that shares its code with others.
+    pub(crate) fn is(&self, rejection: &Rejection) -> bool {
+        own_message(rejection).is_some_and(|message| message == self.0.message)
+    }
+}
+
 impl From<RequestError> for Error {
     fn from(error: RequestError) -> Self {
         let unavailable = || Self::from(Code::ServiceUnavailable).after(ONE_SECOND);

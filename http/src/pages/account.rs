@@ -11,6 +11,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::error::RequestError;
+use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::capability::sessions::Session;
 use janua_storage::page::PageRequest;
 use janua_storage::timestamp::Timestamp;
@@ -39,9 +40,11 @@ pub fn endpoints() -> Vec<Endpoint> {
         get("/ui", Access::Service, Limit::Free, redirect)
             .describes("Hosted page: redirect to the account page"),
         super::page(get(PATH, Access::Session, Limit::Api, show))
-            .describes("Hosted page: the account and its sessions"),
+            .describes("Hosted page: the account and its sessions")
+            .allows_restricted_session(),
         super::page(post(PATH, Access::Session, Limit::Api, act))
             .describes("Hosted page: sign out, here or elsewhere")
+            .allows_restricted_session()
             .errors(&[Code::InsufficientPermissions, Code::ResourceNotFound]),
     ];
     endpoints.extend(profile::endpoints());
@@ -61,6 +64,14 @@ struct Account<'a> {
     /// Links to the pages of the account.
     links: Vec<Link>,
     sessions: Vec<SessionRow>,
+}
+
+#[derive(Template)]
+#[template(path = "restricted_account.html")]
+struct RestrictedAccount<'a> {
+    page: &'a Frame,
+    /// Address of the page of the session's organization.
+    organization: String,
 }
 
 /// A session on the account page.
@@ -94,6 +105,9 @@ async fn redirect(call: Call, _: Empty) -> Result<Redirect, Error> {
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
     let caller = call.session()?;
+    if let Some(organization) = caller.active.restriction {
+        return show_restricted(&page, organization);
+    }
     let sessions = caller.tenant.sessions(caller.user(), &PageRequest::all()).await?;
     let t = page.frame.t;
     let mut sessions: Vec<_> = sessions
@@ -131,6 +145,13 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     page.show(StatusCode::OK, &account)
 }
 
+/// Explains that the session has no access to the account.
+fn show_restricted(page: &Page, organization: OrganizationId) -> Result<Raw, Error> {
+    let query = format!("organization={organization}");
+    let organization = page.frame.flow.with(super::organizations::members::PATH, &query);
+    page.show(StatusCode::FORBIDDEN, &RestrictedAccount { page: &page.frame, organization })
+}
+
 async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
     let (caller, context) = (call.session()?, call.context());
@@ -143,7 +164,7 @@ async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
             caller.tenant.revoke_other_sessions(&context, caller).await?;
         }
         _ => {
-            caller.tenant.revoke_session(&context, caller, caller.session()).await?;
+            caller.tenant.log_out_caller(&context, caller).await?;
             let mut response = page.go_to("/ui/done/signed-out")?;
             Cookie::Session.clear(&call.app, &mut response);
             return Ok(Raw(response));

@@ -2,6 +2,7 @@
 
 use http::StatusCode;
 use http::header::{ACCEPT, ALLOW, RETRY_AFTER};
+use janua_storage::command::Rejection;
 
 use super::PREFIX;
 use super::form_errors;
@@ -73,6 +74,7 @@ impl ErrorPage {
             }
             Code::ServiceUnavailable => t.unavailable.into(),
             Code::InternalError => t.broken.into(),
+            _ if error.is(&Rejection::RestrictedSession) => t.restricted_lead.into(),
             Code::InsufficientPermissions => t.stale_form.into(),
             Code::AccountSuspended => t.not_allowed.into(),
             _ => form_errors::text(error, &frame).unwrap_or_else(|| t.bad_request.into()),

@@ -222,18 +222,17 @@ async fn render(
     form: &InvitationForm,
 ) -> Result<Raw, Error> {
     let (frame, t) = (&page.frame, page.frame.t);
-    let ReceivedInvitation { invitation, organization, role, has_account } = received;
+    let ReceivedInvitation { invitation, organization, role, has_account, requires_sso } = received;
     let session = page.session(call).await?;
     let current = session.as_ref().map(|caller| &caller.active.user.profile.email);
     let accepts = current == Some(&invitation.email);
-    let registers =
-        !has_account && frame.registration_is_open && !organization.settings.sso_required;
+    let registers = !has_account && frame.registration_is_open && !requires_sso;
     let hint = match current {
         _ if accepts => String::new(),
         Some(current) => fill(t.invitation_other_account, "email", current),
         None if *has_account => t.invitation_has_account.into(),
         None if registers => t.invitation_register_lead.into(),
-        None if organization.settings.sso_required => t.invitation_sso.into(),
+        None if *requires_sso => t.invitation_sso.into(),
         None => frame.branded(t.closed_lead),
     };
     let lead = fill(t.invitation_lead, "role", role_title(t, invitation.role, role));

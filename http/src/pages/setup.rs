@@ -198,7 +198,7 @@ async fn change(
     let owner = &page.owner;
     match form.action.as_str() {
         "add-domain" => {
-            owner.add_domain(context, without_scheme(&form.domain)).await?;
+            owner.add_domain(context, without_scheme(&form.domain), false).await?;
         }
         "verify-domain" => {
             owner.verify_domain(context, &form.domain).await?;

@@ -44,6 +44,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             ]),
         super::page(post(CONTINUE, Access::Session, Limit::Api, go_on))
             .describes("Hosted page: go on to the application with the session of this browser")
+            .allows_restricted_session()
             .errors(&[Code::InsufficientPermissions]),
     ]
 }

@@ -102,6 +102,8 @@ pub struct CommandType {
     pub name: &'static str,
     /// The data version that introduced it.
     pub since: u16,
+    /// True if a restricted session may propose it outside its organization.
+    pub(crate) allows_restricted_session: bool,
     apply: fn(&mut ApplyContext<'_, '_>, &[u8]) -> Result<EncodedReply, ApplyError>,
     #[cfg(test)]
     pub(crate) format: golden::CommandFormat,
@@ -121,6 +123,7 @@ impl CommandType {
         Self {
             name: C::NAME,
             since: C::SINCE,
+            allows_restricted_session: C::ALLOWS_RESTRICTED_SESSION,
             apply: apply::<C>,
             #[cfg(test)]
             format: golden::CommandFormat::of::<C>(),

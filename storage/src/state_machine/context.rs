@@ -1,10 +1,13 @@
 //! Access to the records for the command that is being applied.
 
+use std::net::IpAddr;
 use std::ops::ControlFlow;
 
 use crate::authorization::{Authorization, Principal};
 use crate::capability::audit;
+use crate::capability::organizations::access::SessionRequest;
 use crate::capability::organizations::{Organization, OrganizationId};
+use crate::capability::sessions::Session;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
 use crate::effect::Effect;
@@ -28,6 +31,8 @@ pub struct ApplyContext<'c, 't> {
     pub(crate) now: Timestamp,
     /// The party that acts.
     pub(crate) principal: Principal,
+    /// IP address of the client.
+    pub(crate) address: Option<IpAddr>,
     /// The organization in which the party acts.
     organization: Option<OrganizationId>,
     /// Events of the command, each with its tenant.
@@ -42,7 +47,15 @@ impl<'c, 't> ApplyContext<'c, 't> {
         authorization: &Authorization,
     ) -> Self {
         let Authorization { principal, organization, .. } = *authorization;
-        Self { transaction, tenant, now, principal, organization, events: Vec::new() }
+        Self {
+            transaction,
+            tenant,
+            now,
+            principal,
+            address: None,
+            organization,
+            events: Vec::new(),
+        }
     }
 
     /// The records of the tenant, with the changes of this command.
@@ -92,6 +105,16 @@ impl<'c, 't> ApplyContext<'c, 't> {
             Principal::User { user, session } => Ok((user, session)),
             _ => Err(Rejection::AuthenticationRequired),
         }
+    }
+
+    /// The record of the current user's session.
+    pub(crate) fn session(&self) -> Result<Session, ApplyError> {
+        Ok(self.get::<Session>(self.user_session()?)?.ok_or(Rejection::SessionRevoked)?)
+    }
+
+    /// The current request, as one of this session.
+    pub(crate) fn request_of<'s>(&self, session: &'s Session) -> SessionRequest<'s> {
+        SessionRequest { session, address: self.address, now: self.now }
     }
 
     /// Id of the organization in which the party acts, if there is one.

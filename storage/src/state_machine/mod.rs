@@ -60,9 +60,13 @@ fn run(
     origin: &Origin,
     command: &EncodedCommand,
 ) -> Result<capability::EncodedReply, ApplyError> {
-    let address = origin.ip_address.as_deref().and_then(|address| address.parse().ok());
-    authorization.verify(context, address)?;
-    capability::command(&command.name)?.apply(context, &command.content)
+    context.address = origin.ip_address.as_deref().and_then(|address| address.parse().ok());
+    authorization.verify(context)?;
+    let command_type = capability::command(&command.name)?;
+    if !command_type.allows_restricted_session {
+        authorization.require_within_restriction(context)?;
+    }
+    command_type.apply(context, &command.content)
 }
 
 /// The time at which a proposal is applied.

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use janua_tests::Node;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
+use janua_tests::{Node, Session};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -39,6 +39,9 @@ async fn members_need_a_second_factor_where_it_is_required() {
     let path = format!("/organizations/{organization}");
     alice.session.sets_rules(&organization, json!({ "mfaRequired": true })).await.expect_ok(200);
     alice.session.get(&path).await.expect_error(403, "mfa_required");
+    let check = json!({ "permissions": ["content:read"] });
+    let own = alice.session.post(&format!("/users/{}/permissions/check", alice.id), check).await;
+    own.expect_error(403, "mfa_required");
     alice.session.refresh_tokens().await.me().await.expect_ok(200);
     let mut app = alice.enrol_app().await;
     let session = alice.log_in_with(&mut app).await;
@@ -50,6 +53,7 @@ async fn single_sign_on_replaces_passwords() {
     let node = Node::start().await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
     let organization = alice.session.creates_organization("Acme").await;
+    node.verifies_domain(&organization, "example.com").await;
     node.adds_member(&organization, &bob, "member").await;
     let token = node.invites(&organization, "carol@example.com", "member").await;
     alice.session.sets_rules(&organization, json!({ "ssoRequired": true })).await.expect_ok(200);
@@ -125,13 +129,18 @@ async fn null_restores_the_default_of_a_setting() {
 }
 
 #[tokio::test]
-async fn a_session_ends_without_activity() {
+async fn inactivity_ends_the_session_of_a_managed_member_and_the_access_of_a_guest() {
     let node = Node::start().await;
-    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
-    let organization = alice.session.creates_organization("Acme").await;
+    let alice = node.register("alice").await;
+    let registered = node.api.registration("bob@elsewhere.example", PASSWORD).await.expect_ok(201);
+    let guest = Session::of(&node.api, registered.data());
+    let organization = guest.creates_organization("Acme").await;
+    let path = format!("/organizations/{organization}");
+    node.verifies_domain(&organization, "example.com").await;
+    node.adds_member(&organization, &alice, "member").await;
     let idle = alice.log_in().await;
-    alice.session.sets_rules(&organization, json!({ "sessionTimeout": 1 })).await.expect_ok(200);
-    // A request in the idle session would be an activity, so the test waits for the duration that it has set.
+    guest.sets_rules(&organization, json!({ "sessionTimeout": 1 })).await.expect_ok(200);
+    // A request in an idle session would be an activity, so the test waits for the duration that it has set.
     for _ in 0..8 {
         tokio::time::sleep(Duration::from_millis(500)).await;
         alice.session.me().await.expect_ok(200);
@@ -139,5 +148,21 @@ async fn a_session_ends_without_activity() {
     idle.me().await.expect_error(401, "session_expired");
     idle.refresh().await.expect_error(401, "session_expired");
     alice.session.expect_active().await;
-    bob.session.expect_active().await;
+    guest.expect_active().await;
+    guest.get(&path).await.expect_error(403, "reauthentication_required");
+    let guest = guest.refresh_tokens().await;
+    guest.get(&path).await.expect_error(403, "reauthentication_required");
+    let login = node.api.login("bob@elsewhere.example", PASSWORD).await.expect_ok(200);
+    Session::of(&node.api, login.data()).get(&path).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_tenant_can_reserve_the_creation_of_organizations_for_servers() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    node.configure(json!({ "organizations": { "creation": "servers" } })).await;
+    let body = json!({ "name": "Acme" });
+    let rejected = alice.session.post("/organizations", body.clone()).await;
+    rejected.expect_error(403, "insufficient_permissions");
+    answer(node.server(Method::POST, "/organizations").json(&body)).await.expect_ok(201);
 }

@@ -1,6 +1,7 @@
 //! SCIM: users and groups of a directory.
 
 mod entra;
+mod guests;
 mod okta;
 mod peers;
 mod protocol;
@@ -32,8 +33,15 @@ struct Acme {
 }
 
 impl Acme {
-    /// Creates an organization whose owner has issued a token.
+    /// Creates an organization with the domain `example.com`, whose owner has issued a token.
     async fn new(node: &Node, owner: &str) -> Self {
+        let acme = Self::without_domain(node, owner).await;
+        node.verifies_domain(&acme.id, "example.com").await;
+        acme
+    }
+
+    /// Creates an organization that has only guests.
+    async fn without_domain(node: &Node, owner: &str) -> Self {
         let owner = node.register(owner).await;
         let body = json!({ "name": format!("Acme of {}", owner.email) });
         let id = owner.session.post("/organizations", body).await.expect_ok(201).text_of("id");

@@ -52,14 +52,14 @@ async fn a_directory_has_its_own_rate_limit() {
     }
     let rejected = acme.directory.get("/Users").await.expect_scim_error(429, "");
     assert!(rejected.header("retry-after").parse::<u32>().expect("seconds") > 0);
-    let other = Acme::new(&node, "bob").await;
+    let other = Acme::without_domain(&node, "bob").await;
     other.directory.get("/Users").await.expect_status(200);
 }
 
 #[tokio::test]
 async fn a_directory_sees_only_the_members_of_its_organization() {
     let node = Node::start().await;
-    let (acme, other) = (Acme::new(&node, "alice").await, Acme::new(&node, "bob").await);
+    let (acme, other) = (Acme::new(&node, "alice").await, Acme::without_domain(&node, "bob").await);
     let carol = acme.directory.create_user("carol").await;
     let group = acme.directory.create_group("Developers", &[&carol]).await;
     for path in [&carol, &group, &format!("/Users/{}", acme.owner.id)] {
@@ -71,7 +71,7 @@ async fn a_directory_sees_only_the_members_of_its_organization() {
     other.directory.patch(&carol, weak).await.expect_scim_error(404, "");
     assert_eq!(other.directory.find("/Users", "userName pr").await, ["bob@example.com"]);
     let taken = other.directory.post("/Users", new_user("carol")).await;
-    taken.expect_scim_error(409, "uniqueness");
+    taken.expect_scim_error(400, "invalidValue");
 }
 
 #[tokio::test]

@@ -33,9 +33,9 @@ async fn a_suspended_user_has_no_session_when_the_response_arrives() {
 }
 
 #[tokio::test]
-async fn a_member_with_another_organization_is_suspended_in_one() {
+async fn a_guest_is_suspended_in_one_organization() {
     let node = Node::start().await;
-    let acme = Acme::new(&node, "alice").await;
+    let acme = Acme::without_domain(&node, "alice").await;
     let bob = node.register("bob").await;
     bob.session.creates_organization("Bolt").await;
     node.adds_member(&acme.id, &bob, "member").await;

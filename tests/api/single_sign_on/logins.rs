@@ -125,6 +125,7 @@ async fn members_of_an_organization_that_requires_it_sign_in_in_no_other_way() {
     let body = json!({ "userId": member.id });
     let path = format!("/organizations/{}/members", acme.id);
     answer(node.server(Method::POST, &path).json(&body)).await.expect_ok(201);
+    node.verifies_domain(&acme.id, "example.com").await;
     acme.configure(json!({ "ssoRequired": true })).await;
     member.guess(PASSWORD).await.expect_error(403, "sso_required");
     let entered = sign_in(&node, &issuer, &connection, &acme.employee("alice")).await;

@@ -2,6 +2,7 @@
 
 mod administration;
 mod certified_issuers;
+mod guests;
 mod logins;
 
 use janua_tests::browser::{location, parameter};

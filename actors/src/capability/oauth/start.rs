@@ -93,6 +93,7 @@ impl TenantRef {
         let provider = self.enabled_provider(provider).await?;
         let context = &context.by(caller);
         let departing = async {
+            self.require_linkable(&provider.name, caller.user()).await?;
             let permit = self.require_recent_login(context, caller, password).await?;
             let purpose = Purpose::Link { user: caller.user(), session: caller.session() };
             Ok(self.prepare_flow(&provider, start, purpose).await?.with_permit(permit))

@@ -57,6 +57,8 @@ pub struct ReceivedInvitation {
     pub role: String,
     /// True if the invited address has an account.
     pub has_account: bool,
+    /// True if the organization manages the address and accepts no other login than single sign-on.
+    pub requires_sso: bool,
 }
 
 /// A person who registers by an invitation.
@@ -179,7 +181,9 @@ impl TenantRef {
             (id, None) => id.to_string(),
         };
         let has_account = view.user_by_email(&invitation.email)?.is_some();
-        Ok(ReceivedInvitation { invitation, organization, role, has_account })
+        let requires_sso = organization.settings.sso_required
+            && view.manages(organization.id, &invitation.email)?;
+        Ok(ReceivedInvitation { invitation, organization, role, has_account, requires_sso })
     }
 
     /// Accepts an invitation as the caller, whose address it must be for.

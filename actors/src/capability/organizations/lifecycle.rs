@@ -17,6 +17,7 @@ use super::{MembershipInfo, OrganizationInfo};
 use crate::context::Context;
 use crate::directory::Caller;
 use crate::error::RequestError;
+use crate::settings::Creation;
 use crate::tenant::{LimitKey, READERS, TenantRef};
 
 /// Plan of an organization until a server changes it.
@@ -89,6 +90,10 @@ impl TenantRef {
         context: &Context,
         new: NewOrganization,
     ) -> Result<OrganizationInfo, RequestError> {
+        let creation = self.settings().await?.organizations.creation;
+        if creation == Creation::Servers && !context.authorization.principal.is_server() {
+            return Err(Rejection::ServerRequired.into());
+        }
         let (ms, random) = self.0.node.clock.id_bits();
         let has_derived_slug = new.slug.is_none();
         let organization = Organization {

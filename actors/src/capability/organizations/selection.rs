@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use janua_storage::capability::organizations::access::{self, Authentication};
+use janua_storage::capability::organizations::access::{self, SessionRequest};
 use janua_storage::capability::organizations::{Organization, OrganizationId, select};
 use janua_storage::capability::sessions::SelectOrganization;
 use janua_storage::command::Rejection;
@@ -38,7 +38,7 @@ impl Caller {
     ) -> Result<OrganizationId, RequestError> {
         let records = self.tenant.0.shard.read().await?;
         let view = self.tenant.0.view(&records);
-        let id = match named {
+        let id = match named.or(self.active.restriction) {
             Some(id) => id,
             None => {
                 let memberships = view.organizations_of(self.user())?;
@@ -51,9 +51,14 @@ impl Caller {
                 }
             }
         };
-        let authentication = Authentication::from(&self.active.session);
-        access::authorize(&view, id, authentication, address, permission)?;
+        access::authorize(&view, id, self.request_from(address), permission)?;
         Ok(id)
+    }
+
+    /// Returns the current request of the session.
+    pub(crate) fn request_from(&self, address: Option<IpAddr>) -> SessionRequest<'_> {
+        let now = self.tenant.0.node.clock.now();
+        SessionRequest { session: &self.active.session, address, now }
     }
 }
 

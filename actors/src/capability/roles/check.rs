@@ -2,7 +2,9 @@
 
 use std::net::IpAddr;
 
-use janua_storage::capability::organizations::{Member, Organization, OrganizationId, select};
+use janua_storage::capability::organizations::{
+    Member, Organization, OrganizationId, access, select,
+};
 use janua_storage::capability::roles::Source;
 use janua_storage::capability::users::{Status, User};
 use janua_storage::command::Rejection;
@@ -73,7 +75,13 @@ impl TenantRef {
             Some(caller) if !is_own => {
                 Some(caller.organization(organization, Some(address), Some(&READ_USERS)).await?)
             }
-            _ => organization,
+            Some(caller) => match (caller.active.restriction, organization) {
+                (Some(only), Some(named)) if named != only => {
+                    return Err(Rejection::RestrictedSession.into());
+                }
+                (only, named) => named.or(only),
+            },
+            None => organization,
         };
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
@@ -93,6 +101,16 @@ impl TenantRef {
             member.is_suspended
                 || account.is_some_and(|account| account.status == Status::Suspended)
         });
+        // The answer grants what the server would grant.
+        if let (Some(caller), Some(member)) = (caller.filter(|_| is_own && !is_suspended), &member)
+        {
+            access::authorize(
+                &view,
+                member.organization,
+                caller.request_from(Some(address)),
+                None,
+            )?;
+        }
         let grants = member.map(|member| view.grants(&member)).transpose()?;
         let check = |permission: Permission| {
             let result = match &grants {

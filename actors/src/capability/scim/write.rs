@@ -11,16 +11,17 @@ use janua_storage::capability::scim::{
 };
 use janua_storage::command::Rejection;
 use janua_storage::ids::UserId;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::patch::{self, PatchOperation};
-use super::path::Attributes;
+use super::path::{self, Attributes};
 use super::resource::{self, Reader, ResourceId, user_attributes, version_of};
 use super::schema::ResourceType;
 use super::{ScimService, bulk, members, normalize, passwords};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
+use crate::settings::Registration;
 use crate::tenant::LimitKey;
 
 /// The number of attempts, if other requests change the same resources.
@@ -50,6 +51,29 @@ pub enum Action {
     Patch(Vec<PatchOperation>),
     /// Deletes the resource.
     Delete,
+}
+
+impl Action {
+    /// True if the request has a value for an attribute, or for a part of it.
+    fn names(&self, attribute: &str) -> bool {
+        let is_named = |path: &String| {
+            let before_filter = path.split('[').next().unwrap_or_default();
+            path::parse(before_filter).name.eq_ignore_ascii_case(attribute)
+        };
+        let names_in = |attributes: &Attributes| {
+            let core = path::get(attributes, ResourceType::User.schema().id);
+            let core = core.and_then(Value::as_object).into_iter().flat_map(Attributes::keys);
+            attributes.keys().chain(core).any(is_named)
+        };
+        match self {
+            Self::Put(attributes) => names_in(attributes),
+            Self::Patch(operations) => operations.iter().any(|one| {
+                one.path.as_ref().is_some_and(is_named)
+                    || one.value.as_ref().and_then(Value::as_object).is_some_and(names_in)
+            }),
+            Self::Delete => false,
+        }
+    }
 }
 
 /// Result of several operations. Either all of them are stored, or none.
@@ -148,6 +172,7 @@ impl ScimService {
             }
         });
         let new_ids: Vec<_> = new_ids.collect();
+        let may_register = self.tenant.settings().await?.registration != Registration::Closed;
         let records = self.tenant.0.shard.read().await?;
         let authorization = context.authorization.clone();
         let (tenant, now) = (self.tenant.number(), node.clock.now());
@@ -167,7 +192,8 @@ impl ScimService {
                 scope: rehearsal.scope(),
                 base_url: &self.base_url,
             };
-            let change = change(reader, operation, new_ids[index], hashes[index].clone())?;
+            let change =
+                change(reader, operation, new_ids[index], hashes[index].clone(), may_register)?;
             let id = rehearsal.apply(change.clone())?;
             if let (Some(bulk_id), None) = (&operation.bulk_id, &operation.id) {
                 // A new user may be an existing account.
@@ -187,13 +213,14 @@ fn change(
     operation: &Operation,
     new_id: ResourceId,
     password: Option<String>,
+    may_register: bool,
 ) -> Result<Change, RequestError> {
     let id = match &operation.id {
         Some(id) => Some(ResourceId::parse(operation.resource_type, id)?),
         None => None,
     };
     match id.unwrap_or(new_id) {
-        ResourceId::User(user) => change_user(reader, operation, user, password),
+        ResourceId::User(user) => change_user(reader, operation, user, password, may_register),
         ResourceId::Group(group) => change_group(reader, operation, group),
     }
 }
@@ -203,6 +230,7 @@ fn change_user(
     operation: &Operation,
     id: UserId,
     password: Option<String>,
+    may_register: bool,
 ) -> Result<Change, RequestError> {
     let present = match operation.id {
         Some(_) => {
@@ -227,15 +255,18 @@ fn change_user(
         },
     };
     apply_operations(operation, &mut attributes)?;
+    let address = if attributes.contains_key("emails") { "emails" } else { "userName" };
     let mut data = resource::user_data(attributes)?;
     let Some(present) = present else {
-        return Ok(Change::CreateUser { id, data: UserData { password, ..data } });
+        return Ok(Change::CreateUser { id, data: UserData { password, ..data }, may_register });
     };
     if let Some(record) = &present.record {
         resource::keep_equal(&mut data.attributes, &record.attributes)?;
     }
-    let is_active = data.is_active.filter(|wanted| *wanted != present.is_active());
-    let data = UserData { password, is_active, ..data };
+    // Only the values of the request reach the account. The stored ones may come from a party with less authority.
+    let is_active = data.is_active.filter(|_| operation.action.names("active"));
+    let email = data.email.filter(|_| operation.action.names(address));
+    let data = UserData { password, is_active, email, ..data };
     Ok(Change::UpdateUser { id, expected, data })
 }
 

@@ -5,9 +5,11 @@ use std::ops::ControlFlow;
 use janua_storage::capability::organizations::{ConnectionId, OrganizationId};
 use janua_storage::capability::roles::RoleId;
 use janua_storage::capability::single_sign_on::{
-    Connection, ConnectionChanges, CreateConnection, DeleteConnection, UpdateConnection,
+    Connection, ConnectionChanges, CreateConnection, DeleteConnection, SetupChange,
+    UpdateConnection, check_authority,
 };
 use janua_storage::command::Rejection;
+use janua_storage::ids::UserId;
 use janua_storage::page::{Page, PageRequest};
 use janua_storage::seal::Sealed;
 use janua_storage::secret::Secret;
@@ -87,6 +89,7 @@ impl TenantRef {
     ) -> Result<Connection, RequestError> {
         let organization = context.organization()?;
         let created = self.propose_with(context, async {
+            self.require_authority(context, SetupChange::Connection).await?;
             let before = Connection::new(id, organization, self.0.node.clock.now());
             let changes = self.changes(&before, update).await?;
             PreparedCommand::new(&CreateConnection { connection: changes.merge_into(before) })
@@ -103,6 +106,7 @@ impl TenantRef {
     ) -> Result<Connection, RequestError> {
         let organization = context.organization()?;
         let updated = self.propose_with(context, async {
+            self.require_authority(context, SetupChange::Connection).await?;
             let before = self.connection(organization, id).await?;
             let changes = self.changes(&before, update).await?;
             PreparedCommand::new(&UpdateConnection { id, changes })
@@ -117,6 +121,29 @@ impl TenantRef {
         id: ConnectionId,
     ) -> Result<(), RequestError> {
         self.propose(context, DeleteConnection { id }).await
+    }
+
+    /// Rejects a principal that may not make a change, before any outgoing call.
+    pub(super) async fn require_authority(
+        &self,
+        context: &Context,
+        change: SetupChange,
+    ) -> Result<(), RequestError> {
+        let records = self.0.shard.read().await?;
+        let now = self.0.node.clock.now();
+        Ok(check_authority(&self.0.view(&records), now, &context.authorization, change)?)
+    }
+
+    /// Rejects the link of a connection by a user who is no active member of its organization.
+    pub(crate) async fn require_linkable(
+        &self,
+        provider: &str,
+        user: UserId,
+    ) -> Result<(), RequestError> {
+        let Ok(id) = provider.parse() else { return Ok(()) };
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        Ok(view.connection(id)?.ok_or(Rejection::NotFound)?.require_linkable(&view, user)?)
     }
 
     /// Checks an update and seals its secret.

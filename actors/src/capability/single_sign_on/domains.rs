@@ -5,7 +5,9 @@ use std::ops::ControlFlow;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::capability::single_sign_on::{AddDomain, Domain, RemoveDomain, VerifyDomain};
+use janua_storage::capability::single_sign_on::{
+    AddDomain, Domain, RemoveDomain, SetupChange, VerifyDomain,
+};
 use janua_storage::command::Rejection;
 use janua_storage::page::{Page, PageRequest};
 
@@ -50,16 +52,17 @@ impl TenantRef {
         Ok(self.0.view(&records).page(organization, request, all)?)
     }
 
-    /// Adds a domain to the organization of the request.
+    /// Adds a domain to the organization of the request. A server may declare it verified.
     pub async fn add_domain(
         &self,
         context: &Context,
         domain: &str,
+        is_verified: bool,
     ) -> Result<Domain, RequestError> {
         let domain = normalize(domain)?;
         let random = URL_SAFE_NO_PAD.encode(self.0.node.clock.random::<24>());
         let txt_value = format!("janua-domain-verification={random}");
-        self.propose(context, AddDomain { domain, txt_value }).await
+        self.propose(context, AddDomain { domain, txt_value, is_verified }).await
     }
 
     /// Looks up the TXT record of a domain. If it is right, the domain belongs to the organization of the request.
@@ -71,6 +74,7 @@ impl TenantRef {
         let organization = context.organization()?;
         let domain = normalize(domain).map_err(|_| Rejection::NotFound)?;
         let verified = self.propose_with(context, async {
+            self.require_authority(context, SetupChange::Other).await?;
             let records = self.0.shard.read().await?;
             let found = self.0.view(&records).get::<Domain>((organization, &domain))?;
             drop(records);

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use super::answers::ExchangedLogIn;
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, post};
-use crate::error::{Code, Error};
+use crate::error::{Code, Error, RESTRICTED_SESSION};
 use crate::input::Json;
 use crate::output::Data;
 use crate::validation;
@@ -23,12 +23,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .tenant_from_body()
             .errors(&[
                 Code::TokenUsed,
-                Code::AccountSuspended,
                 Code::SsoRequired,
                 Code::AuthenticationRequired,
                 Code::SessionRevoked,
                 Code::IdentityAlreadyLinked,
-            ]),
+            ])
+            .errors(RESTRICTED_SESSION),
     ]
 }
 

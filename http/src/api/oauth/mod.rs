@@ -37,6 +37,7 @@ const LOGIN_ERRORS: &[Code] = &[
     Code::InsufficientPermissions,
     Code::AccountSuspended,
     Code::SsoRequired,
+    Code::IpNotAllowed,
     Code::AccountLinkRequired,
     Code::IdentityAlreadyLinked,
     Code::EmailRequired,

@@ -19,7 +19,7 @@ pub use self::members::Member;
 use self::requests::{CreateOrganizationRequest, UpdateOrganizationRequest};
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
-use crate::error::{Code, Error};
+use crate::error::{Code, Error, IN_ORGANIZATION};
 use crate::input::{Empty, Json};
 use crate::openapi::Tag;
 use crate::output::{Created, Data, Done};
@@ -59,17 +59,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Make another member the owner"),
         post("/organizations/{orgId}/leave", Access::Session, Limit::Api, leave)
             .describes("End the current user's membership")
-            .errors(&[Code::OrganizationNotFound, Code::LastOwner]),
+            .allows_restricted_session()
+            .errors(&[Code::OrganizationNotFound, Code::LastOwner, Code::MemberProvisioned]),
         post("/organizations/{orgId}/switch", Access::Session, Limit::Api, switch)
             .describes(
                 "Select the organization of the current session, and get an access token for it",
             )
-            .errors(&[
-                Code::OrganizationNotFound,
-                Code::IpNotAllowed,
-                Code::SsoRequired,
-                Code::MfaRequired,
-            ]),
+            .allows_restricted_session()
+            .errors(IN_ORGANIZATION),
     ];
     organizations
         .into_iter()

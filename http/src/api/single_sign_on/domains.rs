@@ -23,7 +23,8 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(LIST, READ, Limit::Api, list).describes("List the domains of an organization"),
         post(LIST, WRITE, Limit::Api, create)
-            .describes("Add a domain; create the TXT record of the response, then verify it"),
+            .describes("Add a domain; create the TXT record of the response, then verify it")
+            .errors(&[Code::DomainTaken]),
         post("/organizations/{orgId}/domains/{domain}/verify", WRITE, Limit::Api, verify)
             .describes(
                 "Look up the TXT record of a domain, which proves that the organization owns it",
@@ -42,6 +43,9 @@ pub struct DomainRequest {
     #[garde(custom(validation::not_empty), length(max = 1024))]
     #[schema(required = true, schema_with = schemas::domain)]
     domain: String,
+    /// True to verify the domain without a TXT record. It needs a secret key with `users:write`.
+    #[garde(skip)]
+    verified: Option<bool>,
 }
 
 /// A domain of an organization, with the TXT record that proves it.
@@ -87,7 +91,8 @@ async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Domains>
 }
 
 async fn create(call: Call, Json(body): Json<DomainRequest>) -> Result<Created<Domain>, Error> {
-    Ok(Created(call.tenant()?.add_domain(&call.context(), &body.domain).await?.into()))
+    let is_verified = body.verified.unwrap_or_default();
+    Ok(Created(call.tenant()?.add_domain(&call.context(), &body.domain, is_verified).await?.into()))
 }
 
 async fn verify(call: Call, _: Empty) -> Result<Data<Domain>, Error> {

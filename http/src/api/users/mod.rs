@@ -43,6 +43,7 @@ pub(crate) const TAG: Tag = Tag {
 pub fn endpoints() -> Vec<Endpoint> {
     let own = vec![
         get("/users/me", Access::Session, Limit::Api, me)
+            .allows_restricted_session()
             .describes("Get the current user's profile"),
         put("/users/me", Access::Session, Limit::Api, update)
             .describes("Update the current user's profile")

@@ -12,8 +12,7 @@ use utoipa::ToSchema;
 
 use super::members::{self, Choice, WRITE, choices};
 use super::{
-    DELETE, ERRORS, OrganizationForm, Selected, Tab, permissions, permissions_text, show_page,
-    submit_form,
+    DELETE, OrganizationForm, Selected, Tab, permissions, permissions_text, show_page, submit_form,
 };
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
 use crate::error::{Code, Error};
@@ -29,14 +28,17 @@ const WRITE_ROLES: &Permission = &Permission::new("roles:write");
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::pages::page(get(PATH, Access::Session, Limit::Api, show_page::<MemberForm>))
+        super::organization_page(get(PATH, Access::Session, Limit::Api, show_page::<MemberForm>))
             .describes("Hosted page: a member of an organization")
-            .errors(ERRORS)
             .errors(&[Code::ResourceNotFound]),
-        crate::pages::page(post(PATH, Access::Session, Limit::Api, submit_form::<MemberForm>))
-            .describes("Hosted page: change or remove a member, or transfer the organization")
-            .errors(ERRORS)
-            .errors(&[Code::ResourceNotFound, Code::LastOwner]),
+        super::organization_page(post(
+            PATH,
+            Access::Session,
+            Limit::Api,
+            submit_form::<MemberForm>,
+        ))
+        .describes("Hosted page: change or remove a member, or transfer the organization")
+        .errors(&[Code::ResourceNotFound, Code::LastOwner]),
     ]
 }
 

@@ -14,7 +14,7 @@ use serde::Deserialize;
 use url::form_urlencoded;
 use utoipa::ToSchema;
 
-use super::{ERRORS, OrganizationForm, Selected, Tab, member, show_page, submit_form};
+use super::{OrganizationForm, Selected, Tab, member, show_page, submit_form};
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
 use crate::error::{Code, Error};
 use crate::output::{Raw, Response};
@@ -25,7 +25,7 @@ use crate::pages::texts::{Texts, fill};
 use crate::validation;
 
 /// Path of the page.
-pub(super) const PATH: &str = "/ui/organization/members";
+pub(crate) const PATH: &str = "/ui/organization/members";
 
 /// The most members or invitations on a page.
 const LIMIT: usize = 50;
@@ -40,17 +40,20 @@ const WRITE_INVITATIONS: &Permission = &Permission::new("invites:write");
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::pages::page(get(PATH, Access::Session, Limit::Api, show_page::<MembersForm>))
-            .describes("Hosted page: the members of an organization, and its invitations")
-            .errors(ERRORS),
-        crate::pages::page(post(PATH, Access::Session, Limit::Api, submit_form::<MembersForm>))
-            .describes("Hosted page: invite somebody, or change an invitation")
-            .errors(ERRORS)
-            .errors(&[
-                Code::ResourceNotFound,
-                Code::MemberAlreadyExists,
-                Code::EmailDomainNotAllowed,
-            ]),
+        super::organization_page(get(PATH, Access::Session, Limit::Api, show_page::<MembersForm>))
+            .describes("Hosted page: the members of an organization, and its invitations"),
+        super::organization_page(post(
+            PATH,
+            Access::Session,
+            Limit::Api,
+            submit_form::<MembersForm>,
+        ))
+        .describes("Hosted page: invite somebody, or change an invitation")
+        .errors(&[
+            Code::ResourceNotFound,
+            Code::MemberAlreadyExists,
+            Code::EmailDomainNotAllowed,
+        ]),
     ]
 }
 

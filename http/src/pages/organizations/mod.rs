@@ -4,7 +4,7 @@
 //! meantime.
 
 mod member;
-mod members;
+pub(super) mod members;
 mod roles;
 mod settings;
 
@@ -14,8 +14,9 @@ use http::StatusCode;
 use janua_actors::capability::organizations::{NewOrganization, OrganizationInfo};
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::settings::Creation;
 use janua_storage::capability::organizations::{ListFilter, Organization, OrganizationId};
-use janua_storage::capability::roles::RoleId;
+use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::command::Rejection;
 use janua_storage::page::PageRequest;
 use janua_storage::permission::{Permission, Permissions};
@@ -32,7 +33,7 @@ use super::page::{Page, see_other};
 use super::texts::{Texts, fill};
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
+use crate::error::{Code, Error, IN_ORGANIZATION};
 use crate::input::Empty;
 use crate::output::{Raw, Response};
 use crate::validation;
@@ -47,8 +48,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Hosted page: the organizations of the user"),
         super::page(post(PATH, Access::Session, Limit::Api, act))
             .describes("Hosted page: create, select or leave an organization")
-            .errors(ERRORS)
-            .errors(&[Code::LastOwner]),
+            .errors(IN_ORGANIZATION)
+            .errors(&[Code::LastOwner, Code::MemberProvisioned]),
     ];
     endpoints.extend(members::endpoints());
     endpoints.extend(member::endpoints());
@@ -60,14 +61,10 @@ pub fn endpoints() -> Vec<Endpoint> {
 /// Permission of the owner.
 const DELETE: &Permission = &Permission::new("organizations:delete");
 
-/// Errors of every page that acts in an organization.
-const ERRORS: &[Code] = &[
-    Code::InsufficientPermissions,
-    Code::OrganizationNotFound,
-    Code::IpNotAllowed,
-    Code::SsoRequired,
-    Code::MfaRequired,
-];
+/// Marks a page that acts in one organization.
+fn organization_page(endpoint: Endpoint) -> Endpoint {
+    super::page(endpoint).allows_restricted_session().errors(IN_ORGANIZATION)
+}
 
 #[derive(Template)]
 #[template(path = "organizations.html")]
@@ -75,6 +72,8 @@ struct Organizations<'a> {
     page: &'a Frame,
     done: Option<&'static str>,
     organizations: Vec<OrganizationRow>,
+    /// True if the tenant lets users create organizations.
+    creates: bool,
     /// Name in the form for a new organization.
     new: &'a str,
 }
@@ -185,7 +184,8 @@ async fn render(
             is_selected: is_only || caller.active.session.organization == Some(id),
         });
     }
-    page.show(status, &Organizations { page: &page.frame, done, organizations, new })
+    let creates = page.owner.settings().await?.organizations.creation == Creation::Anyone;
+    page.show(status, &Organizations { page: &page.frame, done, organizations, creates, new })
 }
 
 /// Reads the organizations of the caller.
@@ -290,6 +290,8 @@ struct Selected {
     organization: Organization,
     /// Permissions of the visitor.
     permissions: Vec<Permission>,
+    /// True if the visitor owns the organization.
+    is_owner: bool,
 }
 
 /// A link to another page of the same organization.
@@ -301,9 +303,11 @@ struct Tab {
 
 impl Selected {
     fn new(call: Call, page: Page, found: OrganizationInfo) -> Self {
+        let role = found.membership.as_ref().map(|membership| membership.role);
+        let is_owner = role == Some(RoleId::System(SystemRole::Owner));
         let permissions = found.membership.map(|membership| membership.permissions);
         let permissions = permissions.unwrap_or_default();
-        Self { call, page, organization: found.organization, permissions }
+        Self { call, page, organization: found.organization, permissions, is_owner }
     }
 
     /// True if the visitor may see the page of a form.

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::{
-    ERRORS, OrganizationForm, Selected, Tab, permissions, permissions_text, show_page, submit_form,
+    OrganizationForm, Selected, Tab, permissions, permissions_text, show_page, submit_form,
 };
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
 use crate::error::{Code, Error};
@@ -32,13 +32,11 @@ const WRITE: &Permission = &Permission::new("roles:write");
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::pages::page(get(PATH, Access::Session, Limit::Api, show_page::<RoleForm>))
+        super::organization_page(get(PATH, Access::Session, Limit::Api, show_page::<RoleForm>))
             .describes("Hosted page: the roles of an organization")
-            .errors(ERRORS)
             .errors(&[Code::ResourceNotFound]),
-        crate::pages::page(post(PATH, Access::Session, Limit::Api, submit_form::<RoleForm>))
+        super::organization_page(post(PATH, Access::Session, Limit::Api, submit_form::<RoleForm>))
             .describes("Hosted page: create, change or delete a role")
-            .errors(ERRORS)
             .errors(&[Code::ResourceNotFound]),
     ]
 }

@@ -9,7 +9,7 @@ use janua_storage::secret::Secret;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::{DELETE, ERRORS, OrganizationForm, Selected, Tab, show_page, submit_form};
+use super::{DELETE, OrganizationForm, Selected, Tab, show_page, submit_form};
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
 use crate::error::{Detail, Error};
 use crate::output::{Raw, Response};
@@ -28,12 +28,15 @@ const CONNECT: &Permission = &Permission::new("settings:write");
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::pages::page(get(PATH, Access::Session, Limit::Api, show_page::<SettingsForm>))
-            .describes("Hosted page: the settings of an organization")
-            .errors(ERRORS),
-        crate::pages::page(post(PATH, Access::Session, Limit::Api, submit_form::<SettingsForm>))
-            .describes("Hosted page: change or delete an organization, or create a set-up link")
-            .errors(ERRORS),
+        super::organization_page(get(PATH, Access::Session, Limit::Api, show_page::<SettingsForm>))
+            .describes("Hosted page: the settings of an organization"),
+        super::organization_page(post(
+            PATH,
+            Access::Session,
+            Limit::Api,
+            submit_form::<SettingsForm>,
+        ))
+        .describes("Hosted page: change or delete an organization, or create a set-up link"),
     ]
 }
 
@@ -177,7 +180,7 @@ impl<'a> OrganizationSettings<'a> {
             organization: selected.organization.id.to_string(),
             done: selected.saved(),
             changes_settings: selected.allows(WRITE),
-            connects: selected.allows(CONNECT),
+            connects: selected.is_owner,
             deletes: selected.allows(DELETE),
             setup_link: None,
             fields,
@@ -194,6 +197,7 @@ impl SettingsForm {
             mfa_required,
             session_timeout,
             allowed_ip_ranges,
+            ..
         } = &selected.organization.settings;
         let chosen = |is_chosen: &bool| if *is_chosen { "1".to_owned() } else { String::new() };
         let minutes = session_timeout.map(|seconds| seconds.div_ceil(60).to_string());

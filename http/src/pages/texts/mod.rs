@@ -57,6 +57,7 @@ texts! {
     passkey_list passkey_none
     link_title link_lead link_required_title link_required_lead link_done provider_denied
     provider_failed provider_taken departing_title departing_lead
+    restricted_title restricted_lead restricted_open
     account_title account_lead account_application account_sessions this_device unknown_device
     last_active end_session end_others session_ended sign_out signed_out_title signed_out_lead
     leaving_title leaving_lead

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::enrolment::disable;
 use super::factors::Factors;
 use super::start_session;
-use super::verification::{FailedCodes, find_first_factor};
+use super::verification::{find_first_factor, unlock};
 use crate::capability::sessions::{NewSession, StartedSession};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;
@@ -50,12 +50,15 @@ impl Command for Disown {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<StartedSession, ApplyError> {
         let (token, first, mut user) = find_first_factor(context, self.temp_token)?;
+        if first.restriction(&context.view())?.is_some() {
+            return Err(Rejection::RestrictedSession.into());
+        }
         if !context.get::<Factors>(first.user)?.is_some_and(|factors| factors.unproven) {
             return Err(Rejection::NotFound.into());
         }
         token.consume(context, self.temp_token)?;
         disable(context, &mut user)?;
-        context.delete::<FailedCodes>(first.user);
+        unlock(context, first.user)?;
         subject_index::revoke_access(context, &user)?;
         let new = NewSession { connection: first.connection, ..self.new };
         let started = start_session(context, &mut user, vec![first.method], new)?;

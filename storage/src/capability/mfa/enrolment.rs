@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::factors::{Factors, Totp};
-use super::verification::{self, Proof};
+use super::verification::{Guesses, Proof};
 use super::{DISABLED, ENABLED};
 use crate::capability::passwords::{LockoutPolicy, confirmed_user};
 use crate::capability::sessions::Method;
@@ -91,9 +91,10 @@ impl Command for Enable {
         if context.now.distance(app.enrolled) >= PENDING_FOR {
             return Err(Rejection::NotFound.into());
         }
-        verification::require_unlocked(context, id)?;
+        let guesses = Guesses::of(id, &self.policy);
+        guesses.require_unlocked(context)?;
         if !self.time_step.is_some_and(|time_step| app.take(self.generation, time_step)) {
-            return Err(verification::count(context, id, Method::Totp, &self.policy)?);
+            return Err(guesses.count(context, Method::Totp)?);
         }
         factors.totp = Some(app);
         factors.backup_codes = self.backup_codes;
@@ -117,7 +118,7 @@ impl Command for Disable {
         if context.get::<Factors>(id)?.is_none_or(|factors| factors.totp.is_none()) {
             return Err(Rejection::NotFound.into());
         }
-        verification::verify(context, id, self.proof, None, &self.policy)?;
+        Guesses::of(id, &self.policy).verify(context, self.proof, None)?;
         disable(context, &mut user)?;
         Ok(user.save(context)?)
     }

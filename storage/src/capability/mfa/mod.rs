@@ -15,8 +15,8 @@ pub use verification::{Answer, GUESSES, Proof, StepUp};
 pub(crate) use verification::{FailedCodes, unlock};
 
 use super::{Capability, CommandType, RecordType, TokenType};
-use crate::capability::organizations::ConnectionId;
 use crate::capability::organizations::access::{self, Authentication};
+use crate::capability::organizations::{ConnectionId, OrganizationId};
 use crate::capability::passkeys::Passkey;
 use crate::capability::sessions::{self, LOGGED_IN, Method, NewSession, StartedSession};
 use crate::capability::users::{Profile, Status, User};
@@ -30,6 +30,7 @@ use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 use crate::timestamp::Timestamp;
+use crate::view::View;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -151,6 +152,13 @@ impl Reply for LoginOutcome {
     }
 }
 
+impl FirstFactor {
+    /// The organization to which the session of this login is restricted, if there is one.
+    fn restriction(&self, view: &View<'_>) -> Result<Option<OrganizationId>, ApplyError> {
+        Ok(access::restriction(view, self.user, view.connection_key(self.connection)?)?)
+    }
+}
+
 impl NewSession {
     /// Continues on the device on which the first factor was presented.
     pub fn on_device_of(mut self, first: FirstFactor) -> Self {
@@ -163,8 +171,7 @@ impl NewSession {
 /// Removes the second factors of a user whose account ends.
 fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
     context.delete::<Factors>(user.profile.id);
-    context.delete::<FailedCodes>(user.profile.id);
-    Ok(())
+    unlock(context, user.profile.id).map(drop)
 }
 
 /// Continues the login of a user whose first factor is valid: with a session, or with the request for a second
@@ -184,7 +191,8 @@ pub(crate) fn log_in(
         return Ok(LoginOutcome::Started(Box::new(started)));
     }
     let (id, connection) = (user.profile.id, new.session.connection);
-    let login = Authentication { user: id, methods: &[first], connection };
+    let key = context.view().connection_key(connection)?;
+    let login = Authentication { user: id, methods: &[first], connection: key };
     access::accept_login(&context.view(), login)?;
     let payload = FirstFactor {
         user: user.profile.id,

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::factors::Factors;
 use super::{FirstFactor, start_session};
+use crate::capability::organizations::OrganizationId;
 use crate::capability::passkeys::{Assertion, CeremonyPurpose};
 use crate::capability::passwords::{ACCOUNT_LOCKED, Lockout, LockoutPolicy};
 use crate::capability::sessions::{LOGIN_FAILED, Method, NewSession, StartedSession};
@@ -18,7 +19,7 @@ use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
 use crate::ids::UserId;
 use crate::one_time_token::OneTimeToken;
-use crate::record::Record;
+use crate::record::{self, Record};
 use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
@@ -27,12 +28,15 @@ use crate::timestamp::Timestamp;
 pub const GUESSES: u32 = 5;
 
 /// The wrong codes of a user.
+///
+/// Decision: logins that are restricted to an organization have a count of their own. Otherwise the operator of its
+/// identity provider could lock the second factor of a guest everywhere.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedCodes(Lockout);
 
 impl Record for FailedCodes {
     const KIND: u8 = 37;
-    type Key<'a> = UserId;
+    type Key<'a> = (UserId, Option<OrganizationId>);
 
     fn expires(&self) -> Option<Timestamp> {
         self.0.expires()
@@ -105,7 +109,9 @@ impl Command for Answer {
             return Err(Rejection::InvalidToken.into());
         }
         let purpose = CeremonyPurpose::SecondFactor(self.temp_token);
-        let second = match verify(context, self.user, self.proof, Some(&purpose), &self.policy) {
+        let restriction = first.restriction(&context.view())?;
+        let guesses = Guesses { user: self.user, restriction, policy: &self.policy };
+        let second = match guesses.verify(context, self.proof, Some(&purpose)) {
             Ok(method) => method,
             Err(failed) => {
                 if let ApplyError::FailedAttempt(_) = failed {
@@ -134,99 +140,112 @@ impl Command for StepUp {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let (user, session) = context.user_session()?;
-        verify(context, user, self.proof, None, &self.policy)?;
+        Guesses::of(user, &self.policy).verify(context, self.proof, None)?;
         let mut factors = context.get::<Factors>(user)?.unwrap_or_default();
         factors.record_verification(session, context.now);
         Ok(context.put::<Factors>(user, &factors)?)
     }
 }
 
-/// Verifies and uses up a second factor, or counts a failed attempt. The challenge of a passkey must have this
-/// purpose.
-pub(super) fn verify(
-    context: &mut ApplyContext<'_, '_>,
+/// The attempts of a user that share one count of wrong codes.
+#[derive(Clone, Copy)]
+pub(super) struct Guesses<'a> {
     user: UserId,
-    proof: Proof,
-    purpose: Option<&CeremonyPurpose>,
-    policy: &LockoutPolicy,
-) -> Result<Method, ApplyError> {
-    match proof {
-        Proof::Totp { generation, time_step } => {
-            use_code(context, user, Method::Totp, policy, |factors| {
-                let app = factors.totp.as_mut().zip(time_step);
-                app.is_some_and(|(app, time_step)| app.take(generation, time_step))
-            })
-        }
-        Proof::BackupCode(hash) => use_code(context, user, Method::BackupCode, policy, |factors| {
-            let before = factors.backup_codes.len();
-            factors.backup_codes.retain(|code| *code != hash);
-            factors.backup_codes.len() < before
-        }),
-        Proof::Passkey(assertion) => {
-            if Some(&assertion.purpose(context)?) != purpose || assertion.user != user {
-                return Err(Rejection::InvalidToken.into());
+    /// The organization to which the login is restricted.
+    restriction: Option<OrganizationId>,
+    policy: &'a LockoutPolicy,
+}
+
+impl<'a> Guesses<'a> {
+    /// The attempts in ordinary logins and sessions.
+    pub(super) fn of(user: UserId, policy: &'a LockoutPolicy) -> Self {
+        Self { user, restriction: None, policy }
+    }
+
+    /// Verifies and uses up a second factor, or counts a failed attempt. The challenge of a passkey must have this
+    /// purpose.
+    pub(super) fn verify(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        proof: Proof,
+        purpose: Option<&CeremonyPurpose>,
+    ) -> Result<Method, ApplyError> {
+        match proof {
+            Proof::Totp { generation, time_step } => {
+                self.use_code(context, Method::Totp, |factors| {
+                    let app = factors.totp.as_mut().zip(time_step);
+                    app.is_some_and(|(app, time_step)| app.take(generation, time_step))
+                })
             }
-            let is_valid = assertion.accept(context)?;
-            let failed = ApplyError::FailedAttempt(Rejection::InvalidCredentials);
-            if is_valid { Ok(Method::Passkey) } else { Err(failed) }
+            Proof::BackupCode(hash) => self.use_code(context, Method::BackupCode, |factors| {
+                let before = factors.backup_codes.len();
+                factors.backup_codes.retain(|code| *code != hash);
+                factors.backup_codes.len() < before
+            }),
+            Proof::Passkey(assertion) => {
+                if Some(&assertion.purpose(context)?) != purpose || assertion.user != self.user {
+                    return Err(Rejection::InvalidToken.into());
+                }
+                let is_valid = assertion.accept(context)?;
+                let failed = ApplyError::FailedAttempt(Rejection::InvalidCredentials);
+                if is_valid { Ok(Method::Passkey) } else { Err(failed) }
+            }
         }
     }
-}
 
-/// Consumes a code by `take`, or counts a failed attempt.
-fn use_code(
-    context: &mut ApplyContext<'_, '_>,
-    user: UserId,
-    method: Method,
-    policy: &LockoutPolicy,
-    take: impl FnOnce(&mut Factors) -> bool,
-) -> Result<Method, ApplyError> {
-    require_unlocked(context, user)?;
-    let mut factors = context.get::<Factors>(user)?.unwrap_or_default();
-    if !take(&mut factors) {
-        return Err(count(context, user, method, policy)?);
+    /// Consumes a code by `take`, or counts a failed attempt.
+    fn use_code(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        method: Method,
+        take: impl FnOnce(&mut Factors) -> bool,
+    ) -> Result<Method, ApplyError> {
+        self.require_unlocked(context)?;
+        let mut factors = context.get::<Factors>(self.user)?.unwrap_or_default();
+        if !take(&mut factors) {
+            return Err(self.count(context, method)?);
+        }
+        factors.unproven = false;
+        context.put::<Factors>(self.user, &factors)?;
+        context.delete::<FailedCodes>((self.user, self.restriction));
+        Ok(method)
     }
-    factors.unproven = false;
-    context.put::<Factors>(user, &factors)?;
-    context.delete::<FailedCodes>(user);
-    Ok(method)
-}
 
-/// Rejects codes while they are locked.
-///
-/// Invariant: while codes are locked, no response distinguishes valid codes from wrong ones.
-pub(super) fn require_unlocked(
-    context: &ApplyContext<'_, '_>,
-    user: UserId,
-) -> Result<(), ApplyError> {
-    if let Some(FailedCodes(lockout)) = context.get::<FailedCodes>(user)? {
-        lockout.require_open(context.now)?;
+    /// Rejects codes while they are locked.
+    ///
+    /// Invariant: while codes are locked, no response distinguishes valid codes from wrong ones.
+    pub(super) fn require_unlocked(self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        if let Some(FailedCodes(lockout)) = context.get((self.user, self.restriction))? {
+            lockout.require_open(context.now)?;
+        }
+        Ok(())
     }
-    Ok(())
-}
 
-/// Counts a wrong code, and returns the rejection of the attempt.
-pub(super) fn count(
-    context: &mut ApplyContext<'_, '_>,
-    user: UserId,
-    method: Method,
-    policy: &LockoutPolicy,
-) -> Result<ApplyError, ApplyError> {
-    let before = context.get::<FailedCodes>(user)?.map(|FailedCodes(lockout)| lockout);
-    let lockout = Lockout::with_one_more(before, policy, context.now);
-    let failed = PendingEvent::new(LOGIN_FAILED, user).with("method", method.name());
-    context.record(failed.with("success", false));
-    if let Some(until) = lockout.locked_until {
-        let locked = PendingEvent::new(ACCOUNT_LOCKED, user).with("method", method.name());
-        context.record(locked.with("until", until.to_string().as_str()));
+    /// Counts a wrong code, and returns the rejection of the attempt.
+    pub(super) fn count(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        method: Method,
+    ) -> Result<ApplyError, ApplyError> {
+        let Self { user, restriction, policy } = self;
+        let before = context.get((user, restriction))?.map(|FailedCodes(lockout)| lockout);
+        let lockout = Lockout::with_one_more(before, policy, context.now);
+        let failed = PendingEvent::new(LOGIN_FAILED, user).with("method", method.name());
+        context.record(failed.with("success", false));
+        if let Some(until) = lockout.locked_until {
+            let locked = PendingEvent::new(ACCOUNT_LOCKED, user).with("method", method.name());
+            context.record(locked.with("until", until.to_string().as_str()));
+        }
+        context.put::<FailedCodes>((user, restriction), &FailedCodes(lockout))?;
+        Ok(ApplyError::FailedAttempt(Rejection::InvalidMfaCode))
     }
-    context.put::<FailedCodes>(user, &FailedCodes(lockout))?;
-    Ok(ApplyError::FailedAttempt(Rejection::InvalidMfaCode))
 }
 
 /// Removes the wrong codes of a user. Returns true if there were any.
 pub(crate) fn unlock(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<bool, ApplyError> {
-    let had_any = context.contains::<FailedCodes>(user)?;
-    context.delete::<FailedCodes>(user);
+    let range = record::range::<FailedCodes>(context.tenant, user);
+    let keys = context.first_keys(&range, usize::MAX)?;
+    let had_any = !keys.is_empty();
+    keys.into_iter().for_each(|key| context.delete_key(key));
     Ok(had_any)
 }

@@ -6,6 +6,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Account, LINKED, UNLINKED};
 use crate::capability::organizations::Member;
+use crate::capability::single_sign_on::ConnectionOwner;
 use crate::capability::users::{Profile, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;
@@ -25,6 +26,8 @@ pub struct Identity {
     pub user: UserId,
     /// The account, as the provider has described it at the last login.
     pub account: Account,
+    /// True if the provider is a connection whose organization managed the user at the last login or link.
+    pub depends_on_domain: bool,
     /// Time at which it was linked.
     pub linked: Timestamp,
     /// Time of the last login with it.
@@ -65,13 +68,15 @@ impl Account {
         SecretHash(hash.finalize().into())
     }
 
-    /// The user to whom the account is linked.
+    /// The user to whom the account is linked. A link that has ended is removed.
     pub(super) fn owner(
         &self,
-        context: &ApplyContext<'_, '_>,
+        context: &mut ApplyContext<'_, '_>,
     ) -> Result<Option<UserId>, StorageError> {
-        let owner = context.get::<IdentityOwner>(self.digest())?;
-        Ok(owner.map(|IdentityOwner(user)| user))
+        let Some(IdentityOwner(user)) = context.get(self.digest())? else { return Ok(None) };
+        let Some(account) = context.get::<User>(user)? else { return Ok(None) };
+        unlink_former_organizations(context, &account.profile)?;
+        Ok(context.contains::<IdentityOwner>(self.digest())?.then_some(user))
     }
 }
 
@@ -79,12 +84,16 @@ impl Identity {
     /// Records a login with an account, and links the account if it is not linked yet.
     pub(super) fn save(
         context: &mut ApplyContext<'_, '_>,
-        user: UserId,
+        profile: &Profile,
         account: Account,
     ) -> Result<Self, ApplyError> {
-        let before = context.get::<Self>((user, &account.provider))?;
-        let before = match before {
-            Some(before) if before.is_obsolete(&account) => {
+        let (view, user) = (context.view(), profile.id);
+        let depends_on_domain = match view.connection_key(account.connection())? {
+            Some((organization, _)) => view.manages(organization, &profile.email)?,
+            None => false,
+        };
+        let before = match view.get::<Self>((user, &account.provider))? {
+            Some(before) if before.is_obsolete(&account) || before.has_ended(&view, profile)? => {
                 before.unlink(context);
                 None
             }
@@ -99,7 +108,7 @@ impl Identity {
             context.record(linked.with("provider", account.provider.as_str()));
         }
         let linked = before.map_or(context.now, |before| before.linked);
-        let identity = Self { user, account, linked, last_used: context.now };
+        let identity = Self { user, account, depends_on_domain, linked, last_used: context.now };
         context.put::<Self>((user, &identity.account.provider), &identity)?;
         Ok(identity)
     }
@@ -109,10 +118,29 @@ impl Identity {
         account.connection().is_some() && self.account.issuer != account.issuer
     }
 
+    /// True if the link to a connection has ended.
+    ///
+    /// Invariant: a connection signs in only the users whom its organization manages, and the guests who have linked
+    /// it. A link that a managed login has created or used ends with the domain, and with a change of the address.
+    ///
+    /// Decision: the removal of a domain writes nothing for each member. An ended link is removed when it is next used.
+    fn has_ended(&self, view: &View<'_>, profile: &Profile) -> Result<bool, StorageError> {
+        let Some(id) = self.account.connection() else { return Ok(false) };
+        let Some(ConnectionOwner(organization)) = view.get(id)? else { return Ok(false) };
+        if view.manages(organization, &profile.email)? {
+            return Ok(false);
+        }
+        Ok(self.depends_on_domain || view.get::<Member>((organization, self.user))?.is_none())
+    }
+
     /// True if the user can sign in with the account. A connection may have been disabled or deleted.
     pub(super) fn is_usable(&self, view: &View<'_>) -> Result<bool, StorageError> {
         let Some(id) = self.account.connection() else { return Ok(true) };
-        Ok(view.connection(id)?.is_some_and(|connection| connection.is_enabled))
+        let is_enabled = view.connection(id)?.is_some_and(|connection| connection.is_enabled);
+        match view.get::<User>(self.user)? {
+            Some(user) if is_enabled => Ok(!self.has_ended(view, &user.profile)?),
+            _ => Ok(false),
+        }
     }
 
     fn unlink(&self, context: &mut ApplyContext<'_, '_>) {
@@ -165,22 +193,13 @@ pub(crate) fn unlink_all(
     Ok(())
 }
 
-/// Unlinks the accounts at connections of organizations that the user has left. It is called when a membership ends or
-/// the address changes.
-///
-/// Invariant: an organization signs in to the account of a former member only if it owns the domain of the address. The
-/// account may give access to other organizations.
+/// Removes the links to connections that have ended. It is called when a membership ends or the address changes.
 pub(crate) fn unlink_former_organizations(
     context: &mut ApplyContext<'_, '_>,
     profile: &Profile,
 ) -> Result<(), StorageError> {
-    let owner = context.view().organization_by_address(&profile.email)?.map(|owner| owner.id);
     for identity in context.list::<Identity>(profile.id)? {
-        let Some(id) = identity.account.connection() else { continue };
-        let Some(connection) = context.view().connection(id)? else { continue };
-        let organization = connection.organization;
-        let is_member = context.contains::<Member>((organization, profile.id))?;
-        if !is_member && owner != Some(organization) {
+        if identity.has_ended(&context.view(), profile)? {
             identity.unlink(context);
         }
     }

@@ -105,9 +105,11 @@ fn link(
     context: &mut ApplyContext<'_, '_>,
     mut account: Account,
 ) -> Result<FlowOutcome, ApplyError> {
-    single_sign_on::enabled_connection(context, &mut account)?;
-    account.groups.clear();
     let mut user = context.user()?;
+    if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
+        connection.require_linkable(&context.view(), user.profile.id)?;
+    }
+    account.groups.clear();
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());
     }
@@ -115,7 +117,7 @@ fn link(
         return Err(Rejection::IdentityAlreadyLinked.into());
     }
     adopt_verification(context, &mut user, &account);
-    let identity = Identity::save(context, user.profile.id, account)?;
+    let identity = Identity::save(context, &user.profile, account)?;
     user.save(context)?;
     let linked = LinkedIdentity { profile: user.profile, identity };
     Ok(FlowOutcome::Linked(Box::new(linked)))

@@ -93,7 +93,7 @@ impl Command for CompleteProviderLogin {
             connection.admit(context, &user.profile, &groups)?;
         }
         let provider = Some(account.provider.clone());
-        Identity::save(context, user.profile.id, account)?;
+        Identity::save(context, &user.profile, account)?;
         let login = CompletedLogin { method: Method::Federated, is_new_user, provider };
         let outcome = next.run(context, &mut user, login)?;
         user.save(context)?;

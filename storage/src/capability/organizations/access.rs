@@ -2,31 +2,33 @@
 //!
 //! Invariant: each place where a session starts, continues or acts calls one of these functions. They read the
 //! current records, so that a changed rule applies to the next request.
+//!
+//! Invariant: only a verified domain reaches an account. The rules for a managed member apply to logins and sessions.
+//! The rules for a guest apply to requests in the organization.
 
 use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-use super::{ConnectionId, Member, Organization, OrganizationId};
-use crate::capability::roles::{RoleId, SystemRole};
+use super::timeouts::Timeout;
+use super::{ConnectionId, Member, Organization, OrganizationId, select};
 use crate::capability::sessions::{Method, Session};
-use crate::capability::single_sign_on::Connection;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
 use crate::error::StorageError;
 use crate::ids::UserId;
 use crate::permission::Permission;
+use crate::state_machine::ApplyContext;
+use crate::timestamp::Timestamp;
 use crate::view::View;
 
-/// The part of a session that the rules of organizations concern.
+/// The part of a login that the rules of organizations concern.
 #[derive(Debug, Clone, Copy)]
-pub struct Authentication<'a> {
-    /// The user.
+pub(crate) struct Authentication<'a> {
     pub user: UserId,
-    /// The methods of the login.
     pub methods: &'a [Method],
-    /// The connection of the login, if it was a single sign-on.
-    pub connection: Option<ConnectionId>,
+    /// The connection of a single sign-on, with its organization.
+    pub connection: Option<(OrganizationId, ConnectionId)>,
 }
 
 impl<'a> From<&'a Session> for Authentication<'a> {
@@ -35,82 +37,149 @@ impl<'a> From<&'a Session> for Authentication<'a> {
     }
 }
 
-/// Checks that a user may act in an organization now: the user is a member and meets its rules. If a permission is
+/// A request of a session.
+#[derive(Debug, Clone, Copy)]
+pub struct SessionRequest<'a> {
+    /// The session.
+    pub session: &'a Session,
+    /// IP address of the client.
+    pub address: Option<IpAddr>,
+    /// Time of the request.
+    pub now: Timestamp,
+}
+
+impl View<'_> {
+    /// True if a normalized address is in a verified domain of the organization. A member with such an address is a
+    /// managed member; every other member is a guest.
+    pub fn manages(&self, organization: OrganizationId, email: &str) -> Result<bool, StorageError> {
+        Ok(self.organization_by_address(email)?.is_some_and(|owner| owner.id == organization))
+    }
+
+    /// True if the address of a user is in a verified domain of the organization.
+    pub fn manages_user(
+        &self,
+        organization: OrganizationId,
+        user: UserId,
+    ) -> Result<bool, StorageError> {
+        match self.get::<User>(user)? {
+            Some(user) => self.manages(organization, &user.profile.email),
+            None => Ok(false),
+        }
+    }
+}
+
+/// The only organization in which a session can act; `None` for an ordinary session.
+///
+/// Invariant: an identity provider gives access to an account only while its organization manages the address. Anybody
+/// can connect a provider, and its operator can sign in as everybody who has linked it.
+pub fn restriction(
+    view: &View<'_>,
+    user: UserId,
+    connection: Option<(OrganizationId, ConnectionId)>,
+) -> Result<Option<OrganizationId>, StorageError> {
+    match connection {
+        Some((organization, _)) if !view.manages_user(organization, user)? => {
+            Ok(Some(organization))
+        }
+        _ => Ok(None),
+    }
+}
+
+/// Checks that a session may act in an organization now: the user is a member and meets its rules. If a permission is
 /// required, the member has it.
 ///
 /// A user who is no member learns nothing about the organization.
 pub fn authorize(
     view: &View<'_>,
     organization: OrganizationId,
-    authentication: Authentication<'_>,
-    address: Option<IpAddr>,
+    request: SessionRequest<'_>,
     permission: Option<&Permission>,
-) -> Result<(Organization, Member), ApplyError> {
+) -> Result<Member, ApplyError> {
+    let Session { user, connection, .. } = *request.session;
+    if restriction(view, user, connection)?.is_some_and(|only| only != organization) {
+        return Err(Rejection::RestrictedSession.into());
+    }
     let found = view.get::<Organization>(organization)?;
-    let member = view.get::<Member>((organization, authentication.user))?;
-    let (Some(organization), Some(member)) = (found, member) else {
+    let (Some(organization), Some(member)) = (found, view.get::<Member>((organization, user))?)
+    else {
         return Err(Rejection::OrganizationNotFound.into());
     };
-    if member.is_suspended {
-        return Err(Rejection::AccountSuspended.into());
-    }
-    require_address(&organization, address)?;
-    require_single_sign_on(view, &organization, &member, authentication)?;
-    if organization.settings.mfa_required
-        && !has_second_factor(view, organization.id, authentication)?
-    {
-        return Err(Rejection::MfaRequired.into());
-    }
+    require_rules(view, &organization, &member, request)?;
     match permission {
         Some(permission) if !view.grants(&member)?.include(permission) => {
             Err(Rejection::MissingPermission(permission.clone()).into())
         }
-        _ => Ok((organization, member)),
+        _ => Ok(member),
     }
 }
 
-/// Checks that the organizations of a user accept a login, or the refresh of a session.
-pub fn accept_login(view: &View<'_>, authentication: Authentication<'_>) -> Result<(), ApplyError> {
-    for (organization, member) in binding_memberships(view, authentication.user)? {
-        require_single_sign_on(view, &organization, &member, authentication)?;
-    }
-    Ok(())
-}
-
-/// The memberships whose rules apply to all sessions of a user.
-///
-/// Invariant: a stranger who registers an address, or adds it to an organization, cannot lock its owner out. Only an
-/// organization that has proven the domain binds a user who did not join it.
-fn binding_memberships(
+/// True if a session meets the rules of one of its user's organizations.
+pub(crate) fn meets_rules(
     view: &View<'_>,
-    user: UserId,
-) -> Result<Vec<(Organization, Member)>, StorageError> {
-    let mut binding = Vec::new();
-    for (organization, member) in view.organizations_of(user)? {
-        let is_binding = !member.is_suspended
-            && (!member.precedes_owner || owns_domain_of(view, organization.id, user)?);
-        if is_binding {
-            binding.push((organization, member));
+    organization: &Organization,
+    member: &Member,
+    request: SessionRequest<'_>,
+) -> Result<bool, ApplyError> {
+    match require_rules(view, organization, member, request) {
+        Err(ApplyError::Rejected(_)) => Ok(false),
+        checked => checked.map(|()| true),
+    }
+}
+
+fn require_rules(
+    view: &View<'_>,
+    organization: &Organization,
+    member: &Member,
+    request: SessionRequest<'_>,
+) -> Result<(), ApplyError> {
+    let SessionRequest { session, address, now } = request;
+    if member.is_suspended {
+        return Err(Rejection::AccountSuspended.into());
+    }
+    require_address(organization, address)?;
+    require_single_sign_on(view, organization, member, session.into())?;
+    if organization.settings.mfa_required && !has_second_factor(organization.id, session) {
+        return Err(Rejection::MfaRequired.into());
+    }
+    match Timeout::of(view, organization, member)? {
+        Some(timeout) => Ok(timeout.require_active(session, now)?),
+        None => Ok(()),
+    }
+}
+
+/// The organization that the next access token of a session names.
+///
+/// Invariant: a token grants what the server would grant. It names no organization that would reject the request. A
+/// restricted session receives no token instead: an application would take it for an ordinary one.
+pub(crate) fn organization_of_token(
+    context: &ApplyContext<'_, '_>,
+    session: &Session,
+) -> Result<Option<OrganizationId>, ApplyError> {
+    let (view, request) = (context.view(), context.request_of(session));
+    if let Some(only) = restriction(&view, session.user, session.connection)? {
+        return match authorize(&view, only, request, None) {
+            Err(ApplyError::Rejected(Rejection::OrganizationNotFound)) => {
+                Err(Rejection::RestrictedSession.into())
+            }
+            authorized => authorized.map(|_| Some(only)),
+        };
+    }
+    match select(&view.organizations_of(session.user)?, session.organization) {
+        Some((organization, member)) if meets_rules(&view, organization, member, request)? => {
+            Ok(Some(organization.id))
+        }
+        _ => Ok(None),
+    }
+}
+
+/// Checks that the organization which manages a user accepts a login, or the refresh of a session.
+pub(crate) fn accept_login(view: &View<'_>, login: Authentication<'_>) -> Result<(), ApplyError> {
+    for (organization, member) in view.organizations_of(login.user)? {
+        if organization.settings.sso_required && view.manages_user(organization.id, login.user)? {
+            require_single_sign_on(view, &organization, &member, login)?;
         }
     }
-    Ok(binding)
-}
-
-fn owns_domain_of(
-    view: &View<'_>,
-    organization: OrganizationId,
-    user: UserId,
-) -> Result<bool, StorageError> {
-    let Some(user) = view.get::<User>(user)? else { return Ok(false) };
-    let owner = view.organization_by_address(&user.profile.email)?;
-    Ok(owner.is_some_and(|owner| owner.id == organization))
-}
-
-/// The shortest `sessionTimeout` of a user's organizations, in milliseconds.
-pub fn idle_timeout(view: &View<'_>, user: UserId) -> Result<Option<u64>, StorageError> {
-    let organizations = binding_memberships(view, user)?;
-    let timeouts = organizations.iter().filter_map(|(one, _)| one.settings.session_timeout);
-    Ok(timeouts.min().map(|seconds| u64::from(seconds) * 1000))
+    Ok(())
 }
 
 fn require_address(organization: &Organization, address: Option<IpAddr>) -> Result<(), Rejection> {
@@ -124,49 +193,35 @@ fn require_address(organization: &Organization, address: Option<IpAddr>) -> Resu
     if is_allowed { Ok(()) } else { Err(Rejection::IpNotAllowed) }
 }
 
-/// Single sign-on is a login by a connection of the organization. While it has none, it is a login by a linked
-/// provider. An owner may also use a passkey, so that a broken connection locks nobody out for ever.
+/// Single sign-on is a login by a connection of the organization. While it has none, it is a login by a provider of
+/// the tenant. A managed owner may also use a passkey, so that a broken connection does not lock the account for ever.
 fn require_single_sign_on(
     view: &View<'_>,
     organization: &Organization,
     member: &Member,
-    authentication: Authentication<'_>,
+    login: Authentication<'_>,
 ) -> Result<(), ApplyError> {
     if !organization.settings.sso_required {
         return Ok(());
     }
-    let is_owner = member.role == RoleId::System(SystemRole::Owner);
-    let has_passkey = authentication.methods.contains(&Method::Passkey);
-    if is_owner && has_passkey {
+    let has_passkey = login.methods.contains(&Method::Passkey);
+    if member.is_owner() && has_passkey && view.manages_user(organization.id, member.user)? {
         return Ok(());
     }
     let connections = view.connections_of(organization.id)?;
     let mut enabled = connections.iter().filter(|connection| connection.is_enabled).peekable();
-    let is_accepted = match enabled.peek() {
-        Some(_) => enabled.any(|connection| Some(connection.id) == authentication.connection),
-        None => authentication.methods.contains(&Method::Federated),
+    let is_accepted = match (enabled.peek(), login.connection) {
+        (Some(_), Some((_, used))) => enabled.any(|connection| connection.id == used),
+        (Some(_), None) => false,
+        (None, Some((owner, _))) => owner == organization.id,
+        (None, None) => login.methods.contains(&Method::Federated),
     };
     if is_accepted { Ok(()) } else { Err(Rejection::SsoRequired.into()) }
 }
 
 /// The identity provider of the organization decides about the factors of a single sign-on. That of another one does
-/// not: every user can found an organization and connect a provider of their own.
-fn has_second_factor(
-    view: &View<'_>,
-    organization: OrganizationId,
-    authentication: Authentication<'_>,
-) -> Result<bool, StorageError> {
-    if authentication.methods.iter().any(|method| method.is_second_factor()) {
-        return Ok(true);
-    }
-    let Some(id) = authentication.connection else { return Ok(false) };
-    Ok(view.get::<Connection>((organization, id))?.is_some())
-}
-
-impl View<'_> {
-    /// True if a normalized address is in a verified domain of the organization. A member with such an address is a
-    /// managed member; every other member is a guest.
-    pub fn manages(&self, organization: OrganizationId, email: &str) -> Result<bool, StorageError> {
-        Ok(self.organization_by_address(email)?.is_some_and(|owner| owner.id == organization))
-    }
+/// not: every user can create an organization and connect a provider of their own.
+fn has_second_factor(organization: OrganizationId, session: &Session) -> bool {
+    session.methods.iter().any(|method| method.is_second_factor())
+        || session.connection.is_some_and(|(owner, _)| owner == organization)
 }

@@ -12,7 +12,7 @@ use super::{
 use crate::capability::email_verification;
 use crate::capability::limits::Limit;
 use crate::capability::roles::{self, RoleId};
-use crate::capability::sessions::{self, Method, NewSession, Session, StartedSession};
+use crate::capability::sessions::{self, Method, NewSession, StartedSession};
 use crate::capability::users::{EmailOwner, NewUser, Profile};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
@@ -313,8 +313,7 @@ impl Command for AcceptInvitation {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<AcceptedInvitation, ApplyError> {
         let mut user = context.user()?;
-        let session = context.get::<Session>(context.user_session()?)?;
-        let session = session.ok_or(Rejection::SessionRevoked)?;
+        let session = context.session()?;
         let (invitation, organization) = redeem(context, self.token)?;
         if invitation.email != user.profile.email {
             return Err(Rejection::InvitedAddressDiffers.into());
@@ -324,7 +323,7 @@ impl Command for AcceptInvitation {
         user.owner_proven = true;
         user.save(context)?;
         let member = invitation.accept(context, &organization, &user.profile)?;
-        // Otherwise the new membership would end the session at its next refresh.
+        // Otherwise the membership of a managed user would end the session at its next refresh.
         access::accept_login(&context.view(), Authentication::from(&session))?;
         Ok(AcceptedInvitation { organization, member, profile: user.profile, session: None })
     }

@@ -119,7 +119,10 @@ impl Command for Update {
         if context.user_session().is_ok() {
             (changes.plan, changes.subscription_status) = (None, None);
         }
-        let organization = changes.merge_into(before.clone());
+        let mut organization = changes.merge_into(before.clone());
+        if organization.settings.session_timeout != before.settings.session_timeout {
+            organization.settings.session_timeout_changed = Some(context.now);
+        }
         if organization.slug != before.slug {
             if context.contains::<SlugOwner>(&organization.slug)? {
                 return Err(Rejection::SlugTaken.into());
@@ -163,6 +166,7 @@ impl SettingsChanges {
             mfa_required: self.mfa_required.unwrap_or(settings.mfa_required),
             session_timeout: self.session_timeout.unwrap_or(settings.session_timeout),
             allowed_ip_ranges: self.allowed_ip_ranges.unwrap_or(settings.allowed_ip_ranges),
+            ..settings
         }
     }
 }

@@ -3,8 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::members::{OWNER, RoleHolder, member};
-use super::{Member, Organization, OrganizationId, find};
+use super::{Member, Organization, OrganizationId, access, find};
 use crate::capability::roles::{self, RoleId, SystemRole};
+use crate::capability::scim::{ScimUser, Scope};
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;
@@ -114,14 +115,51 @@ impl Command for RemoveMember {
 
 impl Command for Leave {
     const NAME: &'static str = "organizations.leave";
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (user, _) = context.user_session()?;
-        let member = context.get::<Member>((self.organization, user))?;
-        find(context, self.organization)?;
-        member.ok_or(Rejection::OrganizationNotFound)?.end(context)
+        let (view, session, id) = (context.view(), context.session()?, self.organization);
+        let user = session.user;
+        if access::restriction(&view, user, session.connection)?.is_some_and(|only| only != id) {
+            return Err(Rejection::RestrictedSession.into());
+        }
+        let organization = find(context, id)?;
+        let member = context.get::<Member>((id, user))?.ok_or(Rejection::OrganizationNotFound)?;
+        let is_provisioned = context.contains::<ScimUser>((Scope::Organization(id), user))?;
+        if is_provisioned && view.manages_user(id, user)? {
+            return Err(Rejection::ProvisionedMember.into());
+        }
+        if is_locked_out(context, &organization, &member)? {
+            return member.end_regardless(context);
+        }
+        member.end(context)
     }
+}
+
+/// Ends the memberships in which the current user cannot act, before the account is deleted. An organization without
+/// other members is deleted with the account.
+pub(crate) fn leave_inaccessible(context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    let (user, _) = context.user_session()?;
+    for (organization, member) in context.view().organizations_of(user)? {
+        let has_others = context.view().member_counts(organization.id)?.total > 1;
+        if has_others && is_locked_out(context, &organization, &member)? {
+            member.end_regardless(context)?;
+        }
+    }
+    Ok(())
+}
+
+/// True if the rules of an organization reject the current session.
+///
+/// Invariant: no user is trapped. A last owner who can neither appoint another one nor change the rules can leave.
+fn is_locked_out(
+    context: &ApplyContext<'_, '_>,
+    organization: &Organization,
+    member: &Member,
+) -> Result<bool, ApplyError> {
+    let session = context.session()?;
+    Ok(!access::meets_rules(&context.view(), organization, member, context.request_of(&session))?)
 }
 
 impl Command for Transfer {

@@ -1,7 +1,7 @@
 //! Members of organizations, with their roles and direct permissions.
 //!
-//! Invariant: an organization that has members has an owner. An organization without members has no owner only if a
-//! server has created it.
+//! Invariant: an organization has an owner, unless a server has created it without one, or its rules have locked out
+//! the last owner, who has then left.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,11 +10,12 @@ use serde::{Deserialize, Serialize};
 use super::lifecycle::{self, MOST_PER_USER};
 use super::{
     MEMBER_ADDED, MEMBER_REMOVED, Organization, OrganizationId, ROLE_CHANGED, event, search,
+    suspensions,
 };
-use crate::capability::oauth;
 use crate::capability::roles::{Role, RoleId, SystemRole};
 use crate::capability::scim::{self, Scope};
 use crate::capability::users::{Profile, User};
+use crate::capability::{oauth, sessions};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::error::StorageError;
 use crate::ids::UserId;
@@ -135,6 +136,11 @@ impl Member {
         member
     }
 
+    /// True if the member owns the organization.
+    pub fn is_owner(&self) -> bool {
+        self.role == OWNER
+    }
+
     /// All roles of the member.
     pub fn roles(&self) -> impl Iterator<Item = RoleId> {
         std::iter::once(self.role).chain(self.further_roles.iter().copied())
@@ -142,7 +148,7 @@ impl Member {
 
     /// Adds the user to the organization.
     pub(crate) fn add(
-        &self,
+        &mut self,
         context: &mut ApplyContext<'_, '_>,
         profile: &Profile,
     ) -> Result<(), ApplyError> {
@@ -157,6 +163,7 @@ impl Member {
         ids.insert(self.organization);
         context.put::<Memberships>(self.user, &Memberships(ids))?;
         search::add(context, self.organization, profile)?;
+        self.resume_suspension(context)?;
         self.save(context, None)?;
         let added = event(MEMBER_ADDED, self.user, self.organization);
         context.record(added.with("role", self.role.name().as_str()));
@@ -246,13 +253,23 @@ impl Member {
         if is_last { Err(Rejection::LastOwner.into()) } else { Ok(()) }
     }
 
-    /// Ends the membership.
+    /// Ends the membership, unless it is that of the last owner.
     pub(crate) fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.require_other_owner(context)?;
+        self.end_regardless(context)
+    }
+
+    /// Ends the membership, also that of the last owner.
+    pub(super) fn end_regardless(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), ApplyError> {
         self.delete(context)?;
+        self.retain_suspension(context)?;
         context.record(event(MEMBER_REMOVED, self.user, self.organization));
         if let Some(user) = context.get::<User>(self.user)? {
             oauth::unlink_former_organizations(context, &user.profile)?;
+            sessions::end_restricted(context, user, self.organization)?;
         }
         Ok(())
     }
@@ -323,7 +340,7 @@ pub(super) fn erase_user(
             None => member.delete(context)?,
         }
     }
-    Ok(())
+    Ok(suspensions::erase(context, user.profile.id)?)
 }
 
 /// The membership with which a session acts if a request names no organization: the selected one, else the only one.

@@ -8,6 +8,8 @@ mod member_changes;
 mod members;
 mod removal;
 pub(crate) mod search;
+pub(crate) mod suspensions;
+mod timeouts;
 
 use serde::{Deserialize, Serialize};
 
@@ -16,11 +18,13 @@ pub use invitations::{
     RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
+pub(crate) use member_changes::leave_inaccessible;
 pub use member_changes::{AddMember, Leave, RemoveMember, SetRole, Transfer};
 pub use members::{Member, MemberCounts, Memberships, select};
 pub(crate) use members::{RoleHolder, mark_earlier_memberships, member};
 pub use removal::Removal;
 pub use search::{ListFilter, SearchEntry};
+pub use timeouts::Timeouts;
 
 use super::single_sign_on::domain_of;
 use super::{Capability, CommandType, RecordType, TokenType};
@@ -61,6 +65,7 @@ pub const CAPABILITY: Capability = Capability {
         // Behind the records that it counts: the removal of an organization follows this order.
         RecordType::of::<MemberCounts>(),
         RecordType::of::<Removal>(),
+        RecordType::of::<suspensions::RetainedSuspension>(),
     ],
     tokens: &[TokenType::of::<InvitationToken>()],
     events: &[
@@ -170,8 +175,10 @@ pub struct Settings {
     pub sso_required: bool,
     /// True if members need a second factor.
     pub mfa_required: bool,
-    /// Seconds without activity after which sessions of members end.
+    /// Seconds without activity after which a session can no longer act in the organization.
     pub session_timeout: Option<u32>,
+    /// Time of the last change of `session_timeout`.
+    pub session_timeout_changed: Option<Timestamp>,
     /// The address ranges (CIDR) from which members may act. Every address is allowed if there are none.
     pub allowed_ip_ranges: Vec<String>,
 }

@@ -1,52 +1,106 @@
-//! Authority of a directory over accounts.
+//! Authority of a directory over members and accounts: one function for each decision.
 //!
-//! Invariant: an organization cannot take over an account. It changes name, address and password of an account only if it
-//! has verified the domain of the address, or has created an account whose owner has not signed in yet. An account that
-//! belongs to another organization too would give access to that one.
+//! Invariant: only a verified domain reaches an account. For a guest, a directory changes the SCIM attributes and the
+//! membership.
 //!
-//! Invariant: nobody gains the permissions of a member through a new address or password. Who changes them could also
-//! assign the roles of the member.
+//! Invariant: a token does nothing that its author could not do. The present permissions of the author count.
 
-use super::{DirectoryUser, Scope};
-use crate::capability::organizations::Member;
-use crate::capability::roles::{self, RoleId, SystemRole};
-use crate::capability::users::User;
-use crate::command::ApplyError;
+use super::{ScimToken, Scope};
+use crate::authorization::Principal;
+use crate::capability::organizations::{Member, OrganizationId};
+use crate::capability::roles;
+use crate::capability::users::SuspendedBy;
+use crate::command::{ApplyError, Rejection};
 use crate::error::StorageError;
+use crate::ids::UserId;
+use crate::permission::Permission;
+use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
-use crate::view::View;
 
-/// True if the directory may change name, address and password of the account.
-pub(super) fn controls(
+const REMOVE_MEMBERS: Permission = Permission::new("members:write");
+
+/// True if the directory may create and change the account with this address. A server may for every address.
+pub(super) fn reaches_account(
     context: &ApplyContext<'_, '_>,
     scope: Scope,
-    user: &DirectoryUser,
+    email: &str,
 ) -> Result<bool, StorageError> {
-    let User { profile, owner_proven, .. } = &user.account;
-    let has_created = user.record.as_ref().is_some_and(|record| record.has_created_account);
-    let is_only_here = context.view().organization_ids(profile.id)?.len() <= 1;
-    Ok(scope == Scope::Tenant
-        || (has_created && is_only_here && !owner_proven)
-        || owns_domain(&context.view(), scope, &profile.email)?)
-}
-
-/// True if a member has roles or permissions that the party that acts could not assign. The usual roles do not count.
-pub(super) fn outranks(
-    context: &ApplyContext<'_, '_>,
-    member: Option<&Member>,
-) -> Result<bool, ApplyError> {
-    let Some(member) = member else { return Ok(false) };
-    let usual = [SystemRole::Member, SystemRole::Viewer].map(RoleId::System);
-    let special = member.roles().filter(|role| !usual.contains(role));
-    Ok(!roles::can_grant(context, member.organization, special, &member.permissions)?)
+    Ok(context.principal.is_server() || owns_domain(context, scope, email)?)
 }
 
 /// True if the organization has verified the domain of an address.
 pub(super) fn owns_domain(
-    view: &View<'_>,
+    context: &ApplyContext<'_, '_>,
     scope: Scope,
     email: &str,
 ) -> Result<bool, StorageError> {
-    let owner = view.organization_by_address(email)?;
-    Ok(owner.is_some_and(|owner| Some(owner.id) == scope.organization()))
+    scope.organization().map_or(Ok(false), |id| context.view().manages(id, email))
+}
+
+/// The author of the suspensions that the principal causes.
+pub(super) fn suspender(context: &ApplyContext<'_, '_>, scope: Scope) -> SuspendedBy {
+    match scope {
+        Scope::Organization(id) if !context.principal.is_server() => SuspendedBy::Directory(id),
+        _ => SuspendedBy::Server,
+    }
+}
+
+/// True if the principal is an owner, the token of an owner, or a server.
+pub(super) fn acts_as_owner(
+    context: &ApplyContext<'_, '_>,
+    scope: Scope,
+) -> Result<bool, ApplyError> {
+    match (scope.organization(), author(context)?) {
+        (Some(organization), Some(author)) => is_owner(context, organization, author),
+        _ => Ok(true),
+    }
+}
+
+/// Rejects a change of a member whom the author could not remove.
+pub(super) fn require_removable(
+    context: &ApplyContext<'_, '_>,
+    member: &Member,
+) -> Result<(), ApplyError> {
+    let Some(author) = author(context)? else { return Ok(()) };
+    let organization = member.organization;
+    if member.is_owner() && !is_owner(context, organization, author)? {
+        return Err(Rejection::OwnerRequired.into());
+    }
+    roles::require_grantable(context, organization, [], &[REMOVE_MEMBERS].into_iter().collect())?;
+    roles::require_grantable(context, organization, member.roles(), &member.permissions)
+}
+
+/// Rejects an effect that the scopes of a secret key do not cover. A token has the scopes of the key that issued it.
+pub(super) fn require_scope(
+    context: &ApplyContext<'_, '_>,
+    scope: &Permission,
+) -> Result<(), ApplyError> {
+    match context.principal {
+        Principal::Directory { token } if !find_token(context, token)?.scopes.covers(scope) => {
+            Err(Rejection::MissingPermission(scope.clone()).into())
+        }
+        principal => principal.require_scope(context, scope),
+    }
+}
+
+/// The member on whose behalf the principal acts; `None` for a server and for its tokens.
+fn author(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyError> {
+    match context.principal {
+        Principal::User { user, .. } => Ok(Some(user)),
+        Principal::Directory { token } => Ok(find_token(context, token)?.author),
+        principal if principal.is_server() => Ok(None),
+        _ => Err(Rejection::InsufficientPermissions.into()),
+    }
+}
+
+fn find_token(context: &ApplyContext<'_, '_>, token: SecretHash) -> Result<ScimToken, ApplyError> {
+    Ok(context.get::<ScimToken>(token)?.ok_or(Rejection::InvalidToken)?)
+}
+
+fn is_owner(
+    context: &ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    user: UserId,
+) -> Result<bool, ApplyError> {
+    Ok(context.get::<Member>((organization, user))?.is_some_and(|member| member.is_owner()))
 }

@@ -3,6 +3,7 @@
 //! Decision: actors compute the new content of a resource, and propose it with the version from which they computed it.
 //! `apply` parses neither JSON nor filters, so that a library for them cannot make nodes of two versions differ.
 
+mod accounts;
 mod authority;
 mod groups;
 mod index;

@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::authorization::Principal;
 use crate::capability::api_keys;
-use crate::capability::organizations::{self, OrganizationId};
-use crate::capability::roles::{self, Grants, RoleId, SystemRole};
+use crate::capability::organizations::{self, Member, OrganizationId};
+use crate::capability::roles::Grants;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
 use crate::ids::UserId;
@@ -22,8 +23,8 @@ pub struct ScimToken {
     /// The member who issued the token, or who created the setup link that issued it. `None` if a server did; the
     /// token then counts as an owner's.
     pub author: Option<UserId>,
-    /// True if groups may assign roles. The issuer of the token held the permissions of an administrator.
-    pub assigns_roles: bool,
+    /// The scopes of the secret key that issued the token; all scopes if none did.
+    pub scopes: Permissions,
     /// Expiry of a token that was replaced.
     pub expires: Option<Timestamp>,
 }
@@ -74,14 +75,15 @@ impl ScimToken {
         [Permission::new("scim:read"), Permission::new("scim:write")].into_iter().collect()
     }
 
-    /// The roles and permissions that the token can assign.
+    /// The roles and permissions that the token can assign: those of its author, or the scopes of its server.
     pub(crate) fn grants(
         context: &ApplyContext<'_, '_>,
         token: SecretHash,
     ) -> Result<Grants, StorageError> {
-        let token = context.get::<Self>(token)?;
-        let assigns_roles = token.is_some_and(|token| token.assigns_roles);
-        Ok(if assigns_roles { Grants::of_role(SystemRole::Admin) } else { Grants::default() })
+        let Some(token) = context.get::<Self>(token)? else { return Ok(Grants::default()) };
+        let Some(author) = token.author else { return Ok(Grants::direct(token.scopes)) };
+        let member = context.get::<Member>((token.organization, author))?;
+        member.map_or(Ok(Grants::default()), |member| context.view().grants(&member))
     }
 
     /// Rejects a token that was revoked, has expired, or belongs to another organization.
@@ -146,12 +148,12 @@ impl Command for IssueToken {
                 replaced_until = Some(expires);
             }
         }
-        // Nobody gains a role through a token that they could not assign themselves.
-        let administrator = [RoleId::System(SystemRole::Admin)];
-        let none = Permissions::default();
-        let assigns_roles = roles::can_grant(context, organization, administrator, &none)?;
+        let scopes = match context.principal {
+            key @ Principal::ApiKey { .. } => key.permissions(context)?,
+            _ => Permissions::all(),
+        };
         let author = organizations::authors::current(context)?;
-        let token = ScimToken { organization, author, assigns_roles, expires: None };
+        let token = ScimToken { organization, author, scopes, expires: None };
         context.put::<ScimToken>(self.token, &token)?;
         let replaced = present.map(|present| present.current).filter(|_| replaced_until.is_some());
         let created = context.now;

@@ -2,24 +2,23 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::authority::{controls, outranks, owns_domain};
 use super::groups::{self, UserGroup};
 use super::index::{self, IndexedValues};
-use super::status::{reactivate, release, suspend};
-use super::{ScimGroup, Scope};
-use crate::capability::email_verification;
-use crate::capability::organizations::{self, Member, Organization};
+use super::status::set_active;
+use super::{ScimGroup, Scope, accounts, authority};
+use crate::capability::organizations::Member;
 use crate::capability::roles::{RoleId, SystemRole};
-use crate::capability::users::{
-    Changes, Delete, EmailOwner, NewUser, Profile, Status, UPDATED, UpdateAccount, User,
-};
+use crate::capability::users::{Delete, EndSessions, Status, UPDATED, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;
 use crate::ids::UserId;
+use crate::permission::Permission;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
 use crate::view::View;
+
+const DELETE_USERS: Permission = Permission::new("users:delete");
 
 /// The resource of a user, as the directory has sent it. Members whom no directory has changed have none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,10 +31,6 @@ pub struct ScimUser {
     pub indexed: IndexedValues,
     /// The number of changes.
     pub version: u32,
-    /// True if the directory has created the account.
-    pub has_created_account: bool,
-    /// True if the directory has suspended the account.
-    pub has_suspended_account: bool,
     /// Time of creation.
     pub created: Timestamp,
     /// Time of the last change.
@@ -63,7 +58,7 @@ pub struct UserData {
     pub last_name: Option<String>,
     /// PHC string of a new password.
     pub password: Option<String>,
-    /// False to suspend the user, true to end the suspension.
+    /// False to suspend the user, true to end the suspension; `None` if the request has no such value.
     pub is_active: Option<bool>,
 }
 
@@ -137,88 +132,40 @@ pub(super) fn create(
     scope: Scope,
     new: UserId,
     data: UserData,
+    may_register: bool,
 ) -> Result<UserId, ApplyError> {
+    let email = data.email.as_deref().ok_or(Rejection::InvalidInput)?;
+    // First, so that the response is the same for known and unknown addresses.
+    accounts::require_address(context, scope, email)?;
     index::require_unique_name(context, scope, None, &data.indexed)?;
-    let email = data.email.clone().ok_or(Rejection::InvalidInput)?;
-    let organization = match scope {
-        Scope::Organization(_) => Some(context.organization()?),
-        Scope::Tenant => None,
-    };
-    if let Some(organization) = &organization {
-        organization.require_address(&email)?;
-    }
-    let is_verified = owns_domain(&context.view(), scope, &email)?;
-    let existing = context.get::<EmailOwner>(&email)?;
-    let profile = match existing {
-        Some(EmailOwner(user)) => linked_account(context, scope, user, is_verified)?,
-        None => {
-            let user = NewUser {
-                email_verified: is_verified,
-                first_name: data.first_name.clone(),
-                last_name: data.last_name.clone(),
-                password: data.password.clone(),
-                ..NewUser::with_email(new, email)
-            };
-            let user = user.create(context, "scim")?;
-            user.save(context)?;
-            user.profile
+    let profile = match context.view().user_by_email(email)? {
+        Some(account) => accounts::adopt(context, scope, account)?,
+        None if may_register || context.principal.is_server() => {
+            accounts::create(context, scope, new, email, &data)?
         }
+        None => return Err(Rejection::RegistrationClosed.into()),
     };
-    if let Some(Organization { id, .. }) = organization {
+    if let Scope::Organization(organization) = scope {
         let role = RoleId::System(SystemRole::Member);
-        Member::new(id, profile.id, role, context.now).add(context, &profile)?;
+        let mut member = Member::new(organization, profile.id, role, context.now);
+        if data.is_active == Some(false) {
+            authority::require_removable(context, &member)?;
+        }
+        member.add(context, &profile)?;
     }
-    let mut record = ScimUser {
-        user: profile.id,
-        attributes: data.attributes,
-        indexed: IndexedValues::default(),
-        version: 1,
-        has_created_account: existing.is_none(),
-        has_suspended_account: false,
-        created: context.now,
-        modified: context.now,
-    };
+    let mut record = ScimUser::new(profile.id, context.now);
+    (record.attributes, record.version) = (data.attributes, 1);
     record.save(context, scope, data.indexed)?;
-    if data.is_active == Some(false) {
-        suspend(context, scope, &mut record, true)?;
+    // An adoption ends only a suspension by a directory, and only if the request comes from it.
+    if data.is_active == Some(false) || !context.principal.is_server() {
+        set_active(context, scope, profile.id, data.is_active != Some(false))?;
     }
     Ok(profile.id)
 }
 
-/// The existing account with the address of a new user. Only the owner of the domain may add it to an organization.
-fn linked_account(
-    context: &mut ApplyContext<'_, '_>,
-    scope: Scope,
-    user: UserId,
-    is_verified: bool,
-) -> Result<Profile, ApplyError> {
-    let Scope::Organization(organization) = scope else {
-        return Err(Rejection::EmailAlreadyExists.into());
-    };
-    if context.contains::<Member>((organization, user))? {
-        return Err(Rejection::MemberAlreadyExists.into());
-    }
-    let account = context.get::<User>(user)?.filter(|_| is_verified);
-    let mut account = account.ok_or(Rejection::EmailAlreadyExists)?;
-    remove_stranger(context, &mut account)?;
-    Ok(account.profile)
-}
-
-/// Removes the access of a person who has registered the address of a member and never proved it.
-///
-/// Invariant: no stranger becomes a member, or the proven owner of an address, through a directory.
-fn remove_stranger(
-    context: &mut ApplyContext<'_, '_>,
-    account: &mut User,
-) -> Result<(), ApplyError> {
-    if !account.owner_proven {
-        email_verification::remove_access(context, account)?;
-        account.save(context)?;
-    }
-    Ok(())
-}
-
 /// Replaces the resource of a user that has the version `expected`.
+///
+/// Invariant: a permitted deactivation applies. Other values of its request are dropped if they would be rejected.
 pub(super) fn update(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
@@ -226,39 +173,41 @@ pub(super) fn update(
     expected: u32,
     mut data: UserData,
 ) -> Result<(), ApplyError> {
-    let present = find(context, scope, user, expected)?;
-    index::require_unique_name(context, scope, Some(user), &data.indexed)?;
-    let has_authority = controls(context, scope, &present)?;
-    let created = present.account.profile.created;
-    let mut record = present.record.unwrap_or(ScimUser {
-        user,
-        attributes: String::new(),
-        indexed: IndexedValues::default(),
-        version: 0,
-        has_created_account: false,
-        has_suspended_account: false,
-        created,
-        modified: created,
-    });
-    let attributes = std::mem::take(&mut data.attributes);
+    let DirectoryUser { account, member, record } = find(context, scope, user, expected)?;
+    if let Some(member) = &member {
+        authority::require_removable(context, member)?;
+    }
+    let mut record = record.unwrap_or_else(|| ScimUser::new(user, account.profile.created));
+    let is_unique = index::require_unique_name(context, scope, Some(user), &data.indexed);
+    if data.drops(is_unique)? && record.version > 0 {
+        (data.attributes, data.indexed) = (record.attributes.clone(), record.indexed.clone());
+    }
+    let mut is_change = record.attributes != data.attributes;
+    if authority::reaches_account(context, scope, &account.profile.email)? {
+        is_change |= accounts::update(context, scope, &account.profile, &data)?;
+    }
+    if let Some(is_active) = data.is_active {
+        is_change |= set_active(context, scope, user, is_active)?;
+    }
     // Directories repeat requests. Without a change, the version stays (RFC 7644 §3.5.2.1).
-    if record.attributes != attributes || data.password.is_some() || data.is_active.is_some() {
+    if is_change {
         record.version += 1;
         record.modified = context.now;
-        record.attributes = attributes;
-        record.save(context, scope, std::mem::take(&mut data.indexed))?;
+        record.attributes = data.attributes;
+        record.save(context, scope, data.indexed)?;
         context.record(scope.event(UPDATED, Some(user)).with("fields", "scimAttributes"));
     }
-    if has_authority {
-        if outranks(context, present.member.as_ref())? {
-            (data.email, data.password) = (None, None);
+    Ok(())
+}
+
+impl UserData {
+    /// True if the value that has failed this check is dropped, because the request is a deactivation. Any other
+    /// request is rejected.
+    pub(super) fn drops(&self, check: Result<(), ApplyError>) -> Result<bool, ApplyError> {
+        match check {
+            Err(ApplyError::Rejected(_)) if self.is_active == Some(false) => Ok(true),
+            checked => checked.map(|()| false),
         }
-        update_account(context, scope, &present.account, &mut data)?;
-    }
-    match data.is_active {
-        Some(false) => suspend(context, scope, &mut record, has_authority),
-        Some(true) => reactivate(context, scope, &mut record),
-        None => Ok(()),
     }
 }
 
@@ -272,66 +221,36 @@ fn find(
     if present.version() == expected { Ok(present) } else { Err(Rejection::Stale.into()) }
 }
 
-/// Changes the account by the new content of the resource.
-fn update_account(
-    context: &mut ApplyContext<'_, '_>,
-    scope: Scope,
-    account: &User,
-    data: &mut UserData,
-) -> Result<(), ApplyError> {
-    let profile = &account.profile;
-    let email = data.email.take().filter(|email| *email != profile.email);
-    if let (Some(email), Scope::Organization(_)) = (&email, scope) {
-        context.organization()?.require_address(email)?;
-    }
-    let is_verified = match &email {
-        Some(email) => owns_domain(&context.view(), scope, email)?,
-        None => false,
-    };
-    let (first_name, last_name) = (data.first_name.take(), data.last_name.take());
-    let has_other_name = first_name != profile.first_name || last_name != profile.last_name;
-    if !has_other_name && email.is_none() && data.password.is_none() {
-        return Ok(());
-    }
-    let user = profile.id;
-    if is_verified && let Some(mut account) = context.get::<User>(user)? {
-        remove_stranger(context, &mut account)?;
-    }
-    let update_account = UpdateAccount {
-        user,
-        changes: Changes {
-            first_name: Some(first_name),
-            last_name: Some(last_name),
-            ..Changes::default()
-        },
-        email,
-        email_verified: is_verified.then_some(true),
-        phone_verified: None,
-        password: data.password.take(),
-    };
-    update_account.apply(context).map(drop)
-}
-
-/// Deletes a user: ends the membership, and deletes an account that the directory controls and that belongs to no other
-/// organization.
+/// Deletes a user. The membership ends. A managed member also loses all sessions, and the account if it belongs to no
+/// other organization.
 pub(super) fn delete(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     user: UserId,
     expected: u32,
 ) -> Result<(), ApplyError> {
-    let present = find(context, scope, user, expected)?;
-    let Scope::Organization(organization) = scope else {
-        return Delete { user }.apply(context);
-    };
-    let deletes_account =
-        controls(context, scope, &present)? && context.view().organization_ids(user)?.len() <= 1;
-    if let Some(mut record) = present.record.filter(|_| deletes_account) {
-        record.has_suspended_account = false;
-        context.put::<ScimUser>((scope, user), &record)?;
+    let DirectoryUser { account, member, .. } = find(context, scope, user, expected)?;
+    let is_managed = authority::reaches_account(context, scope, &account.profile.email)?;
+    let is_elsewhere = member.is_some() && context.view().organizations_of(user)?.len() > 1;
+    let deletes_account = is_managed && !is_elsewhere;
+    if let Some(member) = &member {
+        if member.is_owner() {
+            return Err(Rejection::OwnerNotDeletable.into());
+        }
+        authority::require_removable(context, member)?;
     }
-    organizations::member(context, organization, user)?.end(context)?;
-    if deletes_account { Delete { user }.apply(context) } else { Ok(()) }
+    if deletes_account {
+        authority::require_scope(context, &DELETE_USERS)?;
+    }
+    if let Some(member) = member {
+        member.end(context)?;
+    }
+    if deletes_account {
+        Delete { user }.apply(context)?;
+    } else if is_managed {
+        EndSessions { user }.apply(context)?;
+    }
+    Ok(())
 }
 
 /// Removes everything about a user from a directory: with the membership, or with the account.
@@ -344,7 +263,7 @@ pub(crate) fn remove_user(
         groups::remove_member(context, scope, group, user);
         groups::add_version(context, scope, group)?;
     }
-    if let Some(mut record) = context.get::<ScimUser>((scope, user))? {
+    if let Some(record) = context.get::<ScimUser>((scope, user))? {
         index::replace(
             context,
             scope,
@@ -352,13 +271,18 @@ pub(crate) fn remove_user(
             &record.indexed,
             &IndexedValues::default(),
         )?;
-        release(context, &mut record)?;
         context.delete::<ScimUser>((scope, user));
     }
     Ok(())
 }
 
 impl ScimUser {
+    /// Creates a resource without attributes.
+    fn new(user: UserId, created: Timestamp) -> Self {
+        let (attributes, indexed) = Default::default();
+        Self { user, attributes, indexed, version: 0, created, modified: created }
+    }
+
     fn save(
         &mut self,
         context: &mut ApplyContext<'_, '_>,

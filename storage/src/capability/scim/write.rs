@@ -16,6 +16,8 @@ pub enum Change {
         id: UserId,
         /// The resource.
         data: UserData,
+        /// True if the tenant accepts new accounts. A server creates them regardless.
+        may_register: bool,
     },
     /// Replaces the resource of a user.
     UpdateUser {
@@ -87,8 +89,8 @@ impl Change {
     pub(super) fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<[u8; 16], ApplyError> {
         let scope = Scope::from(context.organization_id());
         match self {
-            Self::CreateUser { id, data } => {
-                users::create(context, scope, id, data).map(|user| *user.as_bytes())
+            Self::CreateUser { id, data, may_register } => {
+                users::create(context, scope, id, data, may_register).map(|user| *user.as_bytes())
             }
             Self::UpdateUser { id, expected, data } => {
                 users::update(context, scope, id, expected, data)?;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::refresh::RefreshToken;
 use super::{LOGGED_OUT, REVOKED, Session};
 use crate::capability;
-use crate::capability::organizations::access;
+use crate::capability::organizations::{ConnectionId, OrganizationId, Timeouts, access};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;
@@ -169,6 +169,7 @@ impl Command for EndAll {
 
 impl Command for LogOut {
     const NAME: &'static str = "sessions.log_out";
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -228,8 +229,7 @@ impl Command for Expire {
         let Some(session) = context.get::<Session>((self.user, self.session))? else {
             return Ok(());
         };
-        let idle_timeout = access::idle_timeout(&context.view(), self.user)?;
-        if session.expires > context.now && !session.is_idle(idle_timeout, context.now) {
+        if !Timeouts::of(&context.view(), self.user)?.has_ended(&session, context.now) {
             return Err(Rejection::Stale.into());
         }
         let key = record::key::<Session>(context.tenant, (self.user, self.session));
@@ -278,15 +278,47 @@ pub(crate) fn end_all(
     Ok(ended)
 }
 
-/// Ends the oldest sessions of `user` until another one is within the limit.
+/// Ends the sessions that are restricted to an organization which the user has left.
+pub(crate) fn end_restricted(
+    context: &mut ApplyContext<'_, '_>,
+    mut user: User,
+    organization: OrganizationId,
+) -> Result<(), StorageError> {
+    let id = user.profile.id;
+    for session in context.list::<Session>(id)? {
+        if access::restriction(&context.view(), id, session.connection)? == Some(organization) {
+            end(context, &mut user, &session, EndReason::Revoked)?;
+            user.save(context)?;
+        }
+    }
+    Ok(())
+}
+
+/// Ends the oldest sessions of `user` until another one is within the limit. `connection` is that of the new login.
+///
+/// Invariant: restricted sessions end first, so that the provider of an organization cannot sign a guest out elsewhere.
 pub(super) fn make_room(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
+    connection: Option<(OrganizationId, ConnectionId)>,
     most: u32,
 ) -> Result<(), StorageError> {
-    let surplus = (user.sessions + 1).saturating_sub(most.max(1));
-    for (_, session) in context.view().first::<Session>(user.profile.id, surplus as usize)? {
-        end(context, user, &session, EndReason::Displaced)?;
+    let (view, id) = (context.view(), user.profile.id);
+    let surplus = (user.sessions + 1).saturating_sub(most.max(1)) as usize;
+    if surplus == 0 {
+        return Ok(());
+    }
+    // Only members have restricted sessions.
+    let candidates = if view.organization_ids(id)?.is_empty() { surplus } else { usize::MAX };
+    let new_restriction = access::restriction(&view, id, connection)?;
+    let mut sessions = Vec::new();
+    for (_, session) in view.first::<Session>(id, candidates)? {
+        let restriction = access::restriction(&view, id, session.connection)?;
+        sessions.push(((restriction.is_none(), restriction != new_restriction), session));
+    }
+    sessions.sort_by_key(|(rank, _)| *rank);
+    for (_, session) in sessions.iter().take(surplus) {
+        end(context, user, session, EndReason::Displaced)?;
     }
     Ok(())
 }

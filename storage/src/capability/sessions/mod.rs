@@ -7,15 +7,15 @@ mod transfer;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use end::end_all;
 pub use end::{EndAll, EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
+pub(crate) use end::{end_all, end_restricted};
 pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshToken, RefreshedSession};
 pub use selection::SelectOrganization;
 pub use transfer::{SessionTransfer, Transfer};
 
 use super::{Capability, CommandType, RecordType, TokenType};
 use crate::capability::organizations::access::{self, Authentication};
-use crate::capability::organizations::{ConnectionId, OrganizationId};
+use crate::capability::organizations::{ConnectionId, OrganizationId, Timeouts};
 use crate::capability::users::{Profile, Status, User};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::error::StorageError;
@@ -134,10 +134,12 @@ pub struct Session {
     pub origin: Origin,
     /// The authentication methods of the login.
     pub methods: Vec<Method>,
-    /// The connection of an organization, if the login was a single sign-on.
-    pub connection: Option<ConnectionId>,
+    /// The connection with its organization, if the login was a single sign-on.
+    pub connection: Option<(OrganizationId, ConnectionId)>,
     /// The organization in which the session acts, if the user has selected one.
     pub organization: Option<OrganizationId>,
+    /// The organizations whose `sessionTimeout` has elapsed between two activities.
+    pub timed_out: Vec<OrganizationId>,
     /// Time of the login.
     pub created: Timestamp,
     /// Time of the last use, with a resolution of some minutes.
@@ -191,7 +193,7 @@ pub struct Claims {
     pub user: UserId,
     /// `sid`
     pub session: SessionId,
-    /// The organization that the user has selected for the session.
+    /// `org`
     pub organization: Option<OrganizationId>,
     /// `amr`
     pub methods: Vec<Method>,
@@ -275,9 +277,14 @@ pub(crate) fn start(
         return Err(Rejection::AccountSuspended.into());
     }
     let id = user.profile.id;
-    let login = Authentication { user: id, methods: &methods, connection: new.connection };
-    access::accept_login(&context.view(), login)?;
-    end::make_room(context, user, new.most)?;
+    // The rules read the address of the account, which may be new.
+    user.save(context)?;
+    let connection = context.view().connection_key(new.connection)?;
+    access::accept_login(
+        &context.view(),
+        Authentication { user: id, methods: &methods, connection },
+    )?;
+    end::make_room(context, user, connection, new.most)?;
     let device = user.device(new.device, new.fingerprint, context.now);
     let expires = Timestamp(context.now.0.saturating_add(new.ttl_ms));
     let session = Session {
@@ -286,8 +293,9 @@ pub(crate) fn start(
         device,
         origin: new.origin,
         methods,
-        connection: new.connection,
+        connection,
         organization: None,
+        timed_out: Vec::new(),
         created: context.now,
         last_active: context.now,
         expires,
@@ -297,7 +305,7 @@ pub(crate) fn start(
     };
     let token = RefreshToken { user: id, session: session.id, predecessor: None };
     context.put::<RefreshToken>(new.token, &token)?;
-    let claims = session.claims(&new.access, context.now);
+    let claims = session.claims(context, &new.access)?;
     session.save(context)?;
     user.sessions += 1;
     user.profile.last_active = context.now;
@@ -313,11 +321,13 @@ pub(crate) fn require_live(
     user: UserId,
     id: SessionId,
 ) -> Result<(), ApplyError> {
-    match context.get::<Session>((user, id))? {
-        Some(session) if session.expires > context.now => Ok(()),
-        Some(_) => Err(Rejection::SessionExpired.into()),
-        None => Err(context.view().rejection_of_ended(id)?.into()),
+    let Some(session) = context.get::<Session>((user, id))? else {
+        return Err(context.view().rejection_of_ended(id)?.into());
+    };
+    if Timeouts::of(&context.view(), user)?.has_ended(&session, context.now) {
+        return Err(Rejection::SessionExpired.into());
     }
+    Ok(())
 }
 
 /// Records the last activity of a live session.
@@ -330,29 +340,25 @@ pub(crate) fn record_activity(
     if let Some(mut session) = context.get::<Session>((user, session))?
         && session.last_active < seen
     {
-        session.last_active = seen;
+        session.set_last_active(context, seen)?;
         session.save(context)?;
     }
     Ok(())
 }
 
-/// Maximum age of the recorded last activity, in milliseconds, for sessions that end after `idle_timeout` milliseconds
-/// without activity.
-pub fn activity_resolution(idle_timeout: Option<u64>) -> u64 {
-    const LONGEST: u64 = 5 * 60 * 1000;
-    idle_timeout.map_or(LONGEST, |timeout| LONGEST.min(timeout / 10))
-}
-
-/// Time until the leader has recorded an activity, in milliseconds.
-const RECORDING_DELAY: u64 = 2_000;
-
 impl Session {
-    /// True if the session has had no activity for too long. The recorded activity may be somewhat older than the last
-    /// one, so that the session never ends too early.
-    pub fn is_idle(&self, idle_timeout: Option<u64>, now: Timestamp) -> bool {
-        let slack = activity_resolution(idle_timeout) + RECORDING_DELAY;
-        let limit = idle_timeout.map(|timeout| timeout + slack);
-        limit.is_some_and(|limit| self.last_active.0.saturating_add(limit) <= now.0)
+    /// Sets the time of the last activity. The caller saves the session.
+    ///
+    /// Invariant: an activity does not restore the access to an organization whose timeout has elapsed.
+    fn set_last_active(
+        &mut self,
+        context: &ApplyContext<'_, '_>,
+        time: Timestamp,
+    ) -> Result<(), StorageError> {
+        let elapsed = Timeouts::of(&context.view(), self.user)?.newly_elapsed(self, time);
+        self.timed_out.extend(elapsed);
+        self.last_active = time;
+        Ok(())
     }
 
     fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
@@ -360,16 +366,21 @@ impl Session {
     }
 
     /// The claims of the next access token, which never outlives the session.
-    fn claims(&self, access: &AccessGrant, now: Timestamp) -> Claims {
-        Claims {
+    fn claims(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        grant: &AccessGrant,
+    ) -> Result<Claims, ApplyError> {
+        let now = context.now;
+        Ok(Claims {
             user: self.user,
             session: self.id,
-            organization: self.organization,
+            organization: access::organization_of_token(context, self)?,
             methods: self.methods.clone(),
             authenticated: self.created,
             issued: now,
-            expires: Timestamp(now.0.saturating_add(access.ttl_ms)).min(self.expires),
-            token_id: access.token_id,
-        }
+            expires: Timestamp(now.0.saturating_add(grant.ttl_ms)).min(self.expires),
+            token_id: grant.token_id,
+        })
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::end::{self, EndReason};
 use super::{AccessGrant, Claims, REUSE_DETECTED, Rotation, Session};
+use crate::capability::organizations::Timeouts;
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection, Reply};
@@ -100,7 +101,7 @@ impl Command for Refresh {
                 }
             }
         };
-        let claims = session.claims(&self.access, context.now);
+        let claims = session.claims(context, &self.access)?;
         Ok(RefreshedSession { claims, earlier_successor })
     }
 }
@@ -130,11 +131,8 @@ impl Session {
         &self,
         context: &ApplyContext<'_, '_>,
     ) -> Result<(), ApplyError> {
-        let idle_timeout = access::idle_timeout(&context.view(), self.user)?;
-        if self.expires <= context.now
-            || self.is_idle(idle_timeout, context.now)
-            || self.generation >= MAX_GENERATION
-        {
+        let timeouts = Timeouts::of(&context.view(), self.user)?;
+        if timeouts.has_ended(self, context.now) || self.generation >= MAX_GENERATION {
             return Err(Rejection::SessionExpired.into());
         }
         access::accept_login(&context.view(), Authentication::from(self))
@@ -148,7 +146,7 @@ impl Session {
     ) -> Result<(), StorageError> {
         let predecessor = Some(std::mem::replace(&mut self.token, successor));
         self.generation += 1;
-        self.last_active = context.now;
+        self.set_last_active(context, context.now)?;
         let token = RefreshToken { user: self.user, session: self.id, predecessor };
         context.put::<RefreshToken>(successor, &token)
     }

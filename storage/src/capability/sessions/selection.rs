@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{AccessGrant, Claims, Session};
-use crate::command::{ApplyError, Command, Rejection};
+use super::{AccessGrant, Claims};
+use crate::command::{ApplyError, Command};
 use crate::state_machine::ApplyContext;
 
 /// Selects the organization of the request for the session that acts, and issues an access token for it.
@@ -19,12 +19,11 @@ impl Command for SelectOrganization {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Claims, ApplyError> {
         let organization = context.organization()?.id;
-        let session = context.get::<Session>(context.user_session()?)?;
-        let mut session = session.ok_or(Rejection::SessionRevoked)?;
+        let mut session = context.session()?;
         if session.organization != Some(organization) {
             session.organization = Some(organization);
             session.save(context)?;
         }
-        Ok(session.claims(&self.access, context.now))
+        session.claims(context, &self.access)
     }
 }

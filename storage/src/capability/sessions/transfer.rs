@@ -48,6 +48,7 @@ impl TokenPayload for SessionTransfer {
 
 impl Command for Transfer {
     const NAME: &'static str = "sessions.transfer";
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 
     /// Invariant: a page transfers a session only while no application has it. A page never
@@ -93,7 +94,7 @@ impl SessionTransfer {
         session.replace_token(context, new.token)?;
         session.rotation = None;
         session.save(context)?;
-        let claims = session.claims(&new.access, context.now);
+        let claims = session.claims(context, &new.access)?;
         let device = session.device;
         Ok(StartedSession { profile: user.profile, device, claims, password_removed: false })
     }

@@ -4,7 +4,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::authority::{SetupChange, require_authority};
 use super::{CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, TestLogin};
+use crate::authorization::Principal;
 use crate::capability::organizations::{self, ConnectionId, OrganizationId};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::command::{ApplyError, Command, Rejection, Reply};
@@ -157,6 +159,25 @@ impl Connection {
         context.record(event.with("connectionId", self.id.to_string().as_str()));
     }
 
+    /// Removes the mapping of roles, and lowers the default role to at most `member`. The holder of a setup link must
+    /// not gain the roles that an owner has granted to another issuer.
+    fn drop_privileged_roles(
+        &mut self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        self.role_mapping.clear();
+        let is_basic = match self.default_role {
+            RoleId::System(role) => role <= SystemRole::Member,
+            custom => context.view().role(self.organization, custom)?.is_some_and(|role| {
+                role.permissions.iter().all(|permission| SystemRole::Member.includes(permission))
+            }),
+        };
+        if !is_basic {
+            self.default_role = BASIC_ROLE;
+        }
+        Ok(())
+    }
+
     /// The roles that logins give, each with its group if it needs one.
     fn grants(&self) -> impl Iterator<Item = (Option<&str>, RoleId)> {
         let mapped = self.role_mapping.iter().map(|(group, role)| (Some(group.as_str()), *role));
@@ -216,6 +237,7 @@ impl Command for CreateConnection {
     type Reply = Connection;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
+        require_authority(context, SetupChange::Connection)?;
         let organization = context.organization()?.id;
         if context.contains::<ConnectionOwner>(self.connection.id)? {
             return Err(Rejection::AlreadyExists.into());
@@ -236,8 +258,14 @@ impl Command for UpdateConnection {
     type Reply = Connection;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
+        require_authority(context, SetupChange::Connection)?;
         let before = find(context, self.id)?;
-        let connection = self.changes.merge_into(before.clone());
+        let mut connection = self.changes.merge_into(before.clone());
+        if matches!(context.principal, Principal::SetupLink(_))
+            && connection.issuer != before.issuer
+        {
+            connection.drop_privileged_roles(context)?;
+        }
         if connection == before {
             return Ok(before);
         }
@@ -258,6 +286,7 @@ impl Command for DeleteConnection {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        require_authority(context, SetupChange::Connection)?;
         let connection = find(context, self.id)?;
         connection.delete(context);
         TestLogin::forget(context, &connection)?;
@@ -273,6 +302,16 @@ impl View<'_> {
         organization: OrganizationId,
     ) -> Result<Vec<Connection>, StorageError> {
         self.list(organization)
+    }
+
+    /// Adds the organization to the connection of a login, if it has one. The connection must still exist.
+    pub(crate) fn connection_key(
+        &self,
+        id: Option<ConnectionId>,
+    ) -> Result<Option<(OrganizationId, ConnectionId)>, ApplyError> {
+        let Some(id) = id else { return Ok(None) };
+        let ConnectionOwner(organization) = self.get(id)?.ok_or(Rejection::InvalidToken)?;
+        Ok(Some((organization, id)))
     }
 
     /// The connection with an id.

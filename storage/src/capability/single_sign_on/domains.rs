@@ -4,6 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::authority::{SetupChange, require_authority};
 use super::{DOMAIN_REMOVED, DOMAIN_VERIFIED};
 use crate::capability::organizations::{self, Organization, OrganizationId};
 use crate::command::{ApplyError, Command, Rejection, Reply};
@@ -58,13 +59,15 @@ impl Record for DomainOwner {
     type Key<'a> = &'a str;
 }
 
-/// Adds a domain to the organization of the request. A domain that was added before stays as it is.
+/// Adds a domain to the organization of the request. A domain that was added before keeps its TXT record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddDomain {
     /// The domain in the form that it has in normalized addresses: Unicode, in lower case.
     pub domain: String,
     /// The content of the TXT record.
     pub txt_value: String,
+    /// True if a server declares the domain verified, without a TXT record.
+    pub is_verified: bool,
 }
 
 /// Marks a domain as verified. The TXT record was found.
@@ -76,7 +79,7 @@ pub struct VerifyDomain {
     pub txt_value: String,
 }
 
-/// Removes a domain.
+/// Removes a domain. Its members become guests, and the links that their logins have created end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveDomain {
     /// The domain.
@@ -89,6 +92,26 @@ pub fn domain_of(email: &str) -> &str {
 }
 
 impl Domain {
+    /// Assigns the domain to its organization, unless another one has it.
+    fn verify(mut self, context: &mut ApplyContext<'_, '_>) -> Result<Self, ApplyError> {
+        if self.verified.is_some() {
+            return Ok(self);
+        }
+        let id = self.organization;
+        if let Some(DomainOwner(owner)) = context.get::<DomainOwner>(&self.domain)?
+            && owner != id
+            // The records of a deleted organization are removed in steps.
+            && context.contains::<Organization>(owner)?
+        {
+            return Err(Rejection::DomainTaken.into());
+        }
+        self.verified = Some(context.now);
+        context.put::<DomainOwner>(&self.domain, &DomainOwner(id))?;
+        context.put::<Self>((id, &self.domain), &self)?;
+        self.record(context, DOMAIN_VERIFIED);
+        Ok(self)
+    }
+
     fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.delete::<Self>((self.organization, &self.domain));
         if context.get::<DomainOwner>(&self.domain)? == Some(DomainOwner(self.organization)) {
@@ -114,18 +137,22 @@ impl Command for AddDomain {
     type Reply = Domain;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Domain, ApplyError> {
-        let organization = context.organization()?.id;
-        if let Some(known) = context.get::<Domain>((organization, &self.domain))? {
-            return Ok(known);
-        }
-        if context.list::<Domain>(organization)?.len() >= MOST_DOMAINS {
-            return Err(Rejection::TooMany.into());
-        }
-        let Self { domain, txt_value } = self;
-        let domain =
-            Domain { organization, domain, txt_value, created: context.now, verified: None };
-        context.put::<Domain>((organization, &domain.domain), &domain)?;
-        Ok(domain)
+        let Self { domain, txt_value, is_verified } = self;
+        let change = if is_verified { SetupChange::TrustedDomain } else { SetupChange::Other };
+        require_authority(context, change)?;
+        let (organization, created) = (context.organization()?.id, context.now);
+        let domain = match context.get::<Domain>((organization, &domain))? {
+            Some(known) => known,
+            None if context.list::<Domain>(organization)?.len() >= MOST_DOMAINS => {
+                return Err(Rejection::TooMany.into());
+            }
+            None => {
+                let new = Domain { organization, domain, txt_value, created, verified: None };
+                context.put::<Domain>((organization, &new.domain), &new)?;
+                new
+            }
+        };
+        if is_verified { domain.verify(context) } else { Ok(domain) }
     }
 }
 
@@ -134,26 +161,12 @@ impl Command for VerifyDomain {
     type Reply = Domain;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Domain, ApplyError> {
-        let mut domain = find(context, &self.domain)?;
-        if domain.verified.is_some() {
-            return Ok(domain);
-        }
-        if domain.txt_value != self.txt_value {
+        require_authority(context, SetupChange::Other)?;
+        let domain = find(context, &self.domain)?;
+        if domain.verified.is_none() && domain.txt_value != self.txt_value {
             return Err(Rejection::DomainNotVerified.into());
         }
-        let id = domain.organization;
-        if let Some(DomainOwner(owner)) = context.get::<DomainOwner>(&domain.domain)?
-            && owner != id
-            // The records of a deleted organization are removed in steps.
-            && context.contains::<Organization>(owner)?
-        {
-            return Err(Rejection::DomainTaken.into());
-        }
-        domain.verified = Some(context.now);
-        context.put::<DomainOwner>(&domain.domain, &DomainOwner(id))?;
-        context.put::<Domain>((id, &domain.domain), &domain)?;
-        domain.record(context, DOMAIN_VERIFIED);
-        Ok(domain)
+        domain.verify(context)
     }
 }
 
@@ -162,6 +175,7 @@ impl Command for RemoveDomain {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        require_authority(context, SetupChange::Other)?;
         let domain = find(context, &self.domain)?;
         domain.delete(context)?;
         domain.record(context, DOMAIN_REMOVED);

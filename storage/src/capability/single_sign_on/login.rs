@@ -1,13 +1,15 @@
 //! Rules for logins with a connection: the addresses that it may prove, and the membership that a login creates.
 
-use super::{Connection, DomainOwner, domain_of};
+use super::Connection;
 use crate::capability::oauth::Account;
 use crate::capability::organizations::{self, Member};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::capability::users::Profile;
 use crate::command::{ApplyError, Rejection};
 use crate::error::StorageError;
+use crate::ids::UserId;
 use crate::state_machine::ApplyContext;
+use crate::view::View;
 
 /// The connection that is the provider of an account, if it is one. It must be enabled.
 ///
@@ -31,9 +33,8 @@ impl Connection {
         context: &ApplyContext<'_, '_>,
         account: &mut Account,
     ) -> Result<(), StorageError> {
-        let domain = domain_of(account.email.as_deref().unwrap_or_default());
-        let owner = context.get::<DomainOwner>(domain)?;
-        account.email_verified &= owner == Some(DomainOwner(self.organization));
+        let email = account.email.as_deref().unwrap_or_default();
+        account.email_verified &= context.view().manages(self.organization, email)?;
         Ok(())
     }
 
@@ -53,14 +54,23 @@ impl Connection {
     }
 
     /// True if the groups of the provider decide who has a role.
-    fn manages(&self, role: RoleId) -> bool {
+    fn assigns(&self, role: RoleId) -> bool {
         let mut mapped = self.role_mapping.iter().map(|(_, role)| *role);
         !self.role_mapping.is_empty()
             && (role == self.default_role || mapped.any(|one| one == role))
     }
 
-    /// Adds the user to the organization at the first login. Later logins update the role, unless it was given by
-    /// other means.
+    /// Rejects a link by a user who is no active member.
+    pub fn require_linkable(&self, view: &View<'_>, user: UserId) -> Result<(), ApplyError> {
+        match view.get::<Member>((self.organization, user))? {
+            Some(member) if member.is_suspended => Err(Rejection::AccountSuspended.into()),
+            Some(_) => Ok(()),
+            None => Err(Rejection::MembershipRequired.into()),
+        }
+    }
+
+    /// Adds a managed user to the organization at the first login; a guest is a member already. Later logins update
+    /// the role, unless it was given by other means.
     pub(crate) fn admit(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -74,7 +84,7 @@ impl Connection {
             return Member::new(organization.id, profile.id, role, context.now)
                 .add(context, profile);
         };
-        if member.role == role || !self.manages(member.role) {
+        if member.role == role || !self.assigns(member.role) {
             return Ok(());
         }
         let changed = member.with_main_role(role);

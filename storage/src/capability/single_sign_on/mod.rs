@@ -1,12 +1,14 @@
 //! Single sign-on of organizations: connections to their identity providers, the domains that they have proven, and
 //! links by which a customer's administrator sets up both.
 
+mod authority;
 mod connections;
 mod domains;
 mod login;
 mod setup_links;
 mod test_logins;
 
+pub use authority::{SetupChange, check_authority};
 pub use connections::{
     Connection, ConnectionChanges, ConnectionOwner, CreateConnection, DeleteConnection,
     UpdateConnection,

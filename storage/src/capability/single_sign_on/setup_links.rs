@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::authority::{SetupChange, require_authority};
 use super::{
     CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, TestLogin, TestResult,
 };
@@ -142,6 +143,7 @@ impl Command for CreateSetupLink {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<SetupLink, ApplyError> {
         require_no_link(context)?;
+        require_authority(context, SetupChange::Connection)?;
         api_keys::require_permanent_key(context)?;
         let organization = context.organization()?.id;
         // The holder of the link can issue a SCIM token.
@@ -173,6 +175,7 @@ impl Command for RevokeSetupLinks {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         require_no_link(context)?;
+        require_authority(context, SetupChange::Other)?;
         let organization = context.organization()?.id;
         for link in context.list::<SetupLink>(organization)? {
             link.revoke(context);

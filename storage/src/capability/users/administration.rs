@@ -3,8 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::erasure;
-use super::{Changes, EmailOwner, NewUser, Profile, REACTIVATED, SUSPENDED, Status, UPDATED, User};
-use crate::capability::organizations::search;
+use super::{
+    Changes, EmailOwner, NewUser, Profile, Status, SuspendedBy, UPDATED, User, reactivate, suspend,
+};
+use crate::capability::organizations::{search, suspensions};
 use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::{self, Lockout};
 use crate::capability::sessions::{self, EndReason};
@@ -78,7 +80,7 @@ pub struct Manage {
 pub enum Action {
     /// Ends all sessions and prevents logins.
     Suspend,
-    /// Ends the suspension.
+    /// Ends the suspension of the account. Without one, it ends those of the memberships.
     Reactivate,
     /// Removes failed attempts.
     Unlock,
@@ -265,33 +267,16 @@ impl Command for Manage {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         match self.action {
-            Action::Suspend => suspend(context, &mut user)?,
-            Action::Reactivate => reactivate(context, &mut user)?,
+            Action::Suspend => suspend(context, &mut user, SuspendedBy::Server)?,
+            Action::Reactivate if user.status == Status::Suspended => {
+                reactivate(context, &mut user, SuspendedBy::Server)?;
+            }
+            Action::Reactivate => suspensions::lift_all(context, self.user)?,
             Action::Unlock => unlock(context, &user)?,
         }
         user.save(context)?;
         Ok(ManagedUser::new(&context.view(), user, context.now)?)
     }
-}
-
-/// Invariant: a suspended user has no live session, so that no session checks the status.
-fn suspend(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
-    if user.status != Status::Suspended {
-        user.status = Status::Suspended;
-        context.record(PendingEvent::new(SUSPENDED, user.profile.id));
-    }
-    sessions::end_all(context, user, None, EndReason::Suspended)?;
-    Ok(())
-}
-
-/// Earlier proofs are rejected during the suspension, and worthless after it.
-fn reactivate(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
-    if user.status != Status::Active {
-        user.status = Status::Active;
-        subject_index::revoke_access(context, user)?;
-        context.record(PendingEvent::new(REACTIVATED, user.profile.id));
-    }
-    Ok(())
 }
 
 /// Removes wrong passwords and wrong codes.

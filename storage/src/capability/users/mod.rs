@@ -3,6 +3,9 @@
 mod administration;
 mod erasure;
 mod registration;
+mod suspension;
+
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
@@ -13,9 +16,11 @@ pub use administration::{
 pub use erasure::Erasure;
 pub(crate) use erasure::delete;
 pub use registration::{NewUser, RegisteredUser, Registration};
+pub use suspension::SuspendedBy;
+pub(crate) use suspension::{reactivate, suspend};
 
 use super::{Capability, CommandType, RecordType};
-use crate::capability::organizations::search;
+use crate::capability::organizations::{self, search};
 use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::{Password, confirmed_user};
 use crate::capability::{phones, sessions};
@@ -145,6 +150,8 @@ pub struct User {
     pub password: Option<Password>,
     /// Status of the account.
     pub status: Status,
+    /// The authors of the account's suspension. The status is `Suspended` while there is one.
+    pub suspended_by: BTreeSet<SuspendedBy>,
     /// Devices from which the user logged in.
     pub devices: Vec<Device>,
     /// Number of active sessions.
@@ -336,6 +343,7 @@ impl Command for DeleteOwnAccount {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = confirmed_user(context, self.verified)?;
+        organizations::leave_inaccessible(context)?;
         erasure::delete(context, user)
     }
 }

@@ -1,5 +1,7 @@
 //! New accounts.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::{CREATED, EmailOwner, Profile, Status, User};
@@ -107,6 +109,7 @@ impl NewUser {
         Ok(User {
             password: self.password.take().map(password),
             status: Status::Active,
+            suspended_by: BTreeSet::new(),
             devices: Vec::new(),
             sessions: 0,
             owner_proven: self.email_verified,

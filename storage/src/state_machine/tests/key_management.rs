@@ -251,3 +251,13 @@ fn a_tenant_has_a_maximum_number_of_keys() {
     assert_eq!(world.by_operator(revoke(2)), Ok(()));
     assert_eq!(world.by_operator(create(key(3, None))), Ok(()));
 }
+
+impl World {
+    /// Stores a secret key with these scopes.
+    pub(super) fn secret_key(&mut self, scopes: &[&'static str]) -> Principal {
+        let scopes = scopes.iter().map(|scope| crate::permission::Permission::new(scope)).collect();
+        let key = ApiKey { scopes, ..key(201, None) };
+        self.change(|context| Ok(context.put::<ApiKey>(key.hash, &key)?));
+        Principal::ApiKey { key: key.id, secret: key.hash }
+    }
+}

@@ -195,6 +195,13 @@ impl World {
         Ok(registered.session.expect("a session"))
     }
 
+    /// Registers a user whose address is in no domain of any organization.
+    fn register_guest(&mut self, number: u8) {
+        let mut registration = registration(number, Some(new_session(number)));
+        registration.user.email = format!("guest{number}@elsewhere.example");
+        self.propose(Register(registration)).expect("a session");
+    }
+
     fn log_in(&mut self, number: u8, session: u8, most: u32) -> Result<LoginOutcome, Rejection> {
         let mut new = new_login(session, temporary(session));
         new.session.most = most;

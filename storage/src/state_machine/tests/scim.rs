@@ -1,8 +1,10 @@
 //! Users and groups of a directory.
 
+mod authority;
+
 use super::*;
 use crate::capability::organizations::{
-    self, AddMember, Member, Organization, OrganizationId, RemoveMember, SetRole, Settings,
+    self, AddMember, Member, Organization, OrganizationId, Settings,
 };
 use crate::capability::roles::{CreateRole, CustomRoleId, Role, RoleId, SystemRole};
 use crate::capability::scim::{
@@ -10,7 +12,8 @@ use crate::capability::scim::{
     ResourceIds, RevokeToken, ScimUser, Scope, UserData, Write,
 };
 use crate::capability::sessions::Session;
-use crate::capability::users::{Action, Changes, Manage, Status, UpdateAccount};
+use crate::capability::single_sign_on::AddDomain;
+use crate::capability::users::Status;
 use crate::permission::{Permission, Permissions};
 
 const TOKEN: SecretHash = SecretHash([200; 32]);
@@ -34,6 +37,10 @@ fn data(number: u8) -> UserData {
         password: None,
         is_active: None,
     }
+}
+
+fn creation(number: u8, data: UserData) -> Change {
+    Change::CreateUser { id: user(number), data, may_register: true }
 }
 
 impl World {
@@ -68,9 +75,13 @@ impl World {
         self.propose(create).expect("an organization");
     }
 
+    /// Organization 1 with the domain `example.com`, and the token of its owner.
     fn with_directory() -> Self {
         let mut world = Self::new();
         world.found(1);
+        let (domain, txt_value) = ("example.com".into(), String::new());
+        let verify = AddDomain { domain, txt_value, is_verified: true };
+        world.propose_in(Principal::Operator, 1, verify).expect("a domain");
         let issue = IssueToken { token: TOKEN, grace_ms: 0 };
         world.propose_in(acting(1), 1, issue).expect("a token");
         world
@@ -81,7 +92,7 @@ impl World {
     }
 
     fn provision_user(&mut self, number: u8) {
-        let create = Change::CreateUser { id: user(number), data: data(number) };
+        let create = creation(number, data(number));
         self.provision(vec![create]).expect("a user");
     }
 
@@ -115,11 +126,11 @@ fn a_provisioned_user_has_an_account_and_a_membership() {
     world.provision_user(2);
     assert_eq!(world.user(2).profile.email, email(2));
     assert_eq!(world.membership(2).expect("a member").role, RoleId::System(SystemRole::Member));
-    let again = Change::CreateUser { id: user(3), data: data(2) };
+    let again = creation(3, data(2));
     assert_eq!(world.provision(vec![again]), Err(Rejection::MemberAlreadyExists));
     world.register(4).expect("a user");
-    let taken = Change::CreateUser { id: user(5), data: data(4) };
-    assert_eq!(world.provision(vec![taken]), Err(Rejection::EmailAlreadyExists));
+    let adopted = world.provision(vec![creation(5, data(4))]);
+    assert_eq!(adopted, Ok(ResourceIds(vec![*user(4).as_bytes()])));
 }
 
 #[test]
@@ -135,80 +146,6 @@ fn a_suspended_user_has_no_session_and_can_be_reactivated() {
     world.set_active(2, true);
     assert_eq!(world.user(2).status, Status::Active);
     assert!(!world.membership(2).expect("a member").is_suspended);
-}
-
-#[test]
-fn a_directory_ends_only_its_own_suspensions() {
-    let mut world = World::with_directory();
-    world.provision_user(2);
-    world.propose(Manage { user: user(2), action: Action::Suspend }).expect("a suspension");
-    world.set_active(2, true);
-    assert_eq!(world.user(2).status, Status::Suspended);
-}
-
-#[test]
-fn an_organization_does_not_lock_users_out_of_another_one() {
-    let mut world = World::with_directory();
-    world.found(2);
-    let role = RoleId::System(SystemRole::Member);
-    let add = AddMember { user: user(2), role, permissions: Permissions::default() };
-    world.propose_in(Principal::Operator, 1, add).expect("a member");
-    world.set_active(2, false);
-    assert_eq!(world.user(2).status, Status::Active);
-    assert_eq!(world.list::<Session>(user(2)).len(), 0, "all sessions end");
-    assert!(world.membership(2).expect("a member").is_suspended);
-}
-
-#[test]
-fn an_organization_cannot_take_over_the_account_of_a_member() {
-    let mut world = World::with_directory();
-    world.register(2).expect("a user");
-    let role = RoleId::System(SystemRole::Member);
-    let add = AddMember { user: user(2), role, permissions: Permissions::default() };
-    world.propose_in(Principal::Operator, 1, add).expect("a member");
-    let foreign = UserData { password: Some("$argon2id$other".into()), ..data(9) };
-    let update = Change::UpdateUser { id: user(2), expected: 0, data: foreign };
-    world.provision(vec![update]).expect("a change of the resource");
-    let account = world.user(2);
-    assert_eq!(account.profile.email, email(2));
-    assert_eq!(account.password_generation(), Some(1));
-    let delete = Change::DeleteUser { id: user(2), expected: 1 };
-    world.provision(vec![delete]).expect("a deletion");
-    assert!(world.membership(2).is_none());
-    assert!(world.get::<User>(user(2)).is_some(), "the account was not the directory's");
-}
-
-#[test]
-fn a_directory_cannot_take_over_a_member_with_more_permissions() {
-    let mut world = World::with_directory();
-    world.provision_user(2);
-    let owner = Some(RoleId::System(SystemRole::Owner));
-    let promote = SetRole { user: user(2), role: owner, permissions: None };
-    world.propose_in(acting(1), 1, promote).expect("an owner");
-    let other = UserData { password: Some("$argon2id$other".into()), ..data(9) };
-    let update = Change::UpdateUser { id: user(2), expected: 1, data: other };
-    world.provision(vec![update]).expect("a change of the resource");
-    let account = world.user(2);
-    assert_eq!((account.profile.email, account.password), (email(2), None));
-    world.provision_user(3);
-    let update = Change::UpdateUser { id: user(3), expected: 1, data: data(8) };
-    world.provision(vec![update]).expect("a change of the account");
-    assert_eq!(world.user(3).profile.email, email(8));
-}
-
-#[test]
-fn a_directory_cannot_take_over_a_user_who_belongs_to_another_organization() {
-    let mut world = World::with_directory();
-    world.provision_user(2);
-    world.found(3);
-    let role = RoleId::System(SystemRole::Admin);
-    let add = AddMember { user: user(2), role, permissions: Permissions::default() };
-    world.propose_in(Principal::Operator, 3, add).expect("a member");
-    let other = UserData { password: Some("$argon2id$other".into()), ..data(9) };
-    let update = Change::UpdateUser { id: user(2), expected: 1, data: other };
-    world.provision(vec![update]).expect("a change of the resource");
-    let account = world.user(2);
-    assert_eq!((account.profile.email, account.password), (email(2), None));
 }
 
 #[test]
@@ -228,22 +165,11 @@ fn a_deleted_user_has_no_account_and_leaves_no_record() {
 }
 
 #[test]
-fn a_removed_member_is_no_longer_suspended() {
-    let mut world = World::with_directory();
-    world.provision_user(2);
-    world.set_active(2, false);
-    world.propose_in(acting(1), 1, RemoveMember { user: user(2) }).expect("a removal");
-    assert_eq!(world.user(2).status, Status::Active);
-}
-
-#[test]
 fn a_change_of_an_older_version_is_rejected_with_all_others() {
     let mut world = World::with_directory();
     world.provision_user(2);
-    let changes = vec![
-        Change::CreateUser { id: user(3), data: data(3) },
-        Change::UpdateUser { id: user(2), expected: 0, data: data(2) },
-    ];
+    let changes =
+        vec![creation(3, data(3)), Change::UpdateUser { id: user(2), expected: 0, data: data(2) }];
     assert_eq!(world.provision(changes), Err(Rejection::Stale));
     assert!(world.get::<User>(user(3)).is_none());
 }
@@ -332,25 +258,4 @@ fn a_token_is_valid_until_it_is_replaced_or_revoked() {
     assert_eq!(other, Err(Rejection::InvalidToken));
     world.propose_in(acting(1), 1, RevokeToken).expect("a revocation");
     assert!(!works(&mut world, next));
-}
-
-#[test]
-fn a_directory_without_the_domain_deletes_or_suspends_no_account_of_a_proven_owner() {
-    let mut world = World::with_directory();
-    world.provision_user(2);
-    let verify = UpdateAccount {
-        user: user(2),
-        changes: Changes::default(),
-        email: None,
-        email_verified: Some(true),
-        phone_verified: None,
-        password: None,
-    };
-    world.propose_as(Principal::Operator, verify).expect("a verification");
-    world.set_active(2, false);
-    assert_eq!(world.user(2).status, Status::Active);
-    let delete = Change::DeleteUser { id: user(2), expected: 2 };
-    world.provision(vec![delete]).expect("a deletion");
-    assert!(world.membership(2).is_none());
-    assert!(world.get::<User>(user(2)).is_some(), "the account is the owner's");
 }

@@ -1,6 +1,8 @@
 //! Single sign-on: addresses that a connection proves, membership and domains.
 
+mod authority;
 mod former_members;
+mod guests;
 mod setup_links;
 
 use super::fixtures::{account, notice};
@@ -75,7 +77,10 @@ impl World {
 
     fn prove(&mut self, number: u8, domain: &str) -> Result<Domain, Rejection> {
         let (domain, txt_value) = (domain.to_owned(), format!("proof {number}"));
-        self.set_up(number, AddDomain { domain: domain.clone(), txt_value: txt_value.clone() });
+        self.set_up(
+            number,
+            AddDomain { domain: domain.clone(), txt_value: txt_value.clone(), is_verified: false },
+        );
         self.act_in(Principal::Operator, number, VerifyDomain { domain, txt_value })
     }
 
@@ -152,7 +157,7 @@ fn the_first_login_creates_account_membership_and_session_in_one_entry() {
     assert_eq!(world.role_in(1, 5), Some(MEMBER));
     assert_eq!(world.role_in(2, 5), None);
     let session = world.get::<sessions::Session>((user(5), super::session(5))).expect("a session");
-    assert_eq!(session.connection, Some(connection(1)));
+    assert_eq!(session.connection, Some((organization(1), connection(1))));
     assert!(world.has_event("organization.member_added"));
 }
 
@@ -261,7 +266,7 @@ fn required_single_sign_on_accepts_only_the_own_connection() {
     let new = new_login(8, temporary(8));
     world.propose(RedeemCode { code: SETUP, proof: Proof::None, new }).expect("a session");
     let session = world.get::<sessions::Session>((user(1), super::session(8))).expect("a session");
-    assert_eq!(session.connection, Some(connection(1)));
+    assert_eq!(session.connection, Some((organization(1), connection(1))));
 }
 
 #[test]
@@ -340,7 +345,10 @@ fn a_verified_domain_belongs_to_one_organization() {
     let mut world = World::with_connections();
     assert_eq!(world.prove(2, "acme1.example").err(), Some(Rejection::DomainTaken));
     let domain = "new.example".to_owned();
-    world.set_up(1, AddDomain { domain: domain.clone(), txt_value: "right".into() });
+    world.set_up(
+        1,
+        AddDomain { domain: domain.clone(), txt_value: "right".into(), is_verified: false },
+    );
     let wrong = VerifyDomain { domain, txt_value: "wrong".into() };
     let rejected = world.act_in(Principal::Operator, 1, wrong);
     assert_eq!(rejected.err(), Some(Rejection::DomainNotVerified));
@@ -349,28 +357,6 @@ fn a_verified_domain_belongs_to_one_organization() {
     world.remove_expired();
     let owner = world.view().organization_by_address("x@acme1.example").expect("no fault");
     assert_eq!(owner.map(|owner| owner.id), Some(organization(2)));
-}
-
-#[test]
-fn a_connection_grants_no_role_that_its_author_does_not_hold() {
-    let mut world = World::with_connections();
-    world.register(1).expect("a session");
-    world.set_up(
-        1,
-        organizations::AddMember {
-            user: user(1),
-            role: MEMBER,
-            permissions: [Permission::new("settings:write")].into_iter().collect(),
-        },
-    );
-    let id = connection(1);
-    let change = |role| UpdateConnection {
-        id,
-        changes: ConnectionChanges { default_role: Some(role), ..ConnectionChanges::default() },
-    };
-    let rejected = world.act_in(acting(1), 1, change(ADMIN));
-    assert!(matches!(rejected, Err(Rejection::MissingPermission(_))), "{rejected:?}");
-    world.act_in(acting(1), 1, change(VIEWER)).expect("a role below the own one");
 }
 
 #[test]

@@ -4,16 +4,23 @@ use std::net::IpAddr;
 
 use super::*;
 use crate::capability::oauth::RedeemCode;
-use crate::capability::organizations::access::{self, Authentication};
+use crate::capability::organizations::access::{self, SessionRequest};
 use crate::capability::organizations::{ConnectionId, SettingsChanges, select};
-use crate::capability::sessions::{Expire, Method, SelectOrganization, SessionTransfer};
-use crate::capability::single_sign_on::Connection;
+use crate::capability::sessions::{Expire, Method, SelectOrganization, Session, SessionTransfer};
+use crate::capability::single_sign_on::{AddDomain, Connection};
 use crate::pkce::Proof;
 
-fn configure(world: &mut World, change: impl FnOnce(&mut SettingsChanges)) {
+pub(super) fn configure(world: &mut World, change: impl FnOnce(&mut SettingsChanges)) {
     let mut changes = Changes::default();
     change(&mut changes.settings);
     world.act(Principal::Operator, Update { changes }).expect("an organization");
+}
+
+/// Makes the users with an address at `example.com` managed members.
+pub(super) fn verify_domain(world: &mut World) {
+    let add =
+        AddDomain { domain: "example.com".into(), txt_value: String::new(), is_verified: true };
+    world.act(Principal::Operator, add).expect("a domain");
 }
 
 fn authorize(
@@ -22,17 +29,21 @@ fn authorize(
     methods: &[Method],
     address: Option<&str>,
 ) -> Result<(), Rejection> {
-    let authentication = Authentication { user: user(number), methods, connection: None };
-    check(world, authentication, address)
+    let session = world.get::<Session>((user(number), session(number))).expect("a session");
+    check(world, &Session { methods: methods.to_vec(), ..session }, address)
 }
 
-fn check(
-    world: &World,
-    authentication: Authentication<'_>,
-    address: Option<&str>,
-) -> Result<(), Rejection> {
+/// Checks a session that comes from a connection.
+fn authorize_by(world: &World, number: u8, connection: (u8, u8)) -> Result<(), Rejection> {
+    let session = world.get::<Session>((user(number), session(number))).expect("a session");
+    let connection = Some((org(connection.0), ConnectionId::new(1, connection.1.into())));
+    check(world, &Session { methods: vec![Method::Federated], connection, ..session }, None)
+}
+
+fn check(world: &World, session: &Session, address: Option<&str>) -> Result<(), Rejection> {
     let address = address.map(|address| address.parse::<IpAddr>().expect("an address"));
-    match access::authorize(&world.view(), org(1), authentication, address, None) {
+    let request = SessionRequest { session, address, now: world.now };
+    match access::authorize(&world.view(), org(1), request, None) {
         Ok(_) => Ok(()),
         Err(ApplyError::Rejected(rejection)) => Err(rejection),
         Err(other) => panic!("{other:?}"),
@@ -76,19 +87,19 @@ fn members_need_a_second_factor_where_it_is_required() {
 fn single_sign_on_replaces_the_second_factor_in_its_own_organization_only() {
     let mut world = World::with_organization(&[]);
     configure(&mut world, |settings| settings.mfa_required = Some(true));
-    for (number, expected) in [(1_u8, Ok(())), (2, Err(Rejection::MfaRequired))] {
-        let (id, organization) = (ConnectionId::new(1, number.into()), org(number));
-        let connection = Connection::new(id, organization, START);
-        world.change(|context| Ok(context.put::<Connection>((organization, id), &connection)?));
-        let methods = &[Method::Federated];
-        let authentication = Authentication { user: user(1), methods, connection: Some(id) };
-        assert_eq!(check(&world, authentication, None), expected, "connection {number}");
-    }
+    world.propose_as(acting(1), create(2)).expect("an organization");
+    let add =
+        AddDomain { domain: "example.com".into(), txt_value: String::new(), is_verified: true };
+    let authorization = Authorization { organization: Some(org(2)), ..Principal::Operator.into() };
+    world.outcome_of(TENANT, authorization, EncodedCommand::new(&add).expect("a command"));
+    assert_eq!(authorize_by(&world, 1, (1, 1)), Ok(()));
+    assert_eq!(authorize_by(&world, 1, (2, 2)), Err(Rejection::MfaRequired));
 }
 
 #[test]
 fn single_sign_on_replaces_other_logins() {
     let mut world = World::with_organization(&[ADMIN]);
+    verify_domain(&mut world);
     configure(&mut world, |settings| settings.sso_required = Some(true));
     let required = Err(Rejection::SsoRequired);
     assert_eq!(authorize(&world, 2, &[Method::Password, Method::Totp], None), required);
@@ -111,22 +122,18 @@ fn single_sign_on_replaces_other_logins() {
         is_enabled,
         created: START,
     };
-    let by = |connection| Authentication {
-        user: user(2),
-        methods: &[Method::Federated],
-        connection: Some(connection),
-    };
     world.change(|context| Ok(context.put::<Connection>((org(1), id), &connection(true))?));
     assert_eq!(authorize(&world, 2, &[Method::Federated], None), required, "another provider");
-    assert_eq!(check(&world, by(ConnectionId::new(1, 2)), None), required);
-    assert_eq!(check(&world, by(id), None), Ok(()));
+    assert_eq!(authorize_by(&world, 2, (1, 2)), required);
+    assert_eq!(authorize_by(&world, 2, (1, 1)), Ok(()));
     world.change(|context| Ok(context.put::<Connection>((org(1), id), &connection(false))?));
     assert_eq!(authorize(&world, 2, &[Method::Federated], None), Ok(()));
 }
 
 #[test]
-fn an_invitation_to_single_sign_on_is_not_accepted_with_a_password() {
+fn a_managed_user_accepts_no_invitation_to_single_sign_on_with_a_password() {
     let mut world = World::with_organization(&[]);
+    verify_domain(&mut world);
     world.register(2).expect("a session");
     configure(&mut world, |settings| settings.sso_required = Some(true));
     world.act(Principal::Operator, invite(2, MEMBER, 50)).expect("an invitation");
@@ -139,8 +146,9 @@ fn an_invitation_to_single_sign_on_is_not_accepted_with_a_password() {
 }
 
 #[test]
-fn a_session_without_activity_ends() {
+fn the_session_of_a_managed_member_ends_without_activity() {
     let mut world = World::with_organization(&[MEMBER]);
+    verify_domain(&mut world);
     configure(&mut world, |settings| settings.session_timeout = Some(Some(600)));
     let expire = Expire { user: user(1), session: session(1) };
     world.pass(Duration::from_secs(600));
@@ -148,6 +156,9 @@ fn a_session_without_activity_ends() {
     assert!(world.refresh(1, 11).is_ok(), "a refresh is an activity");
     world.pass(Duration::from_secs(120));
     assert_eq!(world.refresh(2, 12).err(), Some(Rejection::SessionExpired));
+    let stream = Authorization { organization: Some(org(1)), ..acting(2).into() };
+    let read = stream.verify_read(&world.view(), world.now, None);
+    assert!(matches!(read, Err(ApplyError::Rejected(Rejection::SessionExpired))), "{read:?}");
     assert!(world.refresh(11, 13).is_ok());
     configure(&mut world, |settings| settings.session_timeout = Some(None));
     world.pass(HOUR);
@@ -165,6 +176,7 @@ fn an_application_continues_a_session_only_within_the_rules() {
     ];
     for (rule, rejection) in rules {
         let mut world = World::with_organization(&[MEMBER]);
+        verify_domain(&mut world);
         let transfer = SessionTransfer { user: user(2), session: session(2) };
         world.issue(secret(2, 1), &transfer);
         configure(&mut world, rule);

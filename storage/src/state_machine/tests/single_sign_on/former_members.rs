@@ -41,11 +41,25 @@ fn a_provider_does_not_sign_in_to_the_account_of_a_former_member_with_another_ad
 }
 
 #[test]
-fn a_provider_signs_in_members_and_the_addresses_of_its_domain() {
-    let steps: [fn(&mut World); 2] = [World::move_employee, World::dismiss_employee];
-    for step in steps {
-        let mut world = World::with_employee();
-        step(&mut world);
-        assert_eq!(world.enter_again(), user(5));
-    }
+fn a_provider_signs_in_the_addresses_of_its_domain() {
+    let mut world = World::with_employee();
+    world.dismiss_employee();
+    assert_eq!(world.enter_again(), user(5));
+}
+
+#[test]
+fn a_member_who_moves_to_another_domain_is_unlinked() {
+    let mut world = World::with_employee();
+    world.move_employee();
+    assert_eq!(world.enter_again(), user(6));
+}
+
+#[test]
+fn a_removed_domain_signs_in_to_none_of_its_former_accounts() {
+    let mut world = World::with_employee();
+    world.set_up(1, RemoveDomain { domain: "acme1.example".into() });
+    assert_eq!(world.view().identities_of(user(5)).expect("no fault"), []);
+    assert_eq!(world.enter(6, employee(1, "alice")).err(), Some(Rejection::AddressNotManaged));
+    let earlier = world.propose_as(acting(5), sessions::RevokeOthers);
+    assert_eq!(earlier, Err(Rejection::RestrictedSession), "a session from before the removal");
 }

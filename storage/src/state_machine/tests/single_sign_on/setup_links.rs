@@ -23,14 +23,14 @@ impl World {
     fn with_setup_link() -> Self {
         let mut world = Self::with_connections();
         world.set_up(1, DeleteConnection { id: connection(1) });
-        let (token, id) = (SETUP, connection(7));
-        let limit = Limit { bucket: Bucket::Invitation, count: 5, window: HOUR };
-        world.set_up(
-            1,
-            CreateSetupLink { token, connection: id, ttl_ms: WEEK_MS, mail: None, limit },
-        );
+        world.set_up(1, create_link());
         world
     }
+}
+
+pub(super) fn create_link() -> CreateSetupLink {
+    let limit = Limit { bucket: Bucket::Invitation, count: 5, window: HOUR };
+    CreateSetupLink { token: SETUP, connection: connection(7), ttl_ms: WEEK_MS, mail: None, limit }
 }
 
 fn draft() -> CreateConnection {

@@ -1,0 +1,104 @@
+//! The setting `sessionTimeout`. It ends the session of a managed member. The session of a guest continues, and loses
+//! access to the organization.
+
+use super::{Member, Organization, OrganizationId};
+use crate::capability::sessions::Session;
+use crate::command::Rejection;
+use crate::error::StorageError;
+use crate::ids::UserId;
+use crate::timestamp::Timestamp;
+use crate::view::View;
+
+/// Maximum age of the recorded activity of a session in use, in milliseconds.
+const MAX_RESOLUTION: u64 = 5 * 60 * 1000;
+
+/// Time until the leader has recorded an activity, in milliseconds.
+const RECORDING_DELAY: u64 = 2_000;
+
+/// The timeout of one organization for one member.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Timeout {
+    organization: OrganizationId,
+    duration_ms: u64,
+    /// Time since which the timeout applies to the member. Earlier activity was recorded with a lower resolution.
+    since: Timestamp,
+    is_managed: bool,
+}
+
+impl Timeout {
+    pub(super) fn of(
+        view: &View<'_>,
+        organization: &Organization,
+        member: &Member,
+    ) -> Result<Option<Self>, StorageError> {
+        let Some(seconds) = organization.settings.session_timeout else { return Ok(None) };
+        let changed = organization.settings.session_timeout_changed;
+        Ok(Some(Self {
+            organization: organization.id,
+            duration_ms: u64::from(seconds) * 1000,
+            since: changed.map_or(member.joined, |changed| changed.max(member.joined)),
+            is_managed: view.manages_user(organization.id, member.user)?,
+        }))
+    }
+
+    fn resolution(&self) -> u64 {
+        MAX_RESOLUTION.min(self.duration_ms / 10)
+    }
+
+    /// True if the session has had no activity for too long. The recorded activity may be older than the last one, so
+    /// the timeout elapses somewhat late, and never early.
+    fn has_elapsed(&self, session: &Session, now: Timestamp) -> bool {
+        let recorded = session.last_active.0;
+        let latest = self.since.0.clamp(recorded, recorded.saturating_add(MAX_RESOLUTION));
+        latest.saturating_add(self.duration_ms + self.resolution() + RECORDING_DELAY) <= now.0
+    }
+
+    /// Rejects a request in the organization after the timeout.
+    pub(super) fn require_active(
+        &self,
+        session: &Session,
+        now: Timestamp,
+    ) -> Result<(), Rejection> {
+        let has_elapsed = self.has_elapsed(session, now);
+        if self.is_managed && has_elapsed {
+            return Err(Rejection::SessionExpired);
+        }
+        if has_elapsed || session.timed_out.contains(&self.organization) {
+            return Err(Rejection::SessionTimedOut);
+        }
+        Ok(())
+    }
+}
+
+/// The timeouts of all organizations of a user.
+#[derive(Debug, Clone, Default)]
+pub struct Timeouts(Vec<Timeout>);
+
+impl Timeouts {
+    /// Reads the timeouts of a user.
+    pub fn of(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
+        let mut timeouts = Vec::new();
+        for (organization, member) in view.organizations_of(user)? {
+            timeouts.extend(Timeout::of(view, &organization, &member)?);
+        }
+        Ok(Self(timeouts))
+    }
+
+    /// Maximum age of the recorded last activity, in milliseconds.
+    pub fn resolution(&self) -> u64 {
+        self.0.iter().map(Timeout::resolution).min().unwrap_or(MAX_RESOLUTION)
+    }
+
+    /// True if the session has expired, or the timeout of the organization that manages the user has elapsed.
+    pub fn has_ended(&self, session: &Session, now: Timestamp) -> bool {
+        let ends = |timeout: &Timeout| timeout.is_managed && timeout.has_elapsed(session, now);
+        session.expires <= now || self.0.iter().any(ends)
+    }
+
+    /// The organizations whose timeout has elapsed, and which the session does not list yet.
+    pub fn newly_elapsed(&self, session: &Session, now: Timestamp) -> Vec<OrganizationId> {
+        let elapsed = self.0.iter().filter(|timeout| timeout.has_elapsed(session, now));
+        let organizations = elapsed.map(|timeout| timeout.organization);
+        organizations.filter(|organization| !session.timed_out.contains(organization)).collect()
+    }
+}

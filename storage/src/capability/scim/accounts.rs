@@ -1,0 +1,149 @@
+//! Effect of a directory on the accounts of managed members.
+
+use super::{Scope, UserData, authority};
+use crate::capability::email_verification;
+use crate::capability::organizations::Member;
+use crate::capability::users::{Changes, EmailOwner, NewUser, Profile, UpdateAccount, User};
+use crate::command::{ApplyError, Command, Rejection};
+use crate::ids::UserId;
+use crate::permission::Permission;
+use crate::state_machine::ApplyContext;
+
+/// The scope of a secret key that sets passwords and addresses.
+const WRITE_USERS: Permission = Permission::new("users:write");
+
+/// Rejects an address that the directory may not give to an account.
+pub(super) fn require_address(
+    context: &ApplyContext<'_, '_>,
+    scope: Scope,
+    email: &str,
+) -> Result<(), ApplyError> {
+    if !authority::reaches_account(context, scope, email)? {
+        return Err(Rejection::UnverifiedDomain.into());
+    }
+    if scope != Scope::Tenant {
+        context.organization()?.require_address(email)?;
+    }
+    Ok(())
+}
+
+/// Creates the account of a new user.
+pub(super) fn create(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    id: UserId,
+    email: &str,
+    data: &UserData,
+) -> Result<Profile, ApplyError> {
+    if data.password.is_some() {
+        authority::require_scope(context, &WRITE_USERS)?;
+    }
+    let user = NewUser {
+        email_verified: authority::owns_domain(context, scope, email)?,
+        first_name: data.first_name.clone(),
+        last_name: data.last_name.clone(),
+        password: data.password.clone(),
+        ..NewUser::with_email(id, email.into())
+    };
+    let user = user.create(context, "scim")?;
+    user.save(context)?;
+    Ok(user.profile)
+}
+
+/// Prepares an existing account for its membership. Its name and its password stay.
+pub(super) fn adopt(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    mut account: User,
+) -> Result<Profile, ApplyError> {
+    let Scope::Organization(organization) = scope else {
+        return Err(Rejection::EmailAlreadyExists.into());
+    };
+    if context.contains::<Member>((organization, account.profile.id))? {
+        return Err(Rejection::MemberAlreadyExists.into());
+    }
+    if authority::owns_domain(context, scope, &account.profile.email)? {
+        remove_stranger(context, &mut account)?;
+    }
+    Ok(account.profile)
+}
+
+/// Removes the access of a person who has registered the address of a member and never proved it.
+///
+/// Invariant: no stranger becomes a member, or the proven owner of an address, through a directory.
+fn remove_stranger(
+    context: &mut ApplyContext<'_, '_>,
+    account: &mut User,
+) -> Result<(), ApplyError> {
+    if !account.owner_proven {
+        email_verification::remove_access(context, account)?;
+        account.save(context)?;
+    }
+    Ok(())
+}
+
+/// Changes name, address and password of an account. Returns true if the password is new.
+///
+/// Invariant: only an owner changes address or password. Either one gives access to the account, and to its other
+/// organizations.
+pub(super) fn update(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    profile: &Profile,
+    data: &UserData,
+) -> Result<bool, ApplyError> {
+    let (mut email, mut password) = (None, None);
+    if authority::acts_as_owner(context, scope)? {
+        email = data.email.clone().filter(|email| *email != profile.email);
+        password.clone_from(&data.password);
+    }
+    if (email.is_some() || password.is_some())
+        && data.drops(authority::require_scope(context, &WRITE_USERS))?
+    {
+        (email, password) = (None, None);
+    }
+    if let Some(new) = &email
+        && data.drops(require_new_address(context, scope, new))?
+    {
+        email = None;
+    }
+    let has_other_name =
+        data.first_name != profile.first_name || data.last_name != profile.last_name;
+    if !has_other_name && email.is_none() && password.is_none() {
+        return Ok(false);
+    }
+    let is_verified = match &email {
+        Some(email) => authority::owns_domain(context, scope, email)?,
+        None => false,
+    };
+    if is_verified && let Some(mut account) = context.get::<User>(profile.id)? {
+        remove_stranger(context, &mut account)?;
+    }
+    let has_password = password.is_some();
+    let update_account = UpdateAccount {
+        user: profile.id,
+        changes: Changes {
+            first_name: Some(data.first_name.clone()),
+            last_name: Some(data.last_name.clone()),
+            ..Changes::default()
+        },
+        email,
+        email_verified: is_verified.then_some(true),
+        phone_verified: None,
+        password,
+    };
+    update_account.apply(context)?;
+    Ok(has_password)
+}
+
+fn require_new_address(
+    context: &ApplyContext<'_, '_>,
+    scope: Scope,
+    email: &str,
+) -> Result<(), ApplyError> {
+    require_address(context, scope, email)?;
+    if context.contains::<EmailOwner>(email)? {
+        return Err(Rejection::EmailAlreadyExists.into());
+    }
+    Ok(())
+}

@@ -1,0 +1,56 @@
+//! Suspension of accounts.
+//!
+//! Invariant: a suspension belongs to its author. A directory ends only its own; a server ends all.
+
+use serde::{Deserialize, Serialize};
+
+use super::{REACTIVATED, SUSPENDED, Status, User};
+use crate::capability::organizations::OrganizationId;
+use crate::capability::sessions::{self, EndReason};
+use crate::command::ApplyError;
+use crate::event::PendingEvent;
+use crate::state_machine::ApplyContext;
+use crate::subject_index;
+
+/// The author of a suspension.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum SuspendedBy {
+    /// A server of the tenant.
+    Server,
+    /// The directory of the organization that managed the user.
+    Directory(OrganizationId),
+}
+
+/// Suspends an account. The caller saves the user.
+///
+/// Invariant: a suspended user has no live session, so that no session checks the status.
+pub(crate) fn suspend(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    author: SuspendedBy,
+) -> Result<(), ApplyError> {
+    user.suspended_by.insert(author);
+    if user.status != Status::Suspended {
+        user.status = Status::Suspended;
+        context.record(PendingEvent::new(SUSPENDED, user.profile.id));
+    }
+    sessions::end_all(context, user, None, EndReason::Suspended)?;
+    Ok(())
+}
+
+/// Ends the suspensions that this author may end. The caller saves the user.
+///
+/// Earlier proofs are rejected during the suspension, and worthless after it.
+pub(crate) fn reactivate(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    author: SuspendedBy,
+) -> Result<(), ApplyError> {
+    user.suspended_by.retain(|other| author != SuspendedBy::Server && *other != author);
+    if user.suspended_by.is_empty() && user.status != Status::Active {
+        user.status = Status::Active;
+        subject_index::revoke_access(context, user)?;
+        context.record(PendingEvent::new(REACTIVATED, user.profile.id));
+    }
+    Ok(())
+}

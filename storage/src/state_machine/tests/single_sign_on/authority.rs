@@ -1,0 +1,90 @@
+//! Authority over connections, domains and setup links.
+
+use super::setup_links::create_link;
+use super::*;
+use crate::capability::single_sign_on::RevokeSetupLinks;
+use crate::permission::Permissions;
+
+const OWNER: RoleId = RoleId::System(SystemRole::Owner);
+
+fn domain(is_verified: bool) -> AddDomain {
+    AddDomain { domain: "new.example".into(), txt_value: "proof".into(), is_verified }
+}
+
+fn new_issuer() -> UpdateConnection {
+    let issuer = Some("https://mallory.example".into());
+    let changes = ConnectionChanges { issuer, ..ConnectionChanges::default() };
+    UpdateConnection { id: connection(1), changes }
+}
+
+impl World {
+    fn with_member(role: RoleId) -> Self {
+        let mut world = Self::with_connections();
+        world.register(1).expect("a session");
+        let permissions = Permissions::default();
+        world.set_up(1, organizations::AddMember { user: user(1), role, permissions });
+        world
+    }
+
+    /// The results of all changes of single sign-on.
+    fn change_everything(&mut self, by: Principal) -> [Result<(), Rejection>; 8] {
+        let name = || domain(false).domain;
+        let connection = Connection::new(super::connection(9), organization(1), START);
+        [
+            self.act_in(by, 1, CreateConnection { connection }).map(drop),
+            self.act_in(by, 1, new_issuer()).map(drop),
+            self.act_in(by, 1, create_link()).map(drop),
+            self.act_in(by, 1, DeleteConnection { id: super::connection(1) }),
+            self.act_in(by, 1, domain(false)).map(drop),
+            self.act_in(by, 1, VerifyDomain { domain: name(), txt_value: "proof".into() })
+                .map(drop),
+            self.act_in(by, 1, RemoveDomain { domain: name() }),
+            self.act_in(by, 1, RevokeSetupLinks),
+        ]
+    }
+}
+
+#[test]
+fn connections_domains_and_setup_links_need_an_owner() {
+    let results = World::with_member(ADMIN).change_everything(acting(1));
+    assert_eq!(results, [const { Err(Rejection::OwnerRequired) }; 8]);
+    assert_eq!(World::with_member(OWNER).change_everything(acting(1)), [const { Ok(()) }; 8]);
+}
+
+#[test]
+fn only_a_server_verifies_a_domain_without_a_record() {
+    let mut world = World::with_member(OWNER);
+    world.set_up(1, create_link());
+    for principal in [acting(1), Principal::SetupLink(SETUP)] {
+        assert_eq!(world.act_in(principal, 1, domain(true)), Err(Rejection::ServerRequired));
+    }
+    assert!(world.set_up(1, domain(true)).verified.is_some());
+    let taken = world.act_in(Principal::Operator, 2, domain(true));
+    assert_eq!(taken, Err(Rejection::DomainTaken));
+}
+
+#[test]
+fn a_key_that_changes_a_connection_needs_the_scope_for_users() {
+    let mut world = World::with_connections();
+    let key = world.secret_key(&["settings:write", "scim:write"]);
+    let missing = Err(Rejection::MissingPermission(Permission::new("users:write")));
+    let results = world.change_everything(key);
+    assert!(results[..4].iter().all(|result| *result == missing), "{results:?}");
+    assert!(results[4..].iter().all(Result::is_ok), "{results:?}");
+    assert_eq!(world.act_in(key, 1, domain(true)).map(drop), missing);
+}
+
+#[test]
+fn a_setup_link_that_changes_the_issuer_drops_the_privileged_roles() {
+    for (before, after) in [(ADMIN, MEMBER), (VIEWER, VIEWER)] {
+        let mut world = World::with_connections();
+        world.change_connection(ConnectionChanges {
+            default_role: Some(before),
+            role_mapping: Some(vec![("admins".into(), ADMIN)]),
+            ..ConnectionChanges::default()
+        });
+        world.set_up(1, create_link());
+        let changed = world.act_in(Principal::SetupLink(SETUP), 1, new_issuer()).expect("a change");
+        assert_eq!((changed.default_role, changed.role_mapping), (after, Vec::new()));
+    }
+}

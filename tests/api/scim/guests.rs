@@ -1,0 +1,72 @@
+//! A directory reaches only the accounts in the verified domains of its organization.
+
+use janua_tests::Node;
+use janua_tests::node::answer;
+use janua_tests::users::PASSWORD;
+use reqwest::Method;
+use serde_json::json;
+
+use super::{Acme, Directory, ScimResponse, new_user};
+
+#[tokio::test]
+async fn a_directory_neither_blocks_nor_reveals_a_foreign_address() {
+    let node = Node::start().await;
+    let stranger = Acme::without_domain(&node, "mallory").await.directory;
+    node.register("known").await;
+    let mut bodies = Vec::new();
+    for name in ["known", "unknown"] {
+        let user = json!({ "userName": format!("{name}@example.com"), "active": false });
+        let rejected = stranger.post("/Users", user).await.expect_scim_error(400, "invalidValue");
+        assert!(rejected.text.contains("verify the domain, or invite"), "{}", rejected.text);
+        bodies.push(rejected.text);
+    }
+    assert_eq!(bodies[0], bodies[1]);
+    node.register("unknown").await.session.expect_active().await;
+}
+
+#[tokio::test]
+async fn a_directory_creates_no_account_while_registration_is_closed() {
+    let node = Node::start().await;
+    let acme = Acme::new(&node, "alice").await;
+    node.configure(json!({ "registration": "closed" })).await;
+    acme.directory.post("/Users", new_user("bob")).await.expect_scim_error(403, "");
+    let server = Directory { token: node.keys().secret, ..acme.directory };
+    server.post("/Users", new_user("bob")).await.expect_status(201);
+}
+
+#[tokio::test]
+async fn the_stored_address_of_a_guest_does_not_reach_the_account_through_a_server() {
+    let node = Node::start().await;
+    let acme = Acme::without_domain(&node, "mallory").await;
+    let bob = node.register("bob").await;
+    node.adds_member(&acme.id, &bob, "member").await;
+    let path = format!("/Users/{}", bob.id);
+    let operations = json!([
+        { "op": "replace", "path": "emails", "value": [{ "value": "mallory@evil.example" }] },
+        { "op": "replace", "path": "password", "value": "Another-river-77!" },
+    ]);
+    acme.directory.patch(&path, operations).await.expect_status(200);
+    let title = json!({ "Operations": [{ "op": "replace", "path": "title", "value": "Dr" }] });
+    let path = format!("/scim/v2{path}");
+    node.server_within(&acme.id, Method::PATCH, &path, title).await.expect_status(200);
+    assert_eq!(bob.session.me().await.expect_ok(200).text_of("email"), bob.email);
+    node.api.login(&bob.email, PASSWORD).await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_deactivation_outlasts_the_suspension_of_the_account() {
+    let node = Node::start().await;
+    let acme = Acme::without_domain(&node, "alice").await;
+    let bob = node.register("bob").await;
+    node.adds_member(&acme.id, &bob, "member").await;
+    let manage = async |action: &str| {
+        let request = node.server(Method::POST, &format!("/users/{}/{action}", bob.id));
+        answer(request).await.expect_ok(200);
+    };
+    manage("suspend").await;
+    let deactivate = json!([{ "op": "replace", "value": { "active": false } }]);
+    acme.directory.patch(&format!("/Users/{}", bob.id), deactivate).await.expect_status(200);
+    manage("reactivate").await;
+    let organization = bob.log_in().await.get(&format!("/organizations/{}", acme.id)).await;
+    organization.expect_error(403, "account_suspended");
+}

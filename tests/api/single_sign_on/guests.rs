@@ -1,0 +1,107 @@
+//! The connection of an organization gives no access to the account of a guest.
+
+use janua_http::endpoint::Access;
+use janua_tests::issuer::Issuer;
+use janua_tests::node::answer;
+use janua_tests::{Node, Response, Session};
+use reqwest::{Method, Url};
+use serde_json::{Value, json};
+
+use super::{PAGE, connected, id, parameter, scene, sign_in};
+
+/// The endpoints outside an organization that a restricted session may call.
+const PERMITTED: [&str; 7] = [
+    "GET /users/me",
+    "GET /permissions",
+    "POST /users/{userId}/permissions/check",
+    "POST /organizations/{orgId}/leave",
+    "POST /organizations/{orgId}/switch",
+    "POST /ui/account",
+    "POST /ui/continue",
+];
+
+async fn start_link(session: &Session, connection: &Value) -> Response {
+    let path = format!("/auth/oauth/{}/link", id(connection));
+    session.post(&path, json!({ "redirect_uri": PAGE })).await
+}
+
+async fn link(session: &Session, issuer: &Issuer, connection: &Value, claims: &Value) {
+    let started = start_link(session, connection).await.expect_ok(200);
+    let url: Url = started.text_of("authorizationUrl").parse().expect("a URL");
+    let back = issuer.approve(&url, claims);
+    let body = json!({ "code": parameter(&back, "code"), "state": parameter(&back, "state") });
+    session.post(&format!("/auth/oauth/{}/callback", id(connection)), body).await.expect_ok(200);
+}
+
+/// Sends an empty request to every endpoint for sessions, and returns those that do not answer 403.
+async fn reachable(node: &Node, session: &Session, organization: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    for endpoint in janua_http::api::endpoints() {
+        if !endpoint.access.allows_sessions() || endpoint.path.starts_with("/ui/organization/") {
+            continue;
+        }
+        let name = format!("{} {}", endpoint.method, endpoint.path);
+        if matches!(endpoint.access, Access::Session | Access::SessionOr(_))
+            && PERMITTED.contains(&name.as_str())
+        {
+            continue;
+        }
+        let path = endpoint.path.replace("{orgId}", organization).replace(['{', '}'], "");
+        let request =
+            node.api.request(endpoint.method.clone(), &path).bearer_auth(&session.access_token);
+        let response = answer(request.header("X-Organization-ID", organization)).await;
+        if response.status != 403 {
+            found.push(format!("{name}: {}", response.status));
+        }
+    }
+    found
+}
+
+#[tokio::test]
+async fn the_provider_of_one_organization_does_not_act_for_a_guest_elsewhere() {
+    let (node, dns) = scene().await;
+    let (acme, issuer, connection) = connected(&node, &dns, "acme").await;
+    let guest = node.register("guest").await;
+    let own = guest.session.creates_organization("Own").await;
+    start_link(&guest.session, &connection).await.expect_error(403, "insufficient_permissions");
+    node.adds_member(&acme.id, &guest, "member").await;
+    acme.configure(json!({ "ssoRequired": true })).await;
+    let (path, claims) = (format!("/organizations/{}", acme.id), json!({ "sub": "guest" }));
+    guest.log_in().await.get(&path).await.expect_error(403, "sso_required");
+    link(&guest.session, &issuer, &connection, &claims).await;
+
+    let entered = sign_in(&node, &issuer, &connection, &claims).await.expect("a code");
+    let session = Session::of(&node.api, entered.expect_ok(200).data()).refresh_tokens().await;
+    assert_eq!(session.me().await.expect_ok(200).text_of("id"), guest.id);
+    session.get(&path).await.expect_ok(200);
+    session.get("/roles").await.expect_ok(200);
+    assert_eq!(reachable(&node, &session, &own).await, Vec::<String>::new());
+    let check = format!("/users/{}/permissions/check", guest.id);
+    for (method, path, body) in [
+        (Method::POST, format!("/organizations/{own}/switch"), None),
+        (Method::POST, format!("/organizations/{own}/leave"), None),
+        (Method::GET, "/permissions".into(), None),
+        (Method::GET, format!("/ui/organization/members?organization={own}"), None),
+        (Method::POST, check, Some(json!({ "permissions": ["content:read"] }))),
+    ] {
+        assert_eq!(session.within(&own, method, &path, body).await.status, 403, "{path}");
+    }
+    session.log_out().await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn an_administrator_connects_no_provider() {
+    let (node, dns) = scene().await;
+    let (acme, _issuer, connection) = connected(&node, &dns, "acme").await;
+    let admin = node.register("admin").await;
+    node.adds_member(&acme.id, &admin, "admin").await;
+    let path = format!("/organizations/{}/connections", acme.id);
+    let silent = json!({ "issuer": "http://127.0.0.1:1", "clientId": "x" });
+    let created = admin.session.post(&path, silent.clone()).await;
+    created.expect_error(403, "insufficient_permissions");
+    let changed = admin.session.patch(&format!("{path}/{}", id(&connection)), silent).await;
+    changed.expect_error(403, "insufficient_permissions");
+    admin.session.get(&path).await.expect_ok(200);
+    let domain = json!({ "domain": "bank.example", "verified": true });
+    acme.send(Method::POST, "/domains", domain).await.expect_error(403, "insufficient_permissions");
+}
