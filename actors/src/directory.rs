@@ -9,7 +9,6 @@ use std::time::Duration;
 use dashmap::DashMap;
 use futures::future::join_all;
 use janua_storage::capability::phones::Allowance;
-use janua_storage::command::Rejection;
 use janua_storage::effect::Effect;
 use janua_storage::engine::Shards;
 use janua_storage::ids::{SessionId, TenantId, TenantNumber, UserId};
@@ -23,7 +22,7 @@ use crate::cache_versions::CacheVersions;
 use crate::capability::api_keys::KeyUses;
 use crate::capability::webhooks::{DeliveryOptions, Webhooks};
 use crate::clock::SharedClock;
-use crate::error::{RequestError, VerifiedCredentials};
+use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
 use crate::gateway::{Gateway, Links};
 use crate::geoip::GeoIp;
@@ -37,7 +36,7 @@ use crate::settings::Settings;
 use crate::shard::ShardHandles;
 use crate::supervisor::{Supervisor, SupervisorMessage};
 use crate::tenant::{READERS, TenantInner, TenantRef};
-use crate::tokens::{TokenCache, TokenDigest, VerifiedToken, key_of};
+use crate::tokens::TokenCache;
 use crate::upstream::{DeploymentProvider, Upstream};
 
 /// Configuration of the actors.
@@ -73,6 +72,8 @@ pub struct Options {
     pub geoip: Option<PathBuf>,
     /// Name server for the verification of domains; `None` for those of the system.
     pub dns: Option<SocketAddr>,
+    /// True for a command that opens a data folder. It runs no background job, and therefore sends nothing.
+    pub is_offline: bool,
 }
 
 impl Default for Options {
@@ -93,6 +94,7 @@ impl Default for Options {
             deliveries: DeliveryOptions::default(),
             geoip: None,
             dns: None,
+            is_offline: false,
         }
     }
 }
@@ -232,7 +234,7 @@ impl Directory {
             let node = node.clone();
             shard.observe(Arc::new(move |effects| node.apply_effects(effects)));
         }
-        let supervisor = Supervisor::start(node.clone()).await?;
+        let supervisor = Supervisor::start(node.clone(), options.is_offline).await?;
         let inner = Inner { node, supervisor, tenants: DashMap::new(), numbers: DashMap::new() };
         Ok(Self(Arc::new(inner)))
     }
@@ -341,57 +343,5 @@ impl Directory {
             None => drop(self.0.node.shards.of(TenantNumber::CLUSTER).read().await?),
         }
         Ok(found)
-    }
-
-    /// Authenticates the holder of an access token. Signature, expiry and session must be valid.
-    pub async fn authenticate(&self, token: &str) -> Result<Caller, RequestError> {
-        let verified = self.verify(token).await?;
-        self.caller_of_verified_token(verified).await
-    }
-
-    /// Authenticates the holder of a token whose signature this node or another one verified.
-    pub async fn caller_of_verified_token(
-        &self,
-        verified: VerifiedToken,
-    ) -> Result<Caller, RequestError> {
-        let credentials = VerifiedCredentials { token: Some(verified), operator: false };
-        let tenant =
-            self.tenant(verified.tenant).await.map_err(|no| no.with_credentials(credentials))?;
-        let tenant = tenant.ok_or(Rejection::InvalidToken)?;
-        if verified.expires <= self.0.node.clock.now() {
-            return Err(Rejection::SessionExpired.into());
-        }
-        let active = tenant.check(verified.user, verified.session).await;
-        Ok(Caller { active: active.map_err(|no| no.with_credentials(credentials))?, tenant })
-    }
-
-    /// Verifies the signature of a token and returns its content. If another node leads the
-    /// tenant's shard, this node's keys may be outdated. A token that they verify is valid; the
-    /// leader decides about any other.
-    async fn verify(&self, token: &str) -> Result<VerifiedToken, RequestError> {
-        let (number, kid) = key_of(token).ok_or(Rejection::InvalidToken)?;
-        let digest = TokenDigest::of(token);
-        if self.0.node.tokens.contains(digest)
-            && let Some(verified) = VerifiedToken::read(token, number)
-        {
-            return Ok(verified);
-        }
-        let (cached, otherwise) = match self.require_leadership(number) {
-            Ok(()) => {
-                let tenant = self.tenant(number).await?.ok_or(Rejection::InvalidToken)?;
-                (tenant.cached().await?, Rejection::InvalidToken.into())
-            }
-            Err(elsewhere) => match self.0.node.remote_tenant(number) {
-                Some(cached) => (cached, elsewhere),
-                None => return Err(elsewhere),
-            },
-        };
-        let now = self.0.node.clock.now();
-        let verified = cached.keys.verify(token, &kid, number, now).ok_or(otherwise)?;
-        // The key of a cached token is not verified again.
-        if cached.keys.is_valid_until_expiry(&verified, &kid, now) {
-            self.0.node.tokens.add(digest, verified.expires, now);
-        }
-        Ok(verified)
     }
 }

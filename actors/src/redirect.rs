@@ -84,6 +84,13 @@ fn is_reverse_domain(scheme: &str) -> bool {
     scheme.contains('.') && scheme.split('.').all(|label| !label.is_empty())
 }
 
+/// True if a text is an `https` or `http` URL. A browser that opens another scheme may run a script or a program.
+pub fn is_web_url(text: &str) -> bool {
+    // Parsers tolerate other characters in different ways.
+    let is_plain = !text.contains(|letter: char| letter.is_control() || letter.is_whitespace());
+    is_plain && Url::parse(text).is_ok_and(|url| matches!(url.scheme(), "https" | "http"))
+}
+
 /// True if the URL refers to the loopback interface.
 pub fn is_loopback(url: &Url) -> bool {
     match url.host() {

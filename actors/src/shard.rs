@@ -38,6 +38,16 @@ impl ShardHandle {
         self.0.known_leader()
     }
 
+    /// True if this node has a replica that receives new entries and stays here.
+    pub fn has_current_replica(&self) -> bool {
+        self.0.has_current_replica()
+    }
+
+    /// Returns once this node neither leads the shard nor keeps a replica of it.
+    pub async fn replica_leaves(self) {
+        self.0.replica_leaves().await;
+    }
+
     /// Returns a linearizable view of the records. A node that cannot provide it fails with
     /// `NotLeader`. Reads change nothing, so the request is retried at the leader, which may be
     /// this node again.

@@ -17,6 +17,7 @@ use janua_storage::membership::Membership;
 use metrics::Gauge;
 use tokio::sync::SetOnce;
 use tokio::time::{Instant, timeout_at};
+use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use crate::api::service::Documents;
 use crate::base_path::BasePath;
@@ -68,6 +69,7 @@ pub struct App {
     public: Router,
     admin: Router,
     stopping: AtomicBool,
+    streams_end: CancellationToken,
     has_reported_proxy: AtomicBool,
 }
 
@@ -98,6 +100,7 @@ impl App {
             membership: OnceLock::new(),
             public: Router::new(public)?,
             admin: Router::new(admin)?,
+            streams_end: CancellationToken::new(),
             stopping: AtomicBool::new(false),
             has_reported_proxy: AtomicBool::new(false),
             settings,
@@ -250,8 +253,14 @@ impl App {
         self.stopping.load(Ordering::Relaxed)
     }
 
+    /// Returns a future that completes when the event streams of this node end.
+    pub(crate) fn streams_end(&self) -> WaitForCancellationFutureOwned {
+        self.streams_end.clone().cancelled_owned()
+    }
+
     /// Ends all event streams. Their clients continue at another node.
     pub(crate) fn end_streams(&self) {
+        self.streams_end.cancel();
         if let Some(directory) = self.directory.get() {
             directory.end_streams();
         }

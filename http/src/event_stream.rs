@@ -1,12 +1,13 @@
 //! Event streams (server-sent events, HTML Standard §9.2).
 //!
 //! The leader of the tenant accepts the request. The node that the client is connected to then delivers the events from
-//! its own replica, so that the stream continues while leaders change.
+//! its own replica, so that the stream continues while leaders change. If that node has no replica, the leader delivers
+//! them through it.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
-use futures::stream;
+use futures::{StreamExt, stream};
 use http::header::CONTENT_TYPE;
 use http::{HeaderName, HeaderValue};
 use janua_actors::capability::audit::{EventStream, StreamRequest};
@@ -49,6 +50,15 @@ pub fn open(app: &App, response: &mut Response) {
     if let (Some(request), Ok(directory)) = (request, app.directory()) {
         let opened = (true, directory.open_stream(request));
         *response.body_mut() = Body::stream(stream::unfold(opened, next));
+    }
+}
+
+/// Ends the event stream of another node, if the response contains one, when this node stops.
+pub fn relay(app: &App, response: &mut Response) {
+    if is_open(response)
+        && let Body::Stream(messages, held) = std::mem::take(response.body_mut())
+    {
+        *response.body_mut() = Body::Stream(messages.take_until(app.streams_end()).boxed(), held);
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use janua_actors::capability::tenants::cluster_exists;
 use janua_actors::clock::{SharedClock, SystemClock};
-use janua_actors::directory::Directory;
+use janua_actors::directory::{self, Directory};
 use janua_storage::cluster_key;
 use janua_storage::engine::{Options, Overrides, Shards, shards_of};
 use janua_storage::membership::node_identity::NodeIdentity;
@@ -15,7 +15,7 @@ use crate::config::Config;
 use crate::failure::{Failure, failed};
 use crate::serve::wiring;
 
-/// An open data folder.
+/// An open data folder. It sends no webhook, mail or text message.
 pub struct OfflineNode {
     shards: Arc<Shards>,
     /// The tenants in the folder.
@@ -40,7 +40,7 @@ impl OfflineNode {
                 return Err(failed("the log ends before the cluster was created"));
             }
             let key = cluster_key::open(folder, wrapping).map_err(failed)?;
-            let options = wiring::actor_options(config)?;
+            let options = directory::Options { is_offline: true, ..wiring::actor_options(config)? };
             Directory::start(shards.clone(), key, clock, options).await.map_err(failed)
         };
         match opened.await {

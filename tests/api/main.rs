@@ -27,4 +27,5 @@ mod single_sign_on;
 mod tenants;
 mod tls;
 mod users;
+mod webhook_history;
 mod webhooks;

@@ -13,4 +13,5 @@ mod partitions;
 mod replicas;
 mod routing;
 mod scaling;
+mod signing_keys;
 mod webhooks;

@@ -7,6 +7,7 @@ mod disk;
 mod durability;
 mod enumeration;
 mod idempotency;
+mod offline;
 mod operators;
 mod revocation;
 mod secrets;

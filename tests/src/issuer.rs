@@ -71,6 +71,8 @@ struct IssuerState {
     signs_userinfo: bool,
     /// Base URL behind a proxy.
     public_base: Option<String>,
+    /// Published `authorization_endpoint`, if it differs from the usual one.
+    authorization_endpoint: Option<&'static str>,
     only_userinfo: bool,
     userinfo_subject: Option<String>,
 }
@@ -175,6 +177,11 @@ impl Issuer {
         (state.only_userinfo, state.signs_userinfo) = (true, true);
     }
 
+    /// Publishes another `authorization_endpoint`.
+    pub fn publish_authorization_endpoint(&self, endpoint: &'static str) {
+        self.state().authorization_endpoint = Some(endpoint);
+    }
+
     /// Sets the base URL behind a proxy.
     pub fn set_public_base(&self, base: &str) {
         self.state().public_base = Some(base.into());
@@ -238,7 +245,13 @@ fn answer(base: &str, request: &ReceivedRequest, state: &mut IssuerState, keys: 
     let public_base = state.public_base.clone();
     let base = public_base.as_deref().unwrap_or(base);
     match request.line.as_str() {
-        "GET /.well-known/openid-configuration" => (200, discovery(base)),
+        "GET /.well-known/openid-configuration" => {
+            let mut discovery = discovery(base);
+            if let Some(endpoint) = state.authorization_endpoint {
+                discovery["authorization_endpoint"] = endpoint.into();
+            }
+            (200, discovery)
+        }
         // Like Microsoft for all of its tenants.
         "GET /common/v2.0/.well-known/openid-configuration" => {
             let mut discovery = discovery(base);

@@ -7,7 +7,8 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_storage::capability::api_keys::{ApiKey, ApiKeyKind};
 use janua_storage::capability::tenants::{
-    Algorithm, Cluster, Configure, Create, CreateCluster, RotateSigningKey, SigningKey, Tenant,
+    Algorithm, Cluster, Configure, Create, CreateCluster, RevokeSigningKeys, RotateSigningKey,
+    SigningKey, Tenant,
 };
 use janua_storage::codec;
 use janua_storage::command::Rejection;
@@ -33,6 +34,9 @@ use crate::tokens;
 
 /// Context under which secrets in the settings are sealed.
 const SETTING: &[u8] = b"setting";
+
+/// Maximum number of attempts of a change that conflicts with concurrent ones.
+const MAX_ATTEMPTS: usize = 8;
 
 /// Secrets for a new cluster; missing ones are generated.
 #[derive(Debug, Clone, Default)]
@@ -213,7 +217,7 @@ impl TenantRef {
         }
         // Another request may change the settings meanwhile. Then the patch is applied to the
         // result.
-        for _ in 0..8 {
+        for _ in 0..MAX_ATTEMPTS {
             let configured = self.propose_with(context, async {
                 let cached = self.cached().await?;
                 let mut changes: Value =
@@ -244,6 +248,26 @@ impl TenantRef {
         });
         let ((), kid) = rotated.await?.with_secrets()?;
         Ok(kid.expose().to_owned())
+    }
+
+    /// Replaces all signing keys at once, and returns the id of the new one.
+    pub async fn revoke_signing_keys(&self, context: &Context) -> Result<String, RequestError> {
+        for _ in 0..MAX_ATTEMPTS {
+            let revoked = self.propose_with(context, async {
+                let revoke =
+                    RevokeSigningKeys { key: self.new_signing_key(&*self.cached().await?)? };
+                Ok(PreparedCommand::new(&revoke)?.with_secrets(Secret::given(&revoke.key.kid)))
+            });
+            match revoked.await {
+                // Another request has replaced the key meanwhile.
+                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
+                revoked => {
+                    let ((), kid) = revoked?.with_secrets()?;
+                    return Ok(kid.expose().to_owned());
+                }
+            }
+        }
+        Err(RequestError::unavailable("the signing key changes faster than it can be read"))
     }
 
     /// Rotates the signing key if it is too old, or if the settings require another algorithm.

@@ -99,8 +99,11 @@ impl Inbound {
             self.bodies.insert(call, sender);
             Pieces::of_request(gateway.clone(), (peer, call), arriving)
         });
+        // Decision: replies in pieces do not count, because event streams last for hours and would block all other
+        // calls. The peer's limit of connections bounds them.
+        let unanswered = self.calls.len().saturating_sub(self.grants.calls());
         // Unknown and excess calls are rejected without any effect.
-        let busy = part.kind == Kind::Unknown || self.calls.len() >= MOST_CALLS;
+        let busy = part.kind == Kind::Unknown || unanswered >= MOST_CALLS;
         let grants = self.grants.clone();
         let active_calls = gateway.count_call();
         let task = self.tasks.spawn(async move {

@@ -93,6 +93,11 @@ impl Grants {
         }
     }
 
+    /// The number of calls that are sending pieces.
+    pub fn calls(&self) -> usize {
+        self.0.lock().len()
+    }
+
     fn begin(&self, call: u64) -> FlowControl<'_> {
         let granted = Arc::new(Semaphore::new(0));
         self.0.lock().insert(call, granted.clone());

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use janua_storage::capability::limits::{Bucket, Limit};
+use janua_storage::capability::organizations::InvitationLimits;
 
 /// Limits for the mails that one address receives, by kind.
 #[derive(Debug, Clone)]
@@ -16,7 +17,7 @@ pub struct MailLimits {
     /// Mails that follow a registration.
     pub registration: Limit,
     /// Invitations to organizations.
-    pub invitation: Limit,
+    pub invitation: InvitationLimits,
 }
 
 impl Default for MailLimits {
@@ -27,7 +28,7 @@ impl Default for MailLimits {
             email_verification: an_hour(Bucket::EmailVerification, 5),
             magic_link: an_hour(Bucket::MagicLink, 5),
             registration: an_hour(Bucket::Registration, 5),
-            invitation: an_hour(Bucket::Invitation, 5),
+            invitation: InvitationLimits::default(),
         }
     }
 }

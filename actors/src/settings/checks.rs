@@ -2,7 +2,7 @@
 
 use url::Url;
 
-use super::{Branding, LONGEST_ACCESS_TTL, Passwords, Settings};
+use super::{Branding, LONGEST_ACCESS_TTL, Passwords, Provider, Settings};
 use crate::capability::passkeys;
 use crate::error::RequestError;
 use crate::mail;
@@ -42,6 +42,12 @@ impl Settings {
         mail::check(&self.mail)?;
         if !self.redirect_urls.iter().all(|url| is_listable(url)) {
             return Err(RequestError::field("settings.redirectUrls", redirect::RULE));
+        }
+        for (name, Provider { issuer, .. }) in &self.oauth {
+            if !issuer.is_empty() && !redirect::is_web_url(issuer) {
+                let field = format!("settings.oauth.{name}.issuer");
+                return Err(RequestError::field(&field, "must be an https or http URL"));
+            }
         }
         self.branding.check()
     }

@@ -66,6 +66,7 @@ fn unknown_keys_and_invalid_values_are_rejected() {
         json!({ "redirectUrls": ["javascript:alert(1)"] }),
         json!({ "branding": { "logoUrl": "http://a.example/logo.svg" } }),
         json!({ "branding": { "logoUrl": "javascript:alert(1)" } }),
+        json!({ "oauth": { "acme": { "clientId": "a", "issuer": "javascript://a.example" } } }),
         json!({ "branding": { "primaryColor": "red" } }),
         json!({ "branding": { "primaryColor": "#12345é" } }),
         json!([]),

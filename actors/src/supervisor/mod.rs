@@ -69,17 +69,18 @@ pub(crate) struct State {
     failures: HashMap<TenantNumber, (u32, Timestamp)>,
     rounds: u32,
     sweeper: Arc<tokio::sync::Mutex<Sweeper>>,
-    /// The dispatcher of webhooks.
-    dispatcher: ActorId,
+    /// The dispatcher of webhooks; `None` if the node is offline.
+    dispatcher: Option<ActorId>,
 }
 
 impl Supervisor {
     /// Starts the supervision tree. The future is boxed, so that only this crate compiles the actors.
     pub fn start(
         node: Arc<Node>,
+        is_offline: bool,
     ) -> BoxFuture<'static, Result<ActorRef<SupervisorMessage>, RequestError>> {
-        Box::pin(async {
-            let (supervisor, _) = Actor::spawn(None, Self, node)
+        Box::pin(async move {
+            let (supervisor, _) = Actor::spawn(None, Self, (node, is_offline))
                 .await
                 .map_err(|error| RequestError::unavailable(error.to_string()))?;
             Ok(supervisor)
@@ -110,16 +111,20 @@ impl Supervisor {
 impl Actor for Supervisor {
     type Msg = SupervisorMessage;
     type State = State;
-    type Arguments = Arc<Node>;
+    type Arguments = (Arc<Node>, bool);
 
     async fn pre_start(
         &self,
         myself: ActorRef<SupervisorMessage>,
-        node: Arc<Node>,
+        (node, is_offline): (Arc<Node>, bool),
     ) -> Result<State, ActorProcessingErr> {
-        start_outbox_sender(&node, &myself).await?;
-        let dispatcher = start_dispatcher(&node, &myself).await?;
-        myself.send_interval(HOUSEKEEPING, || SupervisorMessage::RunBackgroundJobs);
+        // Invariant: an offline node sends nothing. Its folder may be a copy of a cluster that still serves.
+        let mut dispatcher = None;
+        if !is_offline {
+            start_outbox_sender(&node, &myself).await?;
+            dispatcher = Some(start_dispatcher(&node, &myself).await?);
+            myself.send_interval(HOUSEKEEPING, || SupervisorMessage::RunBackgroundJobs);
+        }
         node.shards.iter().for_each(|shard| fence::fence_after_terms(shard, myself.clone()));
         Ok(State {
             rounds: 0,
@@ -152,7 +157,7 @@ impl Actor for Supervisor {
                 start_outbox_sender(&state.node, &myself).await?;
             }
             SupervisorMessage::RestartDispatcher => {
-                state.dispatcher = start_dispatcher(&state.node, &myself).await?;
+                state.dispatcher = Some(start_dispatcher(&state.node, &myself).await?);
             }
             SupervisorMessage::RunBackgroundJobs => {
                 let (sweeper, node) = (state.sweeper.clone(), state.node.clone());
@@ -194,7 +199,7 @@ impl Actor for Supervisor {
             tracing::error!(tenant = %tenant.id, %error, "a tenant's actor failed");
             let wait = state.wait_before_restart(tenant.number);
             myself.send_after(wait, move || SupervisorMessage::Restart(tenant));
-        } else if actor.get_id() == state.dispatcher {
+        } else if Some(actor.get_id()) == state.dispatcher {
             metrics::counter!("janua_actor_failures_total", "actor" => "webhooks").increment(1);
             tracing::error!(%error, "the dispatcher of webhooks failed");
             myself.send_after(LONGEST_WAIT, || SupervisorMessage::RestartDispatcher);

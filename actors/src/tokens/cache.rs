@@ -30,8 +30,8 @@ impl TokenDigest {
 /// Expiry of each token, in Unix minutes, rounded down.
 type Part = HashMap<TokenDigest, u32>;
 
-/// Bounded set of tokens with a verified signature. The expiry of a token and the validity of its session are checked
-/// for every request.
+/// Bounded set of tokens with a verified signature. The expiry of a token and the validity of its key and its
+/// session are checked for every request.
 pub struct TokenCache([RwLock<Part>; PARTS]);
 
 impl Default for TokenCache {

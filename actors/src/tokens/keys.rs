@@ -22,10 +22,9 @@ use p256::pkcs8::DecodePrivateKey;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use super::{OrganizationClaims, ReadClaims, TokenClaims, VerifiedToken, validation};
+use super::{KeyId, OrganizationClaims, ReadClaims, TokenClaims, VerifiedToken, validation};
 use crate::clock::Clock;
 use crate::error::RequestError;
-use crate::settings::LONGEST_ACCESS_TTL;
 
 /// Error while a key was created or used.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -129,6 +128,7 @@ const fn jose(algorithm: Algorithm) -> jsonwebtoken::Algorithm {
 }
 
 struct VerifyingKey {
+    number: u32,
     kid: String,
     algorithm: jsonwebtoken::Algorithm,
     key: DecodingKey,
@@ -199,36 +199,26 @@ impl Keys {
     ///
     /// Invariant: a token is verified only with the algorithm of the key that its `kid` names (RFC
     /// 8725 §3.1).
-    pub fn verify(
-        &self,
-        token: &str,
-        kid: &str,
-        number: TenantNumber,
-        now: Timestamp,
-    ) -> Option<VerifiedToken> {
-        let key = self.verifying.iter().find(|key| key.kid == kid)?;
-        if key.retires.is_some_and(|retires| retires <= now) {
-            return None;
-        }
+    pub fn verify(&self, token: &str, kid: &KeyId, now: Timestamp) -> Option<VerifiedToken> {
+        let key = self.valid(now).find(|key| key.kid == kid.text)?;
         let validation = validation(key.algorithm, &self.issuer);
         let token = jsonwebtoken::decode::<ReadClaims>(token, &key.key, &validation).ok()?;
         let ReadClaims { tid, sub, sid, exp } = token.claims;
-        VerifiedToken::parse(number, &sub, &sid, exp).filter(|_| tid == self.tenant)
+        VerifiedToken::parse(kid, &sub, &sid, exp).filter(|_| tid == self.tenant)
     }
 
-    /// True if the key `kid` remains valid until a verified token expires, as for every token that the server issues.
-    /// A token that somebody made with a stolen key may expire later.
-    pub fn is_valid_until_expiry(&self, token: &VerifiedToken, kid: &str, now: Timestamp) -> bool {
-        let latest = Timestamp(now.0.saturating_add(LONGEST_ACCESS_TTL * 1000));
-        let key = self.verifying.iter().find(|key| key.kid == kid);
-        key.is_some_and(|key| token.expires <= key.retires.unwrap_or(latest))
+    /// True if the key with this number has neither retired nor been revoked.
+    pub fn is_valid(&self, number: u32, now: Timestamp) -> bool {
+        self.valid(now).any(|key| key.number == number)
+    }
+
+    fn valid(&self, now: Timestamp) -> impl Iterator<Item = &VerifyingKey> {
+        self.verifying.iter().filter(move |key| key.retires.is_none_or(|retires| retires > now))
     }
 
     /// The tenant's JWK Set (RFC 7517 §5): the public keys of all tokens that may still be valid.
     pub fn jwks(&self, now: Timestamp) -> Value {
-        let live = |key: &&VerifyingKey| key.retires.is_none_or(|retires| retires > now);
-        let keys: Vec<&Value> =
-            self.verifying.iter().filter(live).filter_map(|key| key.public.as_ref()).collect();
+        let keys: Vec<&Value> = self.valid(now).filter_map(|key| key.public.as_ref()).collect();
         json!({ "keys": keys })
     }
 }
@@ -247,6 +237,7 @@ fn verifying(key: &SigningKey, sealing: &Key) -> Result<VerifyingKey, KeyError> 
         }
     };
     Ok(VerifyingKey {
+        number: key.number,
         kid: key.kid.clone(),
         algorithm: jose(key.algorithm),
         key: decoding,
@@ -326,12 +317,12 @@ mod tests {
         }
     }
 
-    fn keys(algorithm: Algorithm, issuer: &str, retires: Option<Timestamp>) -> (Keys, String) {
+    fn keys(algorithm: Algorithm, issuer: &str, retires: Option<Timestamp>) -> (Keys, KeyId) {
         let sealing = Key::new([1; 32]);
         let mut key =
             generate(algorithm, TENANT, 1, &sealing, &SystemClock::default()).expect("a key");
         key.retires = retires;
-        let kid = key.kid.clone();
+        let kid = KeyId::parse(key.kid.clone()).expect("a key id");
         (Keys::open(&[key], 1, &sealing, issuer, "ten").expect("keys"), kid)
     }
 
@@ -342,17 +333,16 @@ mod tests {
             let sign = |repeatable| keys.sign(&claims(), "", None, repeatable).expect("a token");
             let token = sign(true);
             assert_eq!(token, sign(true));
-            assert!(keys.verify(&sign(false), &kid, TENANT, NOW).is_some());
-            assert_eq!(key_of(&token), Some((TENANT, kid.clone())));
-            let verified = keys.verify(&token, &kid, TENANT, NOW).expect("a good token");
+            assert!(keys.verify(&sign(false), &kid, NOW).is_some());
+            assert_eq!(key_of(&token), Some(kid.clone()));
+            let verified = keys.verify(&token, &kid, NOW).expect("a good token");
             assert_eq!(verified.session, claims().session);
-            assert_eq!(VerifiedToken::read(&token, TENANT), Some(verified));
-            assert!(keys.is_valid_until_expiry(&verified, &kid, NOW));
-            let forged = VerifiedToken { expires: Timestamp(u64::MAX), ..verified };
-            assert!(!keys.is_valid_until_expiry(&forged, &kid, NOW));
+            assert_eq!(VerifiedToken::read(&token, &kid), Some(verified));
+            assert_eq!((verified.tenant, verified.key), (TENANT, 1));
+            assert!(keys.is_valid(1, NOW) && !keys.is_valid(2, NOW));
             let (other, other_kid) = self::keys(algorithm, "https://a.example", None);
-            assert_eq!(other.verify(&token, &kid, TENANT, NOW), None);
-            assert_eq!(other.verify(&token, &other_kid, TENANT, NOW), None);
+            assert_eq!(other.verify(&token, &kid, NOW), None);
+            assert_eq!(other.verify(&token, &other_kid, NOW), None);
             let published = keys.jwks(NOW)["keys"].as_array().map(Vec::len);
             assert_eq!(published, Some(usize::from(algorithm != Algorithm::HS256)));
         }
@@ -367,7 +357,7 @@ mod tests {
             let payload = URL_SAFE_NO_PAD.decode(payload).expect("base64url");
             let payload: Value = serde_json::from_slice(&payload).expect("JSON");
             assert_eq!(payload["aud"], audience);
-            assert!(keys.verify(&token, &kid, TENANT, NOW).is_some());
+            assert!(keys.verify(&token, &kid, NOW).is_some());
         }
     }
 
@@ -375,17 +365,17 @@ mod tests {
     fn a_token_of_another_algorithm_issuer_or_retired_key_is_rejected() {
         let (keys, kid) = keys(Algorithm::ES256, "https://a.example", Some(Timestamp(NOW.0 + 1)));
         let token = keys.sign(&claims(), "", None, false).expect("a token");
-        let verified = keys.verify(&token, &kid, TENANT, NOW).expect("a good token");
-        assert!(!keys.is_valid_until_expiry(&verified, &kid, NOW));
-        assert_eq!(keys.verify(&token, &kid, TENANT, Timestamp(NOW.0 + 1)), None);
+        let verified = keys.verify(&token, &kid, NOW).expect("a good token");
+        assert!(!keys.is_valid(verified.key, Timestamp(NOW.0 + 1)));
+        assert_eq!(keys.verify(&token, &kid, Timestamp(NOW.0 + 1)), None);
         let (_, payload) = token.split_once('.').expect("three parts");
         for header in
-            [r#"{"alg":"none"}"#.to_owned(), format!(r#"{{"alg":"HS256","kid":"{kid}"}}"#)]
+            [r#"{"alg":"none"}"#.to_owned(), format!(r#"{{"alg":"HS256","kid":"{}"}}"#, kid.text)]
         {
             let forged = format!("{}.{payload}", URL_SAFE_NO_PAD.encode(header));
-            assert_eq!(keys.verify(&forged, &kid, TENANT, NOW), None);
+            assert_eq!(keys.verify(&forged, &kid, NOW), None);
         }
         let elsewhere = Keys { issuer: "https://b.example".into(), ..keys };
-        assert_eq!(elsewhere.verify(&token, &kid, TENANT, NOW), None);
+        assert_eq!(elsewhere.verify(&token, &kid, NOW), None);
     }
 }

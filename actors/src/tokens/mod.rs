@@ -1,6 +1,7 @@
 //! Access tokens: JWTs (RFC 7519) that are signed with the tenant's own keys, and a cache of
 //! verified tokens.
 
+mod authentication;
 mod cache;
 mod keys;
 mod organization;
@@ -83,6 +84,8 @@ impl TokenClaims {
 pub struct VerifiedToken {
     /// The tenant that signed it.
     pub tenant: TenantNumber,
+    /// Number of the key that signed it.
+    pub key: u32,
     /// `sub`
     pub user: UserId,
     /// `sid`
@@ -95,21 +98,22 @@ pub struct VerifiedToken {
 const LEADING_CLAIMS: usize = 132;
 
 impl VerifiedToken {
-    /// Reads the claims of a token whose signature was verified with a key of `tenant`. It reads only
+    /// Reads the claims of a token whose signature was verified with `key`. It reads only
     /// the beginning of the payload, and returns `None` unless that has the form of [`TokenClaims`].
-    pub fn read(token: &str, tenant: TenantNumber) -> Option<Self> {
+    pub fn read(token: &str, key: &KeyId) -> Option<Self> {
         let (_, payload) = token.split_once('.')?;
         let json = URL_SAFE_NO_PAD.decode(payload.get(..LEADING_CLAIMS)?).ok()?;
         let json = str::from_utf8(&json).ok()?;
         let (user, rest) = json.strip_prefix(r#"{"sub":""#)?.split_once('"')?;
         let (session, rest) = rest.strip_prefix(r#","sid":""#)?.split_once('"')?;
         let (expires, _) = rest.strip_prefix(r#","exp":"#)?.split_once(',')?;
-        Self::parse(tenant, user, session, expires.parse().ok()?)
+        Self::parse(key, user, session, expires.parse().ok()?)
     }
 
-    fn parse(tenant: TenantNumber, sub: &str, sid: &str, exp: u64) -> Option<Self> {
+    fn parse(key: &KeyId, sub: &str, sid: &str, exp: u64) -> Option<Self> {
         let expires = Timestamp(exp.checked_mul(1000)?);
-        Some(Self { tenant, user: sub.parse().ok()?, session: sid.parse().ok()?, expires })
+        let (user, session) = (sub.parse().ok()?, sid.parse().ok()?);
+        Some(Self { tenant: key.tenant, key: key.number, user, session, expires })
     }
 }
 
@@ -122,16 +126,34 @@ struct ReadClaims {
     exp: u64,
 }
 
-/// The tenant and the key id that an unverified token claims.
-pub fn key_of(token: &str) -> Option<(TenantNumber, String)> {
+/// Id of a signing key: `tenant.number.tag`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct KeyId {
+    /// The tenant.
+    pub tenant: TenantNumber,
+    /// Number of the key in the tenant.
+    pub number: u32,
+    /// The whole `kid`.
+    text: String,
+}
+
+impl KeyId {
+    fn parse(text: String) -> Option<Self> {
+        let mut parts = text.split('.');
+        let (tenant, number) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
+        Some(Self { tenant, number, text })
+    }
+}
+
+/// The key that an unverified token claims.
+pub fn key_of(token: &str) -> Option<KeyId> {
     #[derive(Deserialize)]
     struct Header {
         kid: String,
     }
     let header = URL_SAFE_NO_PAD.decode(token.split('.').next()?).ok()?;
     let Header { kid } = serde_json::from_slice(&header).ok()?;
-    let tenant = kid.split('.').next()?.parse().ok()?;
-    Some((tenant, kid))
+    KeyId::parse(kid)
 }
 
 /// Required claims of a token. The caller checks the expiry, because it has the clock.
@@ -151,9 +173,10 @@ mod tests {
     #[test]
     fn leading_claims_are_read_only_in_their_exact_form() {
         let (sub, sid) = (UserId::new(1, 2), SessionId::new(1, 3));
+        let key = KeyId::parse("1.1.tag".into()).expect("a key id");
         let read = |claims: String| {
             let payload = URL_SAFE_NO_PAD.encode(format!(r#"{{{claims},"iss":"issuer"}}"#));
-            VerifiedToken::read(&format!("header.{payload}.signature"), TenantNumber::DEFAULT)
+            VerifiedToken::read(&format!("header.{payload}.signature"), &key)
         };
         let token = read(format!(r#""sub":"{sub}","sid":"{sid}","exp":1736937000"#));
         let claims = token.map(|token| (token.user, token.session, token.expires));

@@ -15,6 +15,7 @@ use super::provider::{Kind, Provider, ProviderQuirks};
 use crate::clock::SharedClock;
 use crate::error::RequestError;
 use crate::outbound::Outbound;
+use crate::redirect::is_web_url;
 
 /// Maximum age of cached documents.
 const FRESH: Duration = Duration::from_secs(3600);
@@ -27,6 +28,10 @@ const REFRESHES: u32 = 4;
 
 /// Maximum number of issuers in the cache.
 const MOST: usize = 1024;
+
+/// Members of the metadata that are URLs, as far as this client uses them.
+const ENDPOINTS: [&str; 4] =
+    ["authorization_endpoint", "token_endpoint", "userinfo_endpoint", "jwks_uri"];
 
 /// Part of an issuer's metadata that this client uses.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -170,7 +175,13 @@ async fn fetch(
 
 impl Metadata {
     fn of(document: &Value, url: &str) -> Result<Self, RequestError> {
-        let text = |name: &str| document.get(name)?.as_str().map(str::to_owned);
+        let text = |name: &str| {
+            document.get(name)?.as_str().filter(|text| !text.is_empty()).map(str::to_owned)
+        };
+        let is_foreign = |name: &&str| text(name).is_some_and(|endpoint| !is_web_url(&endpoint));
+        if let Some(name) = ENDPOINTS.into_iter().find(is_foreign) {
+            return Err(RequestError::unavailable(format!("{url}: {name} is no web address")));
+        }
         let required = |name: &str| {
             let missing = || RequestError::unavailable(format!("{url} has no {name}"));
             text(name).ok_or_else(missing)
@@ -234,6 +245,28 @@ mod tests {
         let metadata = Metadata::of(&document, "x").expect("metadata");
         assert_eq!((metadata.userinfo_endpoint, metadata.requires_issuer), (None, false));
         assert!(Metadata::of(&json!({ "issuer": "https://a.example" }), "x").is_err());
+    }
+
+    #[test]
+    fn every_endpoint_is_a_web_address() {
+        let mut document = json!({ "issuer": "https://a.example" });
+        ENDPOINTS.into_iter().for_each(|name| document[name] = "https://a.example/x".into());
+        assert!(Metadata::of(&document, "x").is_ok());
+        for name in ENDPOINTS {
+            for url in [
+                "javascript:alert(1)//",
+                "JavaScript://a.example/%0Aalert(1)",
+                " java\tscript:alert(1)",
+                "data:text/html,x",
+                "file:///etc/passwd",
+                "com.example.app://a.example/x",
+                "//a.example/x",
+            ] {
+                let mut document = document.clone();
+                document[name] = url.into();
+                assert!(Metadata::of(&document, "x").is_err(), "{name}: {url}");
+            }
+        }
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::fmt::Write;
 
 use garde::Validate;
 use http::{HeaderName, StatusCode};
+use janua_actors::tokens::key_of;
 use janua_storage::capability::audit;
 use janua_storage::event::EventType;
 use janua_storage::event_type::{DetailType, Example};
@@ -16,6 +17,7 @@ use utoipa::openapi::schema::{SchemaType, Type};
 use utoipa::openapi::{Array, ArrayBuilder, Object, ObjectBuilder, RefOr, Schema};
 
 use crate::call::Call;
+use crate::caller;
 use crate::endpoint::{Access, Endpoint, Limit, get};
 use crate::error::{Detail, Error};
 use crate::event_stream;
@@ -72,7 +74,8 @@ async fn stream(call: Call, Query(query): Query<StreamQuery>) -> Result<Raw, Err
         }
         None => ("after", query.after),
     };
-    let accepted = call.tenant()?.accept_stream(&call.context(), types, position).await;
+    let key = caller::access_token(&call.headers).and_then(key_of).map(|key| key.number);
+    let accepted = call.tenant()?.accept_stream(&call.context(), types, position, key).await;
     let accepted = accepted.map_err(|error| Error::from(error).rename_field("after", field))?;
     event_stream::accept(&accepted).map(Raw)
 }

@@ -64,6 +64,14 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .describes("Rotate the signing key; the old key stays published until its tokens expire")
         .errors(&[Code::ResourceNotFound]),
+        post(
+            "/admin/tenants/{tenantId}/signing-keys/revoke",
+            Access::Operator,
+            Limit::Api,
+            revoke_signing_keys,
+        )
+        .describes("Replace all signing keys at once; access tokens end, refresh tokens stay valid")
+        .errors(&[Code::ResourceNotFound]),
     ]
 }
 
@@ -146,6 +154,12 @@ async fn configure(call: Call, Json(body): Json<ConfigureRequest>) -> Result<Dat
 async fn rotate_signing_key(call: Call, _: Empty) -> Result<Data<SigningKey>, Error> {
     let tenant = addressed(&call).await?;
     let kid = tenant.rotate_signing_key(&call.context()).await?;
+    Ok(Data(SigningKey { kid }))
+}
+
+async fn revoke_signing_keys(call: Call, _: Empty) -> Result<Data<SigningKey>, Error> {
+    let tenant = addressed(&call).await?;
+    let kid = tenant.revoke_signing_keys(&call.context()).await?;
     Ok(Data(SigningKey { kid }))
 }
 

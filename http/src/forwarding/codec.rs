@@ -207,6 +207,7 @@ fn known(
     );
     if let Some(token) = credentials.token {
         out.put_u32(token.tenant.0);
+        out.put_u32(token.key);
         out.put_slice(token.user.as_bytes());
         out.put_slice(token.session.as_bytes());
         out.put_u64(token.expires.0);
@@ -232,11 +233,13 @@ fn read_known(from: &mut Bytes) -> Option<Known> {
 
 fn read_token(from: &mut Bytes) -> Option<VerifiedToken> {
     let tenant = TenantNumber(from.try_get_u32().ok()?);
+    let key = from.try_get_u32().ok()?;
     let (mut user, mut session) = ([0; 16], [0; 16]);
     from.try_copy_to_slice(&mut user).ok()?;
     from.try_copy_to_slice(&mut session).ok()?;
     Some(VerifiedToken {
         tenant,
+        key,
         user: UserId::from_bytes(user),
         session: SessionId::from_bytes(session),
         expires: Timestamp(from.try_get_u64().ok()?),

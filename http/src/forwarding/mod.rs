@@ -34,6 +34,7 @@ use crate::body::{OutgoingBody, RequestBody, Stream};
 use crate::cors;
 use crate::endpoint::Endpoint;
 use crate::error::Error;
+use crate::event_stream;
 use crate::idempotency;
 use crate::output::Response;
 use crate::pipeline::{self, RequestContext};
@@ -250,7 +251,10 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         };
         let retry = |reason, hint| Err(AttemptError::Retry(Retry { reason, hint }));
         match replied.map(codec::reply) {
-            Ok(Some(Reply::Answer(response))) => Ok(response),
+            Ok(Some(Reply::Answer(mut response))) => {
+                event_stream::relay(self.app, &mut response);
+                Ok(response)
+            }
             Ok(Some(Reply::NotLeader(reply))) => {
                 self.context.merge_reply(&reply);
                 retry(RetryReason::NotLeader(reply.not_leader), reply.hint)

@@ -61,7 +61,7 @@ pub struct RateLimitStatus {
 }
 
 /// Names of all limits.
-const BUCKETS: [&str; 7] = [
+const BUCKETS: [&str; 8] = [
     "auth",
     "api",
     "scim",
@@ -69,6 +69,7 @@ const BUCKETS: [&str; 7] = [
     "email_verification",
     "magic_link",
     "webhook_delivery",
+    "invitations",
 ];
 
 impl RateLimitStatus {

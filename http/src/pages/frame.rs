@@ -56,8 +56,6 @@ pub struct Frame {
     pub flow: HostedFlow,
     /// Path of the page for links to other languages; `None` if its address contains a secret.
     pub path: Option<&'static str>,
-    /// Id of the tenant.
-    pub tenant: String,
     /// CSRF token that binds the forms to the browser.
     pub form_token: String,
     /// Errors of the submitted form.
@@ -98,7 +96,6 @@ impl Frame {
             branding: PageBranding::plain("Janua".into()),
             flow: HostedFlow::default(),
             path: None,
-            tenant: String::new(),
             form_token: String::new(),
             form_errors: FormErrors::default(),
             shortest_password: 0,

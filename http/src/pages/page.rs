@@ -121,7 +121,6 @@ impl Page {
             branding: PageBranding::of(&settings),
             flow,
             path,
-            tenant: owner.id().to_string(),
             form_token: cookie.unwrap_or_else(draw),
             form_errors: FormErrors::default(),
             shortest_password: settings.passwords.shortest(),

@@ -3,7 +3,7 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::passkeys::AssertionResponse;
+use janua_actors::capability::passkeys::{AssertionResponse, PasskeyOwner};
 use janua_actors::context::DeviceInfo;
 use janua_storage::capability::passkeys::Passkey;
 use serde::Deserialize;
@@ -19,7 +19,9 @@ use super::hosted_flow::parameter;
 use super::page::Page;
 use super::sign_in;
 use super::texts::fill;
-use crate::api::passkeys::{AttestedCredential, CreationOptions, Selection, SignedCredential};
+use crate::api::passkeys::{
+    AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
+};
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
 use crate::error::{Code, Error};
@@ -40,6 +42,10 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::TokenUsed,
                 Code::AccountSuspended,
             ]),
+        // Decision: the page requests a challenge when it opens, so the request counts as no login attempt.
+        post("/ui/sign-in/passkey/begin", Access::Public, Limit::Api, begin_login)
+            .describes("Start to sign in with a passkey on the hosted page")
+            .errors(&[Code::InsufficientPermissions]),
         super::page(get(PATH, Access::Session, Limit::Api, show))
             .describes("Hosted page: the passkeys of the current user"),
         super::page(post(PATH, Access::Session, Limit::Api, act))
@@ -103,6 +109,14 @@ pub struct PasskeyForm {
     /// Id of the passkey.
     passkey: String,
     name: String,
+}
+
+async fn begin_login(
+    call: Call,
+    Form(form): Form<CredentialForm>,
+) -> Result<Data<RequestOptions>, Error> {
+    let page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
+    Ok(Data(page.owner.begin_passkey_login(&call.context(), PasskeyOwner::Any).await?.into()))
 }
 
 async fn log_in(call: Call, Form(form): Form<CredentialForm>) -> Result<Raw, Error> {

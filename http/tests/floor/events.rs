@@ -322,3 +322,16 @@ impl TestServer {
         token(&self.log_in("john@example.com").await)
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stream_ends_with_the_signing_key_of_its_token() {
+    let server = TestServer::new().await;
+    let owner = server.register("owner@example.com").await;
+    server.organization(1, &owner).await;
+    let bearer = format!("Bearer {}", token(&owner));
+    let mut stream = server.open("/events/stream", &[("authorization", &bearer)]).await;
+    let revoke = Request::post("/admin/tenants/default/signing-keys/revoke");
+    assert_eq!(server.send(bearing(revoke, &server.operator), &json!({})).await.status, 200);
+    server.log_in("owner@example.com").await;
+    assert_eq!(stream.next().await, None);
+}

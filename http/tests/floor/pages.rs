@@ -119,3 +119,21 @@ async fn only_a_visitor_who_may_change_a_member_sees_the_page_of_the_member() {
     let members = format!("/ui/organization/members?organization={acme}");
     assert_eq!(answer.header("location"), members, "{answer:?}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_view_of_the_login_page_uses_no_login_attempt() {
+    let server =
+        TestServer::with(|settings| settings.rates.authentication = "2/hour".parse().unwrap())
+            .await;
+    server.register("a@example.com").await;
+    let post = |path: &str| Request::post(path).header("cookie", "janua-form=f");
+    for _ in 0..10 {
+        let page = send(&server.app, Request::get("/ui/sign-in"), "").await;
+        let html = String::from_utf8_lossy(&page.body).into_owned();
+        let (_, rest) = html.split_once("data-begin=\"").unwrap();
+        let begun = submit(&server, post(rest.split('"').next().unwrap()), "").await;
+        assert_eq!((begun.status, begun.header("x-ratelimit-bucket")), (200, "api"), "{begun:?}");
+    }
+    let fields = format!("email=a@example.com&password={PASSWORD}");
+    assert_eq!(submit(&server, post("/ui/sign-in"), &fields).await.status, 303);
+}

@@ -165,6 +165,7 @@ sections! {
         password_reset: OrOff<Limit>,
         email_verification: OrOff<Limit>,
         magic_link: OrOff<Limit>,
+        invitations: OrOff<Limit>,
         api: OrOff<Limit>,
         scim: OrOff<Limit>,
         webhook_delivery: OrOff<Limit>,

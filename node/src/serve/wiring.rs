@@ -10,6 +10,7 @@ use janua_http::limits::rate::Rate;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
 use janua_storage::capability::cluster::FOUNDER;
 use janua_storage::capability::limits::{Bucket, Limit as ActionLimit};
+use janua_storage::capability::organizations::InvitationLimits;
 use janua_storage::capability::phones::Allowance;
 use janua_storage::engine::Options as Storage;
 use janua_storage::ids::TenantId;
@@ -162,7 +163,10 @@ fn mail_limits(limits: &config::Limits) -> MailLimits {
         email_verification: limit(Bucket::EmailVerification, limits.email_verification),
         magic_link: limit(Bucket::MagicLink, limits.magic_link),
         registration: limit(Bucket::Registration, limits.email_verification),
-        invitation: limit(Bucket::Invitation, limits.email_verification),
+        invitation: InvitationLimits {
+            total: limit(Bucket::SentInvitations, limits.invitations),
+            per_recipient: limit(Bucket::Invitation, limits.email_verification),
+        },
     }
 }
 

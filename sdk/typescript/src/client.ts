@@ -13,7 +13,7 @@ import { Service } from './resources/service.js';
 import { Sessions } from './resources/sessions.js';
 import { Users } from './resources/users.js';
 import { Webhooks } from './resources/webhooks.js';
-import { CurrentSession, defaultStorage, memoryStorage, type SessionStorage } from './session.js';
+import { CurrentSession, defaultStorage, memoryStorage, type SessionStorage, type StoredSession } from './session.js';
 import { type AccessTokenClaims, type ExpectedClaims, TokenVerifier } from './tokens.js';
 import { type CallOptions, Transport, type TransportOptions } from './transport.js';
 
@@ -56,7 +56,7 @@ export class JanuaClient {
     const storage = options.storage ?? (isServer ? { get: () => undefined, set: () => {} } : defaultStorage());
     this.session = new CurrentSession(storage, (refreshToken) => this.auth.refresh({ refreshToken }));
     this.#transport = parent ? parent.#transport : new Transport(options);
-    this.#verifier = parent ? parent.#verifier : new TokenVerifier(() => this.service.jwks());
+    this.#verifier = parent ? parent.#verifier : new TokenVerifier(() => this.#loadKeys());
   }
 
   /**
@@ -104,6 +104,12 @@ export class JanuaClient {
     return this.#transport.baseUrl + pathOf(operation, path, Object.fromEntries(parameters));
   }
 
+  /** Loads the keys without the session. All users share them, and a token would select the keys of its own tenant. */
+  async #loadKeys() {
+    const keys = await this.#transport.send({ method: 'GET', path: '/.well-known/jwks.json' }, readBody);
+    return keys as Output<'GET /.well-known/jwks.json'>;
+  }
+
   async #send<T>(
     operation: Operation,
     { path, query, body }: Input<Operation>,
@@ -123,15 +129,16 @@ export class JanuaClient {
         await this.session.set(undefined);
         return send();
       }
-      if (!hasEnded(error)) throw error;
+      if (!needsRefresh(error, session)) throw error;
       const { accessToken } = await this.session.refresh(session);
       return send(accessToken);
     }
   }
 }
 
-/** True if the access token has expired, or its session was revoked. */
-function hasEnded({ code }: JanuaError): boolean {
+/** True if the access token has expired, or its session or signing key may have been revoked. */
+function needsRefresh({ code }: JanuaError, { refreshToken }: StoredSession): boolean {
+  if (code === 'invalid_token') return Boolean(refreshToken);
   return code === 'session_expired' || code === 'session_revoked';
 }
 

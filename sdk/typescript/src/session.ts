@@ -1,3 +1,4 @@
+import { decodeBase64 } from './base64.js';
 import { JanuaError } from './errors.js';
 import type { SessionTokens } from './generated/types.gen.js';
 
@@ -6,7 +7,7 @@ type Awaitable<T> = T | Promise<T>;
 /** Tokens of a session. Without a refresh token, the session ends with its access token. */
 export type StoredSession = Pick<SessionTokens, 'accessToken'> & Partial<SessionTokens>;
 
-/** Storage of the session of one user. */
+/** Storage of the session. On a server, it may read and write the cookie of the current request. */
 export interface SessionStorage {
   get(): Awaitable<StoredSession | undefined>;
   /** Stores the session, or removes it if there is none. */
@@ -42,11 +43,17 @@ export function defaultStorage(): SessionStorage {
   return memoryStorage();
 }
 
-/** The session of the user who is signed in. */
+/**
+ * The session of the user who is signed in.
+ *
+ * Invariant: the storage may return another user's session for each call. Calls therefore share nothing but the request
+ * for the same refresh token, and each one reads and writes the storage itself.
+ */
 export class CurrentSession {
   readonly #storage: SessionStorage;
   readonly #requestTokens: (refreshToken: string) => Promise<SessionTokens>;
-  #refreshing?: Promise<StoredSession>;
+  /** Running requests, by refresh token. */
+  readonly #refreshes = new Map<string, Promise<SessionTokens>>();
 
   constructor(storage: SessionStorage, requestTokens: (refreshToken: string) => Promise<SessionTokens>) {
     this.#storage = storage;
@@ -63,6 +70,12 @@ export class CurrentSession {
     await this.#storage.set(session);
   }
 
+  /** Replaces the access token, unless the session now belongs to another user. */
+  async update(tokens: StoredSession): Promise<void> {
+    const current = await this.get();
+    if (current && isSameUser(current, tokens)) await this.set({ ...current, ...tokens });
+  }
+
   /** Returns a valid access token for requests to other servers, or `undefined` if nobody is signed in. */
   async accessToken(): Promise<string | undefined> {
     const session = await this.get();
@@ -70,30 +83,54 @@ export class CurrentSession {
     return (isExpired ? await this.refresh(session) : session)?.accessToken;
   }
 
-  /** Replaces an expired access token. Parallel calls share one request, also those of other tabs. */
+  /** Replaces an expired access token. Parallel calls for one session share one request, also those of other tabs. */
   refresh(expired: StoredSession): Promise<StoredSession> {
     const refresh = () => this.#refresh(expired);
-    this.#refreshing ??= (this.#storage.lock?.(refresh) ?? refresh()).finally(() => (this.#refreshing = undefined));
-    return this.#refreshing;
+    return this.#storage.lock?.(refresh) ?? refresh();
   }
 
   async #refresh(expired: StoredSession): Promise<StoredSession> {
     const current = await this.get();
+    // The user has signed out, and somebody else may have signed in.
+    if (!current || !isSameUser(current, expired)) throw sessionEnded();
     // Another tab or an earlier request has refreshed the session.
-    if (current && current.accessToken !== expired.accessToken) return current;
-    if (!current?.refreshToken) throw new JanuaError('The session has ended', { code: 'session_expired', status: 401 });
+    if (current.accessToken !== expired.accessToken) return current;
+    const { refreshToken } = current;
+    if (!refreshToken) throw sessionEnded();
+    const running = this.#refreshes.get(refreshToken);
+    const request = running ?? this.#requestTokens(refreshToken);
+    this.#refreshes.set(refreshToken, request);
     try {
-      const session = await this.#requestTokens(current.refreshToken);
+      const session = await request;
       await this.#replace(current, session);
       return session;
     } catch (error) {
       if (error instanceof JanuaError && error.status === 401) await this.#replace(current, undefined);
       throw error;
+    } finally {
+      if (!running) this.#refreshes.delete(refreshToken);
     }
   }
 
   /** Stores the result of a refresh, unless a login or logout has changed the session meanwhile. */
   async #replace(previous: StoredSession, next: StoredSession | undefined): Promise<void> {
     if ((await this.get())?.refreshToken === previous.refreshToken) await this.set(next);
+  }
+}
+
+function sessionEnded(): JanuaError {
+  return new JanuaError('The session has ended', { code: 'session_expired', status: 401 });
+}
+
+function isSameUser(one: StoredSession, other: StoredSession): boolean {
+  return userOf(one) === userOf(other);
+}
+
+/** Returns the unverified `sub` of an access token. A token of another form stands for itself. */
+function userOf({ accessToken }: StoredSession): string {
+  try {
+    return JSON.parse(new TextDecoder().decode(decodeBase64(accessToken.split('.')[1]!))).sub ?? accessToken;
+  } catch {
+    return accessToken;
   }
 }

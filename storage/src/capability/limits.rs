@@ -10,9 +10,11 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, RecordType};
 use crate::command::{ApplyError, Rejection};
+use crate::error::StorageError;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
+use crate::view::View;
 
 /// Registration of the counters.
 pub const CAPABILITY: Capability =
@@ -32,10 +34,12 @@ pub enum Bucket {
     /// Requests for a verification mail without a session. Strangers who send them do not reduce
     /// the owner's quota.
     VerificationByAnybody,
-    /// Invitations to organizations.
+    /// Invitations that one address receives from one organization, or from one user.
     Invitation,
     /// Requests to the endpoint of a webhook. The node that sends them counts them in memory.
     WebhookDelivery,
+    /// Invitations that one organization or one user sends.
+    SentInvitations,
 }
 
 impl Bucket {
@@ -50,6 +54,7 @@ impl Bucket {
             | Self::Invitation => "email_verification",
             Self::MagicLink => "magic_link",
             Self::WebhookDelivery => "webhook_delivery",
+            Self::SentInvitations => "invitations",
         }
     }
 }
@@ -87,7 +92,7 @@ pub struct Level {
 
 impl Record for Counter {
     const KIND: u8 = 69;
-    /// The bucket, and the normalized address.
+    /// The bucket, and the owner of the count, such as a normalized address.
     type Key<'a> = (u8, &'a str);
 
     fn expires(&self) -> Option<Timestamp> {
@@ -129,6 +134,17 @@ impl Limit {
             Err(ApplyError::Rejected(_)) => Ok(false),
             Err(error) => Err(error),
         }
+    }
+
+    /// Returns the state of the limit for `owner` without counting a request.
+    pub(crate) fn peek(
+        &self,
+        view: &View<'_>,
+        owner: &str,
+        now: Timestamp,
+    ) -> Result<Option<Level>, StorageError> {
+        let counter = view.get::<Counter>((self.bucket as u8, owner))?;
+        Ok(counter.filter(|_| self.count > 0).map(|counter| self.level(counter, now)))
     }
 
     /// Counts an action whose counter is in the memory of the shard's leader.

@@ -35,6 +35,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Configure>(),
         CommandType::of::<Rename>(),
         CommandType::of::<RotateSigningKey>(),
+        CommandType::of::<RevokeSigningKeys>(),
         CommandType::of::<Reserve>(),
         CommandType::of::<Publish>(),
         CommandType::of::<Unpublish>(),
@@ -56,7 +57,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<IncompleteTenant>(),
         RecordType::of::<BackupRecipient>(),
     ],
-    events: &[CREATED, UPDATED, RESTORED],
+    events: &[CREATED, UPDATED, SIGNING_KEYS_REVOKED, RESTORED],
     ..Capability::EMPTY
 };
 
@@ -70,6 +71,11 @@ pub const CREATED: EventType =
 pub const UPDATED: EventType = EventType::new("tenant.updated", "Tenant settings changed")
     .about("tenantId")
     .with(&[TENANT_ID, FIELDS]);
+/// All signing keys of a tenant were replaced at once.
+pub const SIGNING_KEYS_REVOKED: EventType =
+    EventType::new("tenant.signing_keys_revoked", "All earlier access tokens are invalid")
+        .about("tenantId")
+        .with(&[TENANT_ID]);
 
 /// A tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -214,6 +220,13 @@ pub struct RotateSigningKey {
     pub longest_ttl_ms: u64,
 }
 
+/// Replaces all signing keys at once. Their tokens are invalid, and sessions continue with a refresh.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeSigningKeys {
+    /// The new signing key.
+    pub key: SigningKey,
+}
+
 /// Changes the display name of the tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rename {
@@ -226,6 +239,24 @@ impl Tenant {
         context.put::<Self>((), self)?;
         context.tenant_changed();
         audit::configure_retention(context, &self.settings)
+    }
+
+    /// Removes all signing keys of the tenant, and stores the next one.
+    fn replace_keys(
+        context: &mut ApplyContext<'_, '_>,
+        key: &SigningKey,
+    ) -> Result<Self, ApplyError> {
+        let mut tenant = context.get::<Self>(())?.ok_or(Rejection::NotFound)?;
+        if key.number != tenant.signing_key + 1 {
+            return Err(Rejection::Stale.into());
+        }
+        for old in context.list::<SigningKey>(())? {
+            context.delete::<SigningKey>(old.number);
+        }
+        tenant.signing_key = key.number;
+        context.put::<SigningKey>(key.number, key)?;
+        tenant.save(context)?;
+        Ok(tenant)
     }
 
     fn event(&self, event_type: EventType) -> PendingEvent {
@@ -319,6 +350,17 @@ impl Command for RotateSigningKey {
         tenant.signing_key = self.key.number;
         context.put::<SigningKey>(self.key.number, &self.key)?;
         Ok(tenant.updated(context, "signingKey")?)
+    }
+}
+
+impl Command for RevokeSigningKeys {
+    const NAME: &'static str = "tenants.revoke_signing_keys";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let tenant = Tenant::replace_keys(context, &self.key)?;
+        context.record(tenant.event(SIGNING_KEYS_REVOKED));
+        Ok(())
     }
 }
 

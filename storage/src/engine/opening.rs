@@ -214,7 +214,7 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
         liveness: LeaderLiveness::default(),
         changed: opening.changed.clone(),
         transferred_in_term: AtomicU64::default(),
-        placed_here: AtomicBool::new(true),
+        placed_here: watch::Sender::new(true),
         claimed_ms: AtomicU64::default(),
         removals,
         data_versions: opening.data_versions.clone(),

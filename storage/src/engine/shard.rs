@@ -1,7 +1,7 @@
 //! Shard: one Raft group with its log and tree, and the interface for the actors.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::alias::WatchReceiverOf;
@@ -112,7 +112,7 @@ pub struct Shard {
     /// Term in which this node has given up its lease for a leadership transfer.
     pub(super) transferred_in_term: AtomicU64,
     /// The cluster's records place a replica of the shard on this node.
-    pub(super) placed_here: AtomicBool,
+    pub(super) placed_here: watch::Sender<bool>,
     /// Time of the last claim of another node to lead the shard, in milliseconds of `liveness`; 0
     /// if never.
     pub(super) claimed_ms: AtomicU64,
@@ -232,13 +232,35 @@ impl Shard {
 
     /// Sets whether the cluster's records place a replica on this node.
     pub fn set_placed_here(&self, placed: bool) {
-        self.placed_here.store(placed, Ordering::Relaxed);
+        self.placed_here.send_if_modified(|before| std::mem::replace(before, placed) != placed);
+    }
+
+    /// Checks whether this node has a replica that receives new entries and stays here.
+    pub fn has_current_replica(&self) -> bool {
+        !self.is_replica_leaving() && self.known_leader().is_some() && self.follow().is_ok()
+    }
+
+    /// Returns once this node neither leads the shard nor keeps a replica of it. The leader may then stop sending
+    /// entries at any time, without a notice.
+    pub async fn replica_leaves(&self) {
+        let (mut placed, mut leadership) = (self.placed_here.subscribe(), self.leadership());
+        while !self.is_replica_leaving() {
+            tokio::select! {
+                // The senders live as long as the shard.
+                _ = placed.changed() => {}
+                _ = leadership.changed() => {}
+            }
+        }
+    }
+
+    fn is_replica_leaving(&self) -> bool {
+        !self.is_leader() && !*self.placed_here.borrow()
     }
 
     /// Checks whether this node needs no replica. Either the shard is placed on other nodes, or
     /// another leader sends nothing here because this node was removed.
     pub(super) fn needs_no_replica(&self) -> bool {
-        !self.placed_here.load(Ordering::Relaxed) || self.is_led_elsewhere()
+        !*self.placed_here.borrow() || self.is_led_elsewhere()
     }
 
     /// Subscribes to the leadership of the shard.

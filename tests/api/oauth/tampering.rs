@@ -247,3 +247,11 @@ async fn no_secret_of_a_flow_is_logged() {
         assert!(!log.contains(&secret), "the log holds {secret}");
     }
 }
+
+#[tokio::test]
+async fn an_authorization_endpoint_that_is_no_web_address_is_not_returned() {
+    let (node, issuer) = scene().await;
+    issuer.publish_authorization_endpoint("javascript:alert(document.domain)//");
+    let started = node.api.get(&format!("/auth/oauth/acme?redirect_uri={PAGE}")).await;
+    assert_eq!(started.status, 503, "{}", started.text);
+}

@@ -1,5 +1,6 @@
 //! Organizations: creation, lists, changes, deletion, members, and the claims of access tokens.
 
+mod invitation_limits;
 mod invitations;
 mod parallel;
 mod rules;

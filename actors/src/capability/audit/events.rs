@@ -1,23 +1,29 @@
 //! Event streams. A node delivers the events of its own replica, so that a stream continues while leaders change.
+//! A node without a replica relays the stream of the leader.
 
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
+use futures::future::BoxFuture;
 use janua_storage::authorization::Authorization;
 use janua_storage::capability::audit::{EventBatch, EventFilter};
+use janua_storage::capability::tenants::SigningKey;
 use janua_storage::codec;
+use janua_storage::command::Rejection;
 use janua_storage::engine::View as ShardView;
 use janua_storage::event::{Event, EventType};
 use janua_storage::ids::{ShardId, TenantNumber};
 use janua_storage::view::View;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use crate::context::Context;
 use crate::directory::{Directory, Node};
 use crate::error::RequestError;
+use crate::shard::ShardHandle;
 use crate::tenant::{LimitKey, READERS, TenantRef};
 
 /// Maximum number of events that a stream reads at once.
@@ -25,6 +31,9 @@ const AT_ONCE: usize = 100;
 
 /// Maximum time without a message.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+/// Interval at which a new stream checks whether the replica has caught up with the leader.
+const CATCH_UP_POLL: Duration = Duration::from_millis(10);
 
 /// An accepted request for an event stream. The leader accepts it, and any node with a replica can serve it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,6 +44,10 @@ pub struct StreamRequest {
     /// Audit names of the types.
     types: Vec<String>,
     after: u64,
+    /// Number of the key that has signed the access token, if the request has one.
+    signing_key: Option<u32>,
+    /// Index of the leader's next log entry when it accepted the request.
+    next_index: u64,
 }
 
 /// An open event stream.
@@ -43,6 +56,7 @@ pub struct EventStream {
     request: StreamRequest,
     filter: EventFilter,
     changes: watch::Receiver<()>,
+    replica_leaves: BoxFuture<'static, ()>,
 }
 
 impl StreamRequest {
@@ -82,6 +96,7 @@ impl TenantRef {
         context: &Context,
         types: Vec<EventType>,
         after: Option<u64>,
+        signing_key: Option<u32>,
     ) -> Result<StreamRequest, RequestError> {
         let records = self.0.shard.read().await?;
         let after = match after {
@@ -94,6 +109,8 @@ impl TenantRef {
             address: context.ip,
             types: types.iter().map(|one| one.audit_name.to_owned()).collect(),
             after,
+            signing_key,
+            next_index: records.next_index(),
         })
     }
 
@@ -112,7 +129,7 @@ impl TenantRef {
 impl Directory {
     /// True if this node can serve event streams of a shard's tenants.
     pub fn has_replica(&self, shard: ShardId) -> bool {
-        self.node().shards.get(shard).is_some_and(|shard| shard.follow().is_ok())
+        self.node().shards.get(shard).is_some_and(ShardHandle::has_current_replica)
     }
 
     /// Opens an event stream on this node.
@@ -121,7 +138,8 @@ impl Directory {
         let organization = request.authorization.organization;
         let filter = EventFilter { types: types.collect(), organization, ..EventFilter::default() };
         let changes = self.node().event_notifier.subscribe(request.tenant);
-        EventStream { node: self.node().clone(), request, filter, changes }
+        let replica_leaves = self.node().shards.of(request.tenant).clone().replica_leaves().boxed();
+        EventStream { node: self.node().clone(), request, filter, changes, replica_leaves }
     }
 
     /// Ends all event streams of this node, because it stops. Their clients continue on another node.
@@ -138,6 +156,7 @@ impl EventStream {
 
     /// Waits for the next events. Returns none after a time without events, and `None` at the end of the stream.
     pub async fn next(&mut self) -> Result<Option<Vec<Event>>, RequestError> {
+        self.catch_up().await?;
         loop {
             self.changes.mark_unchanged();
             let batch = self.read()?;
@@ -148,7 +167,11 @@ impl EventStream {
                 tokio::task::yield_now().await;
                 continue;
             }
-            match timeout(KEEP_ALIVE, self.changes.changed()).await {
+            let changed = tokio::select! {
+                changed = timeout(KEEP_ALIVE, self.changes.changed()) => changed,
+                () = &mut self.replica_leaves => return Ok(None),
+            };
+            match changed {
                 Ok(Ok(())) => {}
                 Ok(Err(_)) => return Ok(None),
                 // A node without contact to the leader receives no events. The client continues elsewhere.
@@ -161,10 +184,23 @@ impl EventStream {
         }
     }
 
+    /// Waits until the replica has the state in which the leader accepted the request. An earlier state may lack the
+    /// session or the key.
+    async fn catch_up(&mut self) -> Result<(), RequestError> {
+        let shard = self.node.shards.of(self.request.tenant);
+        while shard.follow()?.next_index() < self.request.next_index {
+            if !shard.has_current_replica() {
+                return Err(shard.not_leader());
+            }
+            sleep(CATCH_UP_POLL).await;
+        }
+        Ok(())
+    }
+
     /// Reads the next events.
     ///
     /// Invariant: the authorization is verified after the read. A stream therefore delivers no event that is later than
-    /// the end of its session or key.
+    /// the end of its session, its API key or the signing key of its token.
     fn read(&mut self) -> Result<EventBatch, RequestError> {
         let records = self.node.shards.of(self.request.tenant).follow()?;
         let view = View::new(&records, self.request.tenant);
@@ -174,6 +210,9 @@ impl EventStream {
             self.node.clock.now(),
             self.request.address,
         )?;
+        if let Some(key) = self.request.signing_key {
+            view.get::<SigningKey>(key)?.ok_or(Rejection::InvalidToken)?;
+        }
         self.request.after = batch.last;
         Ok(batch)
     }

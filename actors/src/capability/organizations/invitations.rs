@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use janua_storage::capability::limits::Level;
 use janua_storage::capability::organizations::{
     self as storage, AcceptInvitation, Invitation, InvitationId, InvitationToken, Invite,
     ListFilter, Organization, OrganizationId, RegisterByInvitation, ResendInvitation,
@@ -152,6 +153,17 @@ impl TenantRef {
             PreparedCommand::new(&ResendInvitation { id, mail, limit })
         });
         Ok(sent.await?.reply)
+    }
+
+    /// Returns the state of `limits.invitations` for the principal of a request.
+    ///
+    /// Decision: it reads this node's replica and never fails. The mail was already sent, and an error would repeat the
+    /// request.
+    pub fn invitation_level(&self, context: &Context) -> Option<Level> {
+        let (node, authorization) = (&self.0.node, &context.authorization);
+        let (records, organization) = (self.0.shard.follow().ok()?, authorization.organization?);
+        let (view, now) = (self.0.view(&records), node.clock.now());
+        node.mail_limits.invitation.level(&view, authorization.principal, organization, now).ok()?
     }
 
     /// Revokes an invitation to the organization of the request.

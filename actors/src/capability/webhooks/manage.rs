@@ -5,8 +5,8 @@ use std::time::Duration;
 use janua_storage::capability::audit;
 use janua_storage::capability::limits::Level;
 use janua_storage::capability::webhooks::{
-    Changes, Create, Delete, Delivery, DeliveryId, DeliveryReport, DeliveryState, Ordering,
-    Redeliver, ReplayEvents, RotateSecret, Update, Webhook, WebhookId, matches,
+    AttemptResult, Changes, Create, Delete, Delivery, DeliveryId, DeliveryReport, DeliveryState,
+    Ordering, Redeliver, ReplayEvents, RotateSecret, Update, Webhook, WebhookId, matches,
 };
 use janua_storage::command::Rejection;
 use janua_storage::event::Event;
@@ -168,7 +168,7 @@ impl TenantRef {
     }
 
     /// Lists the failed deliveries of a webhook and the last successful ones, newest first. Returns each with its body,
-    /// unless its event is no longer in the audit log.
+    /// unless its event is no longer in the audit log, or the principal may not read past events.
     pub async fn webhook_deliveries(
         &self,
         context: &Context,
@@ -182,10 +182,21 @@ impl TenantRef {
         let view = self.0.view(&records);
         // Positions ascend, so those of newer deliveries are lower.
         let position = |delivery: &Delivery| delivery.id.as_bytes().map(|byte| !byte);
-        Page::of(view.deliveries(id)?, request, position).try_filter_map(|delivery| {
+        let shows_events = view.allows_history(&context.authorization, self.0.node.clock.now())?;
+        Page::of(view.deliveries(id)?, request, position).try_filter_map(|mut delivery| {
             let body = match &*delivery.event_type {
                 TEST => Some(test_event(&webhook, delivery.event)),
-                _ => view.get::<Event>(delivery.sequence)?.as_ref().map(audit::to_webhook),
+                _ if shows_events => {
+                    view.get::<Event>(delivery.sequence)?.as_ref().map(audit::to_webhook)
+                }
+                _ => {
+                    // The response may quote the event.
+                    if let AttemptResult::Response { body, .. } = &mut delivery.last_attempt.result
+                    {
+                        body.clear();
+                    }
+                    None
+                }
             };
             Ok(Some((delivery, body)))
         })

@@ -21,6 +21,7 @@ use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use crate::error::{Code, Error, NEW_PASSWORD};
 use crate::input::{Empty, Json};
+use crate::limits::counted::Counted;
 use crate::output::{Created, Data, Done};
 use crate::page::{Filtered, ListId, PageInfo};
 use crate::{json, schemas, serialize, validation};
@@ -76,7 +77,7 @@ async fn list(
 async fn invite(
     call: Call,
     Json(body): Json<InviteRequest>,
-) -> Result<Created<SentInvitation>, Error> {
+) -> Result<Counted<Created<SentInvitation>>, Error> {
     let role = body.role.map(|role| validation::id("role", &role)).transpose()?;
     let new = NewInvitation {
         email: validation::address("email", &body.email)?,
@@ -85,13 +86,13 @@ async fn invite(
         message: body.message,
     };
     let invited = call.tenant()?.invite(&call.context(), call.organization()?, new).await?;
-    Ok(Created(invited.into()))
+    Ok(Counted(Created(invited.into()), call.tenant()?.invitation_level(&call.context())))
 }
 
-async fn resend(call: Call, _: Empty) -> Result<Data<SentInvitation>, Error> {
+async fn resend(call: Call, _: Empty) -> Result<Counted<Data<SentInvitation>>, Error> {
     let (organization, id) = (call.organization()?, call.parameter("inviteId")?);
     let sent = call.tenant()?.resend_invitation(&call.context(), organization, id).await?;
-    Ok(Data(sent.into()))
+    Ok(Counted(Data(sent.into()), call.tenant()?.invitation_level(&call.context())))
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {

@@ -11,6 +11,7 @@ use crate::call::Call;
 use crate::endpoint::{Endpoint, Limit, delete, post};
 use crate::error::{Code, Error};
 use crate::input::{Empty, OptionalJson};
+use crate::limits::counted::Counted;
 use crate::output::{Created, Done};
 use crate::{serialize, validation};
 
@@ -55,11 +56,12 @@ pub struct SetupLink {
 async fn create(
     call: Call,
     OptionalJson(body): OptionalJson<SetupLinkRequest>,
-) -> Result<Created<SetupLink>, Error> {
+) -> Result<Counted<Created<SetupLink>>, Error> {
     let email = body.email.as_deref().map(|email| validation::address("email", email));
     let tenant = call.tenant()?;
     let created = tenant.create_setup_link(&call.context(), email.transpose()?).await?;
-    Ok(Created(SetupLink { url: created.url, expires_at: created.expires }))
+    let level = body.email.and_then(|_| tenant.invitation_level(&call.context()));
+    Ok(Counted(Created(SetupLink { url: created.url, expires_at: created.expires }), level))
 }
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {

@@ -62,10 +62,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             Limit::Api,
             redeliver,
         )
-        .describes("Send the event of a delivery again")
+        .describes("Send the event of a delivery again; also needs `audit:read`")
         .errors(not_found),
         post("/webhooks/{webhookId}/replay", WRITE, Limit::Api, replay)
-            .describes("Send the events of a time span again, in order")
+            .describes("Send the events of a time span again, in order; also needs `audit:read`")
             .errors(not_found),
     ]
 }

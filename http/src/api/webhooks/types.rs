@@ -253,7 +253,8 @@ pub struct Delivery {
 #[derive(Serialize, ToSchema)]
 pub struct DeliveryRequest {
     url: String,
-    /// The body, with the present state of erased personal data. Null for events that are no longer in the audit log.
+    /// The body, with the present state of erased personal data. Null without `audit:read`, and for events that are no
+    /// longer in the audit log.
     #[schema(value_type = Option<Object>)]
     body: Option<Value>,
 }
@@ -262,7 +263,7 @@ pub struct DeliveryRequest {
 #[derive(Serialize, ToSchema)]
 pub struct DeliveryResponse {
     status: u16,
-    /// The first 500 characters of the body.
+    /// The first 500 characters of the body; empty without `audit:read`.
     body: String,
 }
 

@@ -22,6 +22,7 @@ fn head() -> RequestHead {
 fn token() -> VerifiedToken {
     VerifiedToken {
         tenant: TenantNumber(70_000),
+        key: 6,
         user: UserId::new(1, 2),
         session: SessionId::new(3, 4),
         expires: Timestamp(5),

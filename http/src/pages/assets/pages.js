@@ -89,16 +89,11 @@ const encoded = (credential) => {
 
 // The options of a ceremony, from the endpoint that the form names.
 const begin = async (form) => {
-  const { begin: path, tenant } = form.dataset;
-  const own = path.includes("/ui/");
-  const headers = own ? {} : { "Content-Type": "application/json" };
-  if (tenant) headers["X-Tenant-ID"] = tenant;
   const fields = new FormData(form);
   fields.delete("credential");
-  const body = own ? new URLSearchParams(fields) : "{}";
-  const answer = await fetch(path, { method: "POST", headers, body });
+  const answer = await fetch(form.dataset.begin, { method: "POST", body: new URLSearchParams(fields) });
   // The session has ended, or its login is too old for this change.
-  if (own && [401, 403].includes(answer.status) && form.dataset.again) location.assign(form.dataset.again);
+  if ([401, 403].includes(answer.status) && form.dataset.again) location.assign(form.dataset.again);
   if (!answer.ok) throw new Error(String(answer.status));
   const options = (await answer.json()).data;
   return decoded(options.publicKey ?? options);

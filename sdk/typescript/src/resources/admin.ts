@@ -52,6 +52,11 @@ export class Tenants extends Resource {
   rotateSigningKey(tenantId: string, options?: CallOptions) {
     return this.request('POST /admin/tenants/{tenantId}/signing-keys/rotate', { path: { tenantId } }, options);
   }
+
+  /** Replaces all signing keys at once, after a leak. Access tokens end, and refresh tokens remain valid. */
+  revokeSigningKeys(tenantId: string, options?: CallOptions) {
+    return this.request('POST /admin/tenants/{tenantId}/signing-keys/revoke', { path: { tenantId } }, options);
+  }
 }
 
 export class Cluster extends Resource {

@@ -43,8 +43,7 @@ export class Organizations extends Resource {
   /** Selects the organization in which the session acts. Its access tokens then contain the roles there. */
   async switch(orgId: string, options?: CallOptions) {
     const tokens = await this.request('POST /organizations/{orgId}/switch', { path: { orgId } }, options);
-    const { session } = this.client;
-    await session.set({ ...(await session.get()), ...tokens });
+    await this.client.session.update(tokens);
     return tokens;
   }
 }

@@ -6,11 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use super::access::{self, Authentication};
 use super::{
-    INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, Member, MemberCounts,
-    Organization, OrganizationId, event, find,
+    INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
+    MemberCounts, Organization, OrganizationId, event, find,
 };
 use crate::capability::email_verification;
-use crate::capability::limits::Limit;
 use crate::capability::roles::{self, RoleId};
 use crate::capability::sessions::{self, Method, NewSession, StartedSession};
 use crate::capability::users::{EmailOwner, NewUser, Profile};
@@ -101,8 +100,8 @@ pub struct Invite {
     pub invitation: Invitation,
     /// The mail with the token.
     pub mail: TokenMail,
-    /// Limit of these mails for one address.
-    pub limit: Limit,
+    /// Limits of these mails.
+    pub limit: InvitationLimits,
 }
 
 /// Sends an invitation again, with another token and a new expiry.
@@ -112,8 +111,8 @@ pub struct ResendInvitation {
     pub id: InvitationId,
     /// The mail with the token.
     pub mail: TokenMail,
-    /// Limit of these mails for one address.
-    pub limit: Limit,
+    /// Limits of these mails.
+    pub limit: InvitationLimits,
 }
 
 /// Revokes an invitation.
@@ -166,9 +165,9 @@ impl Invitation {
         &mut self,
         context: &mut ApplyContext<'_, '_>,
         mail: TokenMail,
-        limit: Limit,
+        limit: InvitationLimits,
     ) -> Result<(), ApplyError> {
-        limit.take(context, &self.email)?;
+        limit.take(context, self.organization, &self.email)?;
         let payload = InvitationToken {
             organization: self.organization,
             invitation: self.id,

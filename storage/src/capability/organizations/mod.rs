@@ -2,6 +2,7 @@
 
 pub mod access;
 pub(crate) mod authors;
+mod invitation_limits;
 mod invitations;
 mod lifecycle;
 mod member_changes;
@@ -13,6 +14,7 @@ mod timeouts;
 
 use serde::{Deserialize, Serialize};
 
+pub use invitation_limits::InvitationLimits;
 pub use invitations::{
     AcceptInvitation, AcceptedInvitation, Invitation, InvitationToken, Invite,
     RegisterByInvitation, ResendInvitation, RevokeInvitation,

@@ -8,8 +8,7 @@ use super::{
     CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, TestLogin, TestResult,
 };
 use crate::authorization::{Authorization, Principal};
-use crate::capability::limits::Limit;
-use crate::capability::organizations::{self, ConnectionId, OrganizationId};
+use crate::capability::organizations::{self, ConnectionId, InvitationLimits, OrganizationId};
 use crate::capability::{api_keys, roles};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::ids::UserId;
@@ -97,8 +96,8 @@ pub struct CreateSetupLink {
     pub ttl_ms: u64,
     /// The recipient of the link, and the mail.
     pub mail: Option<(String, OutgoingMessage)>,
-    /// Limit for the mails that the recipient gets.
-    pub limit: Limit,
+    /// Limits of the mail, which counts as an invitation.
+    pub limit: InvitationLimits,
 }
 
 /// Revokes all links of the organization of the request.
@@ -161,7 +160,7 @@ impl Command for CreateSetupLink {
         let link = SetupLink { organization, author, token: self.token, expires };
         context.put::<SetupLink>((organization, self.token), &link)?;
         if let Some((email, mail)) = self.mail {
-            self.limit.take(context, &email)?;
+            self.limit.take(context, organization, &email)?;
             mail.send(context, &email)?;
         }
         context.record(organizations::event(SETUP_LINK_CREATED, None, organization));

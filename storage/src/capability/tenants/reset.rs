@@ -107,16 +107,7 @@ impl Command for ResetTenantKeys {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let mut tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
-        if self.key.number != tenant.signing_key + 1 {
-            return Err(Rejection::Stale.into());
-        }
-        for old in context.list::<SigningKey>(())? {
-            context.delete::<SigningKey>(old.number);
-        }
-        tenant.signing_key = self.key.number;
-        context.put::<SigningKey>(self.key.number, &self.key)?;
-        tenant.save(context)?;
+        let tenant = Tenant::replace_keys(context, &self.key)?;
         let epoch = context.get::<Epoch>(())?.unwrap_or_default();
         let epoch = Epoch { number: epoch.number + 1, opened: context.now };
         context.put::<Epoch>((), &epoch)?;

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::history::require_history;
 use super::{DeliveryId, Webhook, WebhookId};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;
@@ -223,6 +224,15 @@ pub(super) fn give_up_all(
     Ok(())
 }
 
+/// Ends the unfinished replay of a webhook.
+pub(super) fn end_replay(
+    context: &mut ApplyContext<'_, '_>,
+    webhook: WebhookId,
+) -> Result<(), StorageError> {
+    let cursor = context.get::<Cursor>(webhook)?.unwrap_or_default();
+    context.put::<Cursor>(webhook, &Cursor { replay: None, ..cursor })
+}
+
 /// Removes everything about the deliveries of a webhook.
 pub(super) fn remove_all(
     context: &mut ApplyContext<'_, '_>,
@@ -242,6 +252,7 @@ impl Command for Redeliver {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        require_history(context)?;
         let webhook = Webhook::managed(context, self.webhook)?;
         if !webhook.is_active {
             return Err(Rejection::InvalidInput.into());
@@ -267,6 +278,7 @@ impl Command for ReplayEvents {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        require_history(context)?;
         let webhook = Webhook::managed(context, self.webhook)?;
         if !webhook.is_active {
             return Err(Rejection::InvalidInput.into());

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use serde::{Deserialize, Serialize};
 
 use super::delivery::{self, Cursor};
+use super::history::allows_history;
 use super::{CREATED, DELETED, Ordering, UPDATED, WebhookId};
 use crate::capability::organizations::{self, OrganizationId};
 use crate::command::{ApplyError, Command, Rejection, Reply};
@@ -256,6 +257,10 @@ impl Command for Update {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
         let Changes { url, events, description, secret, is_active, ordering } = self.changes;
+        // Otherwise the principal could redirect or widen the replay of somebody else.
+        if (url.is_some() || events.is_some()) && !allows_history(context)? {
+            delivery::end_replay(context, webhook.id)?;
+        }
         webhook.url = url.unwrap_or(webhook.url);
         webhook.events = events.unwrap_or(webhook.events);
         webhook.description = description.unwrap_or(webhook.description);

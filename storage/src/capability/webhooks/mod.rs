@@ -5,6 +5,7 @@
 
 mod delivery;
 mod endpoint;
+mod history;
 mod report;
 
 pub use delivery::{

@@ -7,7 +7,6 @@ mod rules;
 
 use super::fixtures::{mail, secret};
 use super::*;
-use crate::capability::limits::{Bucket, Limit};
 use crate::capability::organizations::{
     AcceptInvitation, AddMember, Changes, Create, Delete, Invitation, InvitationId, Invite, Leave,
     ListFilter, Member, MemberCounts, Memberships, Organization, OrganizationId,
@@ -74,7 +73,7 @@ fn invite(number: u8, role: RoleId, token: u8) -> Invite {
         created: START,
         expires: START,
     };
-    let limit = Limit { bucket: Bucket::Invitation, count: 0, window: HOUR };
+    let limit = crate::capability::organizations::InvitationLimits::default();
     Invite { invitation, mail: mail(number, token, Channel::Mail), limit }
 }
 

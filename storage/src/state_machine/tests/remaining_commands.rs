@@ -82,6 +82,7 @@ fn changes_of_tenants_have_events() {
         request(Principal::Operator, &Configure { revision: 1, settings: "{}".into() }),
         request(Principal::Operator, &tenants::Rename { name: "Acme Ltd".into() }),
         request(Principal::Operator, &RotateSigningKey { key: key(2), longest_ttl_ms: 1 }),
-        request(Principal::System, &ResetTenantKeys { key: key(3), cause: Cause::Restored }),
+        request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
+        request(Principal::System, &ResetTenantKeys { key: key(4), cause: Cause::Restored }),
     ]);
 }

@@ -69,6 +69,10 @@ class AsyncTenants(AsyncResource):
         """Rotate the signing key; the old key stays published until its tokens expire."""
         return await self._call(models.SigningKey, "POST", f"/admin/tenants/{segment(tenant_id)}/signing-keys/rotate")
 
+    async def revoke_signing_keys(self, tenant_id: str) -> models.SigningKey:
+        """Replace all signing keys at once; access tokens end, refresh tokens stay valid."""
+        return await self._call(models.SigningKey, "POST", f"/admin/tenants/{segment(tenant_id)}/signing-keys/revoke")
+
 
 class AsyncCluster(AsyncResource):
     """Nodes and shards of the cluster."""

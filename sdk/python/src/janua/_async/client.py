@@ -1,6 +1,6 @@
 """The client."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from copy import copy
 from dataclasses import replace
 from types import TracebackType
@@ -9,6 +9,7 @@ import httpx
 from typing_extensions import Self, TypedDict, Unpack
 
 from .._async_runtime import RefreshCallback
+from .._processes import PerProcess, for_one_process, no_cookies
 from .._requests import Nodes, Options
 from ..access_tokens import AccessToken
 from ..models import SessionTokens
@@ -54,11 +55,16 @@ class AsyncJanuaClient:
         self,
         *,
         base_url: str | Sequence[str],
-        http_client: httpx.AsyncClient | None = None,
+        http_client: httpx.AsyncClient | Callable[[], httpx.AsyncClient] | None = None,
         **options: Unpack[ClientOptions],
     ) -> None:
-        """`base_url` can list several nodes of a cluster. If one fails, the requests continue at the next."""
-        http = http_client or httpx.AsyncClient()
+        """`base_url` can list several nodes of a cluster. If one fails, the requests continue at the next.
+
+        Each process has its own connections. For use after a `fork`, `http_client` must be a function that creates one.
+        """
+        if isinstance(http_client, httpx.AsyncClient):
+            http_client = for_one_process(http_client)
+        http = PerProcess(http_client or (lambda: httpx.AsyncClient(cookies=no_cookies())))
         self._use(AsyncTransport(http, Nodes(base_url), Options(**options)))
         self._keys = AsyncKeys(self.service)
 
@@ -118,8 +124,9 @@ class AsyncJanuaClient:
         return await self._keys.verify(token, audience)
 
     async def aclose(self) -> None:
-        """Closes the connections."""
-        await self._transport.http.aclose()
+        """Closes the connections of this process."""
+        if http := self._transport.http.existing():
+            await http.aclose()
 
     async def __aenter__(self) -> Self:
         return self

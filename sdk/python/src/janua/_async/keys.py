@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING
 
 from .. import access_tokens
 from .._async_runtime import Lock
+from .._processes import PerProcess
 from ..access_tokens import AccessToken
 from ..errors import APIConnectionError, ServerError
 from .service import AsyncService
@@ -22,7 +23,7 @@ class AsyncKeys:
 
     def __init__(self, service: AsyncService) -> None:
         self._service = service
-        self._lock = Lock()
+        self._lock = PerProcess(Lock)
         self._keys: dict[str, PyJWK] = {}
         self._loaded = float("-inf")
 
@@ -30,7 +31,7 @@ class AsyncKeys:
         """Verifies an access token."""
         key_id = access_tokens.key_id(token)
         if self._is_outdated(key_id):
-            async with self._lock:
+            async with self._lock.get():
                 if self._is_outdated(key_id):
                     await self._load()
         return access_tokens.verify(token, self._keys.get(key_id), audience)

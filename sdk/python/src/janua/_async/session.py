@@ -3,6 +3,7 @@
 from typing import Protocol
 
 from .._async_runtime import Lock, RefreshCallback, completed
+from .._processes import PerProcess
 from ..errors import AuthenticationError
 from ..models import SessionTokens
 
@@ -20,7 +21,7 @@ class AsyncSession:
         self.tokens = tokens
         self._refresh = refresh
         self._on_refresh = on_refresh
-        self._lock = Lock()
+        self._lock = PerProcess(Lock)
         self._end: AuthenticationError | None = None
 
     async def renew(self, expired: str) -> str:
@@ -29,7 +30,7 @@ class AsyncSession:
         return await completed(self._renew(expired))
 
     async def _renew(self, expired: str) -> str:
-        async with self._lock:
+        async with self._lock.get():
             if self._end:
                 raise self._end
             if self.tokens.access_token == expired:

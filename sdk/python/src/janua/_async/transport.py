@@ -6,16 +6,20 @@ from contextlib import aclosing
 import httpx
 
 from .._async_runtime import sleep
+from .._processes import PerProcess
 from .._requests import Nodes, Options, Request
 from ..errors import APIConnectionError, AuthenticationError, JanuaError, error_of
 from .session import AsyncSession
+
+NEEDS_REFRESH = {"session_expired", "invalid_token"}
+"""Errors of an access token that has expired, or whose signing key was revoked."""
 
 
 class AsyncTransport:
     """Connection to the server with the credentials of a client."""
 
     def __init__(
-        self, http: httpx.AsyncClient, nodes: Nodes, options: Options, session: AsyncSession | None = None
+        self, http: PerProcess[httpx.AsyncClient], nodes: Nodes, options: Options, session: AsyncSession | None = None
     ) -> None:
         self.http = http
         self.nodes = nodes
@@ -23,14 +27,14 @@ class AsyncTransport:
         self.session = session
 
     async def send(self, request: Request) -> httpx.Response:
-        """Sends a request. If the access token has expired, it refreshes the session and sends the request again."""
+        """Sends a request. If the access token has ended, it refreshes the session and sends the request again."""
         if self.session is None:
             return await self._send(request, self.options.token)
         token = self.session.tokens.access_token
         try:
             return await self._send(request, token)
         except AuthenticationError as error:
-            if error.code != "session_expired":
+            if error.code not in NEEDS_REFRESH:
                 raise
         return await self._send(request, await self.session.renew(token))
 
@@ -49,10 +53,10 @@ class AsyncTransport:
             await sleep(delay)
 
     async def _attempt(self, node: str, request: Request, token: str | None) -> httpx.Response:
-        url = node + request.path
-        outgoing = self.http.build_request(request.method, url, **request.arguments(self.options, token))
+        http, url = self.http.get(), node + request.path
+        outgoing = http.build_request(request.method, url, **request.arguments(self.options, token))
         try:
-            response = await self.http.send(outgoing, stream=request.is_stream)
+            response = await http.send(outgoing, stream=request.is_stream)
             if response.is_error:
                 await response.aread()
         except httpx.TransportError as error:

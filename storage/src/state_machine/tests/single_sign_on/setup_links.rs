@@ -1,7 +1,7 @@
 //! Set-up links, and the test logins of their holders.
 
 use super::*;
-use crate::capability::limits::{Bucket, Limit};
+use crate::capability::organizations::InvitationLimits;
 use crate::capability::scim::{DirectoryRequests, RecordRequest};
 use crate::capability::single_sign_on::{
     CompleteSetup, CreateSetupLink, RecordTestLogin, RevokeSetupLinks, TestLogin, TestResult,
@@ -29,7 +29,7 @@ impl World {
 }
 
 pub(super) fn create_link() -> CreateSetupLink {
-    let limit = Limit { bucket: Bucket::Invitation, count: 5, window: HOUR };
+    let limit = InvitationLimits::default();
     CreateSetupLink { token: SETUP, connection: connection(7), ttl_ms: WEEK_MS, mail: None, limit }
 }
 

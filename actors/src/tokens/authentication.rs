@@ -1,0 +1,68 @@
+//! Authentication of the holder of an access token.
+
+use janua_storage::command::Rejection;
+
+use super::{TokenDigest, VerifiedToken, key_of};
+use crate::directory::{Caller, Directory};
+use crate::error::{RequestError, VerifiedCredentials};
+
+impl Directory {
+    /// Authenticates the holder of an access token. Signature, expiry and session must be valid.
+    pub async fn authenticate(&self, token: &str) -> Result<Caller, RequestError> {
+        let verified = self.verify(token).await?;
+        self.caller_of_verified_token(verified).await
+    }
+
+    /// Authenticates the holder of a token whose signature this node or another one verified.
+    ///
+    /// Invariant: the leader checks the key for each request. A cache or a replica may still verify a revoked key.
+    pub async fn caller_of_verified_token(
+        &self,
+        verified: VerifiedToken,
+    ) -> Result<Caller, RequestError> {
+        let credentials = VerifiedCredentials { token: Some(verified), operator: false };
+        let tenant =
+            self.tenant(verified.tenant).await.map_err(|no| no.with_credentials(credentials))?;
+        let tenant = tenant.ok_or(Rejection::InvalidToken)?;
+        let cached = tenant.cached().await.map_err(|error| match error {
+            // The tenant was erased.
+            RequestError::Rejected(Rejection::NotFound, _) => Rejection::InvalidToken.into(),
+            error => error.with_credentials(credentials),
+        })?;
+        let now = self.node().clock.now();
+        if !cached.keys.is_valid(verified.key, now) {
+            return Err(Rejection::InvalidToken.into());
+        }
+        if verified.expires <= now {
+            return Err(Rejection::SessionExpired.into());
+        }
+        let active = tenant.check(verified.user, verified.session).await;
+        Ok(Caller { active: active.map_err(|no| no.with_credentials(credentials))?, tenant })
+    }
+
+    /// Verifies the signature of a token and returns its content. The keys of a follower may be
+    /// outdated, so the leader decides about a token that they do not verify.
+    async fn verify(&self, token: &str) -> Result<VerifiedToken, RequestError> {
+        let kid = key_of(token).ok_or(Rejection::InvalidToken)?;
+        let (number, digest) = (kid.tenant, TokenDigest::of(token));
+        if self.node().tokens.contains(digest)
+            && let Some(verified) = VerifiedToken::read(token, &kid)
+        {
+            return Ok(verified);
+        }
+        let (cached, otherwise) = match self.require_leadership(number) {
+            Ok(()) => {
+                let tenant = self.tenant(number).await?.ok_or(Rejection::InvalidToken)?;
+                (tenant.cached().await?, Rejection::InvalidToken.into())
+            }
+            Err(elsewhere) => match self.node().remote_tenant(number) {
+                Some(cached) => (cached, elsewhere),
+                None => return Err(elsewhere),
+            },
+        };
+        let now = self.node().clock.now();
+        let verified = cached.keys.verify(token, &kid, now).ok_or(otherwise)?;
+        self.node().tokens.add(digest, verified.expires, now);
+        Ok(verified)
+    }
+}
