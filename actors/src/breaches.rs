@@ -13,6 +13,8 @@ use url::Url;
 use zeroize::Zeroizing;
 
 use crate::directory::Node;
+use crate::error::RequestError;
+use crate::fair::Party;
 use crate::hashing::Plaintext;
 use crate::outbound::NoAnswer;
 
@@ -23,20 +25,21 @@ const PREFIX_LENGTH: usize = 5;
 
 impl Node {
     /// True if the service lists the password as breached. False if the lookup fails.
-    pub async fn is_breached(&self, password: &Plaintext) -> bool {
+    pub async fn is_breached(&self, party: Party, password: &Plaintext) -> bool {
         let digits = digits(password);
         let (prefix, suffix) = digits.split_at(PREFIX_LENGTH);
-        match timeout(TIMEOUT, self.fetch_suffixes(prefix)).await {
+        match timeout(TIMEOUT, self.fetch_suffixes(party, prefix)).await {
             Ok(Ok(known)) => return is_among(&known, suffix),
             Ok(Err(error)) => {
-                tracing::warn!(%error, "a password was not looked up among breached ones");
+                tracing::warn!(?error, "a password was not looked up among breached ones");
             }
             Err(_) => tracing::warn!("the lookup of a password among breached ones timed out"),
         }
         false
     }
 
-    async fn fetch_suffixes(&self, prefix: &str) -> Result<String, NoAnswer> {
+    async fn fetch_suffixes(&self, party: Party, prefix: &str) -> Result<String, RequestError> {
+        let _slot = self.outbound.slot(party).await?;
         let host = Url::parse(&self.breaches).ok();
         let host = host.and_then(|url| url.host_str().map(str::to_owned)).unwrap_or_default();
         let request = oauth2::http::Request::get(format!("{}/{prefix}", self.breaches))
@@ -47,7 +50,7 @@ impl Node {
         let answer = self.outbound.send(request, Some(&host)).await?;
         match answer.status().as_u16() {
             200 => Ok(String::from_utf8_lossy(answer.body()).into_owned()),
-            status => Err(NoAnswer::Status(host, status)),
+            status => Err(NoAnswer::Status(host, status).into()),
         }
     }
 }

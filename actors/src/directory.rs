@@ -16,10 +16,10 @@ use janua_storage::seal::Key;
 use janua_storage::view::View;
 use parking_lot::RwLock;
 use ractor::ActorRef;
-use tokio::sync::Semaphore;
 
 use crate::cache_versions::CacheVersions;
 use crate::capability::api_keys::KeyUses;
+use crate::capability::audit::OpenStreams;
 use crate::capability::webhooks::{DeliveryOptions, Webhooks};
 use crate::clock::SharedClock;
 use crate::error::RequestError;
@@ -35,7 +35,7 @@ use crate::session::ActiveSession;
 use crate::settings::Settings;
 use crate::shard::ShardHandles;
 use crate::supervisor::{Supervisor, SupervisorMessage};
-use crate::tenant::{READERS, TenantInner, TenantRef};
+use crate::tenant::{Scans, TenantInner, TenantRef};
 use crate::tokens::TokenCache;
 use crate::upstream::{DeploymentProvider, Upstream};
 
@@ -56,6 +56,8 @@ pub struct Options {
     pub providers: BTreeMap<String, DeploymentProvider>,
     /// Maximum number of active sessions of a user.
     pub sessions_per_user: u32,
+    /// Maximum number of open event streams of a session at one node.
+    pub streams_per_session: u32,
     /// Age at which a signing key is replaced by a new one.
     pub signing_key_ttl: Duration,
     /// Maximum age of a login that permits changes of login methods without a password.
@@ -86,6 +88,7 @@ impl Default for Options {
             mail_limits: MailLimits::default(),
             providers: BTreeMap::new(),
             sessions_per_user: 200,
+            streams_per_session: 10,
             signing_key_ttl: Duration::from_secs(90 * 24 * 3600),
             fresh_for: Duration::from_secs(600),
             breaches: "https://api.pwnedpasswords.com/range".into(),
@@ -129,8 +132,8 @@ pub(crate) struct Node {
     pub webhooks: Webhooks,
     /// Notifications of new events.
     pub event_notifier: EventNotifier,
-    /// Permits for long reads.
-    pub readers: Arc<Semaphore>,
+    pub open_streams: Arc<OpenStreams>,
+    pub scans: Scans,
 }
 
 /// Time for which a stopping node still answers other nodes.
@@ -186,15 +189,14 @@ impl Caller {
 }
 
 impl Directory {
-    /// Starts the supervisor and the hashing threads.
+    /// Starts the supervisor.
     pub async fn start(
         shards: Arc<Shards>,
         cluster_key: Key,
         clock: SharedClock,
         options: Options,
     ) -> Result<Self, RequestError> {
-        let hashing = HashingPool::start(options.cost, clock.clone())
-            .map_err(|error| RequestError::unavailable(error.to_string()))?;
+        let hashing = HashingPool::new(options.cost, clock.clone());
         let outbound = Outbound::new(options.allow_private_addresses)
             .map_err(|error| RequestError::unavailable(error.to_string()))?;
         let outbound = Arc::new(outbound);
@@ -228,7 +230,8 @@ impl Directory {
             geoip: GeoIp::new(options.geoip),
             dns: options.dns,
             event_notifier: EventNotifier::default(),
-            readers: Arc::new(Semaphore::new(READERS)),
+            open_streams: OpenStreams::new(options.streams_per_session),
+            scans: Scans::default(),
         });
         for shard in node.shards.shards().iter() {
             let node = node.clone();

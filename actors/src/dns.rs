@@ -1,10 +1,13 @@
-//! Look-up of TXT records, which prove that an organization owns a domain.
+//! Look-up of names that strangers have chosen: TXT records, which prove that an organization owns a domain, and
+//! addresses.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use hickory_resolver::TokioResolver;
-use hickory_resolver::config::{ConnectionConfig, NameServerConfig, ResolverConfig, ResolverOpts};
+use hickory_resolver::config::{
+    ConnectionConfig, LookupIpStrategy, NameServerConfig, ResolverConfig, ResolverOpts,
+};
 use hickory_resolver::net::NetError;
 use hickory_resolver::net::runtime::TokioRuntimeProvider;
 use hickory_resolver::proto::rr::RData;
@@ -40,6 +43,14 @@ pub async fn txt_records(
     }
 }
 
+/// Returns the addresses of a host, from the hosts file and the name servers of the system.
+///
+/// Decision: the resolver of the C library is not used. With a silent name server, it would occupy a thread that the
+/// storage needs, also after the timeout of the call.
+pub async fn addresses(host: &str) -> Result<Vec<IpAddr>, NetError> {
+    Ok(resolver(None)?.lookup_ip(host).await?.iter().collect())
+}
+
 fn resolver(server: Option<SocketAddr>) -> Result<TokioResolver, NetError> {
     let mut builder = match server {
         Some(server) => {
@@ -59,6 +70,7 @@ fn resolver(server: Option<SocketAddr>) -> Result<TokioResolver, NetError> {
     let options = builder.options_mut();
     options.timeout = ATTEMPT;
     options.cache_size = 0;
+    options.ip_strategy = LookupIpStrategy::Ipv4thenIpv6;
     builder.build()
 }
 

@@ -12,6 +12,7 @@ mod dns;
 pub mod email;
 pub mod error;
 mod event_notifier;
+pub mod fair;
 #[cfg(test)]
 mod fixture;
 pub mod gateway;

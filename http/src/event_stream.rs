@@ -48,8 +48,10 @@ pub fn open(app: &App, response: &mut Response) {
     let request =
         URL_SAFE_NO_PAD.decode(accepted).ok().and_then(|bytes| StreamRequest::decode(&bytes).ok());
     if let (Some(request), Ok(directory)) = (request, app.directory()) {
-        let opened = (true, directory.open_stream(request));
-        *response.body_mut() = Body::stream(stream::unfold(opened, next));
+        match directory.open_stream(request) {
+            Ok(opened) => *response.body_mut() = Body::stream(stream::unfold((true, opened), next)),
+            Err(error) => reject(response, error.into()),
+        }
     }
 }
 
@@ -60,6 +62,13 @@ pub fn relay(app: &App, response: &mut Response) {
     {
         *response.body_mut() = Body::Stream(messages.take_until(app.streams_end()).boxed(), held);
     }
+}
+
+/// Replaces an accepted response by an error. Its other headers remain, such as those of CORS.
+fn reject(response: &mut Response, error: Error) {
+    let (head, body) = error.into_response().into_parts();
+    (*response.status_mut(), *response.body_mut()) = (head.status, body);
+    response.headers_mut().extend(head.headers);
 }
 
 /// True if the body of a response is an event stream.

@@ -27,7 +27,7 @@ const COUNTERS: [(&str, &str); 19] = [
         "janua_gateway_shed_total",
         "Calls to other nodes that were refused because too many were under way",
     ),
-    ("janua_hashing_refused_total", "Password hashes that were refused because too many waited"),
+    ("janua_pool_rejected_total", "Jobs that a pool rejected because their party had too many"),
     ("janua_http_connections_refused_total", "Connections of clients that were refused"),
     ("janua_http_requests_total", "Requests that were answered; unmatched are those to no route"),
     ("janua_messages_total", "Attempts to send a mail or a text message"),

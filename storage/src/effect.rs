@@ -1,7 +1,8 @@
 //! Effects: actions of actors that follow from a written batch. The shard reports them after the
 //! batch is written and before any caller receives the reply.
 
-use crate::ids::TenantNumber;
+use crate::capability::organizations::OrganizationId;
+use crate::ids::{TenantNumber, UserId};
 use crate::outbox::MessageAddress;
 
 /// A change that may invalidate the memory of an actor.
@@ -11,10 +12,21 @@ pub enum Effect {
     Tenant(TenantNumber),
     /// A message was put into the outbox.
     Message(MessageAddress),
-    /// Events of the tenant were written.
-    Events(TenantNumber),
-    /// The webhooks of the tenant, or their deliveries, were changed by a request.
-    Webhooks(TenantNumber),
+    /// Events of a topic were written.
+    Events(TenantNumber, Topic),
+    /// A request has changed the webhooks of an organization or of the tenant itself, or their deliveries.
+    Webhooks(TenantNumber, Option<OrganizationId>),
     /// All records of the shard: a snapshot of the leader has replaced them.
     Everything,
+}
+
+/// A part of a tenant's events that has its own readers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Topic {
+    /// All events.
+    Tenant,
+    /// The events that an organization receives.
+    Organization(OrganizationId),
+    /// The events about a user.
+    User(UserId),
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::capability::limits::Level;
 use crate::capability::magic_links::MagicLinkId;
+use crate::capability::organizations::OrganizationId;
 use crate::capability::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
@@ -22,12 +23,19 @@ use crate::timestamp::Timestamp;
 /// Registration of the outbox.
 pub const CAPABILITY: Capability = Capability {
     commands: &[CommandType::of::<Remove>()],
-    records: &[RecordType::of::<Message>(), RecordType::of::<Length>()],
+    records: &[
+        RecordType::of::<Message>(),
+        RecordType::of::<Length>(),
+        RecordType::of::<OrganizationLength>(),
+    ],
     ..Capability::EMPTY
 };
 
 /// The most messages of a tenant that may wait for one channel.
 pub const MOST_WAITING: u32 = 10_000;
+
+/// The part of the outbox that mails of organizations may fill. The rest is reserved, for password resets among others.
+pub const MAX_WAITING_OF_ORGANIZATIONS: u32 = 8_000;
 
 /// The most mails of a tenant that are stored to be read. The oldest one is removed first.
 pub const MOST_STORED: u32 = 500;
@@ -61,10 +69,20 @@ pub struct Message {
     pub channel: Channel,
     /// Recipient and content, encrypted with the tenant's key.
     pub content: Sealed,
+    /// The organization in which its cause has acted, if any.
+    pub organization: Option<OrganizationId>,
     /// Time at which it was written.
     pub created: Timestamp,
     /// Time after which the message is no longer needed.
     pub expires: Timestamp,
+}
+
+impl Message {
+    /// Address of the message in the outbox of a tenant.
+    pub fn address(&self, tenant: TenantNumber) -> MessageAddress {
+        let Self { channel, id, organization, .. } = *self;
+        MessageAddress { tenant, channel, id, organization }
+    }
 }
 
 impl Record for Message {
@@ -79,6 +97,12 @@ impl Record for Message {
     fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
         let Length(length) = length(context, self.channel)?;
         context.put::<Length>(self.channel, &Length(length.saturating_sub(1)))?;
+        if let Some(organization) = self.organization {
+            match length_of(context, organization)? {
+                0 | 1 => context.delete::<OrganizationLength>(organization),
+                length => context.put(organization, &OrganizationLength(length - 1))?,
+            }
+        }
         context.delete_key(key.to_vec());
         Ok(())
     }
@@ -94,6 +118,16 @@ impl Record for Length {
     type Key<'a> = Channel;
 }
 
+/// The number of messages that an organization has caused. The record ends with the last of them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrganizationLength(pub u32);
+
+impl Record for OrganizationLength {
+    const KIND: u8 = 130;
+    const SINGLE_USE: bool = true;
+    type Key<'a> = OrganizationId;
+}
+
 /// Address of a message in the outboxes of all tenants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageAddress {
@@ -103,6 +137,8 @@ pub struct MessageAddress {
     pub channel: Channel,
     /// Id of the message.
     pub id: MessageId,
+    /// The organization in which its cause has acted, if any.
+    pub organization: Option<OrganizationId>,
 }
 
 /// A message that a command may send.
@@ -189,10 +225,16 @@ impl OutgoingMessage {
         let (key, created) = ((channel, id), context.now);
         let expires = Timestamp(created.0.saturating_add(ttl_ms));
         subject_index::add::<Message>(context, to, key, expires)?;
-        context.put::<Message>(key, &Message { id, channel, content, created, expires })?;
+        let organization = context.organization_id();
+        let message = Message { id, channel, content, organization, created, expires };
+        context.put::<Message>(key, &message)?;
+        if let Some(organization) = organization {
+            let length = OrganizationLength(length_of(context, organization)? + 1);
+            context.put(organization, &length)?;
+        }
         let Length(length) = length(context, channel)?;
         context.put::<Length>(channel, &Length(length + 1))?;
-        context.message_added(channel, id);
+        context.message_added(message.address(context.tenant));
         Ok(())
     }
 }
@@ -217,13 +259,26 @@ pub(crate) fn require_space(context: &ApplyContext<'_, '_>) -> Result<(), ApplyE
 }
 
 fn require_space_for(context: &ApplyContext<'_, '_>, channel: Channel) -> Result<(), ApplyError> {
-    let Length(length) = length(context, channel)?;
-    if length < MOST_WAITING { Ok(()) } else { Err(Rejection::OutboxFull.into()) }
+    if has_space_in(context, channel)? { Ok(()) } else { Err(Rejection::OutboxFull.into()) }
 }
 
 /// True if one more mail may wait to be sent.
 pub(crate) fn has_space(context: &ApplyContext<'_, '_>) -> Result<bool, StorageError> {
-    Ok(length(context, Channel::Mail)?.0 < MOST_WAITING)
+    has_space_in(context, Channel::Mail)
+}
+
+/// True if the party that acts may add a message. An organization has at most as many as its part has free places, so it
+/// leaves space for other organizations.
+fn has_space_in(context: &ApplyContext<'_, '_>, channel: Channel) -> Result<bool, StorageError> {
+    let Length(length) = length(context, channel)?;
+    Ok(match context.organization_id() {
+        Some(id) => length + length_of(context, id)? < MAX_WAITING_OF_ORGANIZATIONS,
+        None => length < MOST_WAITING,
+    })
+}
+
+fn length_of(context: &ApplyContext<'_, '_>, id: OrganizationId) -> Result<u32, StorageError> {
+    Ok(context.get::<OrganizationLength>(id)?.unwrap_or_default().0)
 }
 
 fn length(context: &ApplyContext<'_, '_>, channel: Channel) -> Result<Length, StorageError> {

@@ -7,6 +7,7 @@ mod cluster;
 mod email_verification;
 mod events;
 mod examples;
+mod fairness;
 mod limits;
 mod magic_links;
 mod mfa;

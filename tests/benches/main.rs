@@ -43,6 +43,8 @@ enum Row {
     Login,
     /// Logins at three times the capacity
     Overload,
+    /// Logins and deliveries of a tenant, while another one saturates every pool
+    Isolation,
     /// GET /users/me, against a bare hyper server answering the same JSON
     Me,
     /// POST /auth/refresh, against puts into a single etcd
@@ -120,6 +122,7 @@ fn main() {
             match row {
                 Row::Login => rows::login::measure(effort, &mut table).await,
                 Row::Overload => rows::overload::measure(effort, &mut table).await,
+                Row::Isolation => rows::isolation::measure(effort, &mut table).await,
                 Row::Me => rows::me::measure(effort, &mut table).await,
                 Row::Refresh => rows::refresh::measure(effort, &mut table).await,
                 Row::Start => rows::start::measure(effort, &mut table).await,

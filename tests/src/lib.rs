@@ -27,6 +27,7 @@ pub mod concurrently;
 pub mod customers;
 pub mod dns_server;
 pub mod fault_injection;
+pub mod flood;
 pub mod folders;
 pub mod geoip_database;
 pub mod history;

@@ -1,6 +1,7 @@
 //! The audit log: queries, verification, signed heads, proofs, exports and event streams.
 
 mod events;
+mod open_streams;
 
 use std::sync::Arc;
 
@@ -14,8 +15,9 @@ use janua_storage::ids::EventId;
 use janua_storage::page::{Page, PageRequest};
 
 pub use self::events::{EventStream, StreamRequest};
+pub(crate) use self::open_streams::OpenStreams;
 use crate::error::RequestError;
-use crate::tenant::{LimitKey, READERS, TenantInner, TenantRef};
+use crate::tenant::{LimitKey, TenantInner, TenantRef};
 
 /// Number of events in one piece of an export.
 const IN_PIECE: usize = 200;
@@ -53,7 +55,7 @@ impl TenantRef {
         request: PageRequest,
     ) -> Result<Page<(Event, bool)>, RequestError> {
         let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
-        self.read_with_permit(LimitKey::AuditQueries, READERS, move || {
+        self.scan(self.party(filter.organization), move || {
             Ok(tenant.view(&records).find_events(&filter, &request)?)
         })
         .await
@@ -62,8 +64,12 @@ impl TenantRef {
     /// Verifies the stored chain. Returns the signed head up to which it was verified.
     pub async fn verify_audit_log(&self) -> Result<(Verification, SignedHead), RequestError> {
         let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
-        let verify = move || Ok(audit::verify(&records, tenant.number)?);
-        let verification = self.read_with_permit(LimitKey::AuditVerifications, 1, verify).await?;
+        let permit = self.enter(LimitKey::AuditVerifications, 1).await?;
+        let verify = move || {
+            let _permit = permit;
+            Ok(audit::verify(&records, tenant.number)?)
+        };
+        let verification = self.scan(self.party(None), verify).await?;
         let head = self.sign_head(&self.0.shard.read().await?, verification.head.clone()).await?;
         Ok((verification, head))
     }

@@ -55,7 +55,7 @@ impl TenantRef {
         let ended = self.propose_with(context, async {
             let user = self.owner_of(token).await?;
             let rules = Rules::of_user(&self.settings().await?.passwords, &user);
-            let password = self.hash_new_password(new, rules).await?;
+            let password = self.hash_new_password(self.party(None), new, rules).await?;
             let notice = self.access_removed(&user.profile.email).await?;
             PreparedCommand::new(&Complete { token: token.hash(), password, notice })
         });

@@ -13,6 +13,7 @@ use crate::context::{Context, DeviceInfo};
 use crate::directory::Caller;
 use crate::email::EmailAddress;
 use crate::error::RequestError;
+use crate::fair::Party;
 use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
 use crate::tenant::{LimitKey, Permit, TenantRef};
@@ -49,7 +50,8 @@ impl TenantRef {
             let records = self.0.shard.read().await?;
             let user = self.0.view(&records).user_by_email(email.as_str())?;
             let stored = user.as_ref().and_then(|user| user.login_password().cloned());
-            let verified = self.0.node.hashing.verify(password, stored.clone()).await?;
+            let verified =
+                self.0.node.hashing.verify(self.party(None), password, stored.clone()).await?;
             let (Some(user), Some(stored)) = (&user, stored.filter(|_| verified.matches)) else {
                 let user = user.map(|user| user.profile.id);
                 let policy = self.settings().await?.lockout_policy();
@@ -94,7 +96,8 @@ impl TenantRef {
     ) -> Result<VerifiedPassword, RequestError> {
         let user = &caller.active.user;
         let permit = self.acquire_attempt_permit(&passwords::in_session(user.profile.id)).await?;
-        let verified = self.0.node.hashing.verify(password, user.password.clone()).await?;
+        let party = Party::of_user(self.number(), caller.user());
+        let verified = self.0.node.hashing.verify(party, password, user.password.clone()).await?;
         match &user.password {
             Some(stored) if verified.matches => {
                 Ok(VerifiedPassword { generation: stored.generation, permit })
@@ -121,7 +124,8 @@ impl TenantRef {
         let ended = self.propose_with(context, async {
             let confirmed = self.confirm(context, caller, current).await?;
             let rules = Rules::of_user(&self.settings().await?.passwords, &caller.active.user);
-            let password = self.hash_new_password(new, rules).await?;
+            let party = Party::of_user(self.number(), caller.user());
+            let password = self.hash_new_password(party, new, rules).await?;
             let set = SetPassword { verified: confirmed.verified, password, log_out_others };
             Ok(PreparedCommand::new(&set)?.with_permit(confirmed.permit))
         });
@@ -131,16 +135,17 @@ impl TenantRef {
     /// Checks a new password against the policy, and hashes it.
     pub(crate) async fn hash_new_password(
         &self,
+        party: Party,
         password: Plaintext,
         rules: Rules,
     ) -> Result<String, RequestError> {
         let node = &self.0.node;
         let looked_up = rules.breach_check().then(|| password.clone());
         let checked = password.clone();
-        node.hashing.check(move || rules.check(&checked)).await?;
-        let hash = node.hashing.hash(password).await?;
+        node.hashing.check(party, move || rules.check(&checked)).await?;
+        let hash = node.hashing.hash(party, password).await?;
         match looked_up {
-            Some(password) if node.is_breached(&password).await => Err(policy::breached()),
+            Some(password) if node.is_breached(party, &password).await => Err(policy::breached()),
             _ => Ok(hash),
         }
     }

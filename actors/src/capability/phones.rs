@@ -94,6 +94,7 @@ impl TenantRef {
         let now = self.0.node.clock.now().unix_seconds();
         let secret = secret.as_ref().map_or(&[][..], |secret| secret.expose().as_bytes());
         let outbound = &self.0.node.outbound;
+        let _slot = outbound.slot(self.party(None)).await?;
         let sent = outbound.post_signed(&sms.webhook_url, secret, now, body.to_string()).await;
         sent.map_err(|error| DeliveryError::Temporary(error.to_string()))
     }

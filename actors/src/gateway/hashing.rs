@@ -14,10 +14,12 @@ use super::frame::Kind;
 use super::{CallError, ReceivingNode};
 use crate::directory::Node;
 use crate::error::RequestError;
+use crate::fair::Party;
 use crate::hashing::{PasswordCheck, Plaintext};
 
 #[derive(Serialize, Deserialize)]
 struct Job {
+    party: Party,
     password: String,
     wanted: HashingTask,
 }
@@ -44,8 +46,12 @@ enum HashingReply {
 
 impl ReceivingNode {
     /// Returns the PHC string of a new password; `None` if the node cannot be reached.
-    pub async fn hash(&self, password: &Plaintext) -> Result<Option<String>, RequestError> {
-        match self.delegate(password, HashingTask::Hash).await? {
+    pub async fn hash(
+        &self,
+        party: Party,
+        password: &Plaintext,
+    ) -> Result<Option<String>, RequestError> {
+        match self.delegate(party, password, HashingTask::Hash).await? {
             Some(HashingReply::Hashed(phc)) => Ok(Some(phc)),
             Some(reply) => Err(reply.error()),
             None => Ok(None),
@@ -55,10 +61,11 @@ impl ReceivingNode {
     /// Verifies `password` against the stored one; `None` if the node cannot be reached.
     pub async fn verify(
         &self,
+        party: Party,
         password: &Plaintext,
         stored: Option<Password>,
     ) -> Result<Option<PasswordCheck>, RequestError> {
-        match self.delegate(password, HashingTask::Comparison(stored)).await? {
+        match self.delegate(party, password, HashingTask::Comparison(stored)).await? {
             Some(HashingReply::Compared { matches, rehashed }) => {
                 Ok(Some(PasswordCheck { matches, rehashed }))
             }
@@ -69,10 +76,11 @@ impl ReceivingNode {
 
     async fn delegate(
         &self,
+        party: Party,
         password: &Plaintext,
         wanted: HashingTask,
     ) -> Result<Option<HashingReply>, RequestError> {
-        let job = codec::encode(&Job { password: password.expose_sent().into(), wanted })?;
+        let job = codec::encode(&Job { party, password: password.expose_sent().into(), wanted })?;
         let (gateway, within) = (&self.gateway, self.left());
         match gateway.call(self.peer, Kind::Hash, job.into(), Bytes::new(), within).await {
             Ok(reply) => Ok(Some(codec::decode(&reply.bytes)?)),
@@ -113,9 +121,9 @@ pub(super) async fn work(node: &Arc<Node>, job: &[u8]) -> Option<Vec<u8>> {
     let mut job: Job = codec::decode(job).ok()?;
     let password = Plaintext::new(&job.password);
     let done = match std::mem::replace(&mut job.wanted, HashingTask::Hash) {
-        HashingTask::Hash => node.hashing.hash(password).await.map(HashingReply::Hashed),
+        HashingTask::Hash => node.hashing.hash(job.party, password).await.map(HashingReply::Hashed),
         HashingTask::Comparison(stored) => {
-            let compared = node.hashing.verify(password, stored).await;
+            let compared = node.hashing.verify(job.party, password, stored).await;
             compared.map(|PasswordCheck { matches, rehashed }| HashingReply::Compared {
                 matches,
                 rehashed,

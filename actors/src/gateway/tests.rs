@@ -10,6 +10,7 @@ use tokio::io::DuplexStream;
 use tokio::sync::{Semaphore, mpsc};
 
 use super::*;
+use crate::fair::Party;
 use crate::fixture::start_directory;
 use crate::hashing::Plaintext;
 
@@ -345,6 +346,9 @@ async fn the_leader_hashes_while_the_receiving_node_is_unreachable() {
     let gateway = directory.gateway().expect("a gateway").clone();
     let unreachable = ReceivingNode::new(gateway, 902, Duration::from_secs(10));
     let (pool, password) = (&directory.node().hashing, || Plaintext::new("a password"));
-    unreachable.clone().scope(pool.hash(password())).await.expect("a hash");
-    assert!(!unreachable.scope(pool.verify(password(), None)).await.expect("a result").matches);
+    let party = Party::of_tenant(janua_storage::ids::TenantNumber::DEFAULT);
+    unreachable.clone().scope(pool.hash(party, password())).await.expect("a hash");
+    assert!(
+        !unreachable.scope(pool.verify(party, password(), None)).await.expect("a result").matches
+    );
 }

@@ -1,12 +1,12 @@
-//! Password hashing on dedicated threads: one per core, with low priority. The queue is bounded by
-//! the time for which a client waits.
+//! Password hashing on dedicated threads with low priority. Each party has its own queue, which is
+//! bounded by the time for which a client waits.
 
 mod legacy;
 mod pool;
 mod stored;
 #[cfg(test)]
 mod stored_tests;
-mod threads;
+mod workers;
 
 use argon2::password_hash::phc::{Output, PasswordHash, Salt};
 use argon2::{Algorithm, Argon2, Params, Version};
@@ -109,16 +109,6 @@ impl Memory {
         }
         self.fills += 1;
         &mut self.blocks[..wanted]
-    }
-
-    /// Releases the memory.
-    pub fn release(&mut self) {
-        self.blocks = Vec::new();
-    }
-
-    /// True if memory is allocated.
-    pub fn is_held(&self) -> bool {
-        !self.blocks.is_empty()
     }
 }
 

@@ -7,10 +7,11 @@ use std::time::{Duration, Instant};
 
 use janua_storage::capability::passwords::Password;
 
-use super::threads::Threads;
+use super::workers::Workers;
 use super::{Cost, HashingError, Memory, PasswordCheck, Plaintext};
 use crate::clock::SharedClock;
 use crate::error::RequestError;
+use crate::fair::Party;
 use crate::gateway::ReceivingNode;
 
 /// Maximum delay that foreign hashes add to other negative results: the maximum cost of an imported
@@ -27,8 +28,8 @@ const CHECK_US: u64 = 1000;
 /// share the same threads.
 #[derive(Clone)]
 pub struct HashingPool {
-    hashing: Arc<Threads>,
-    checking: Arc<Threads>,
+    hashing: Arc<Workers>,
+    checking: Arc<Workers>,
     /// Duration of the slowest recent foreign hash. Only faster foreign hashes reduce it. If it
     /// expired in between, the next negative result of such a hash would be distinguishable.
     slowest_us: Arc<AtomicU64>,
@@ -37,45 +38,46 @@ pub struct HashingPool {
 }
 
 impl HashingPool {
-    /// Starts one hashing thread per core.
-    pub fn start(cost: Cost, clock: SharedClock) -> std::io::Result<Self> {
+    /// Creates the pools. One tenant can use every core.
+    pub fn new(cost: Cost, clock: SharedClock) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
-        Ok(Self {
-            hashing: Threads::start("hashing", cores, initial_estimate(cost))?,
-            checking: Threads::start("checking", 1, CHECK_US)?,
+        Self {
+            hashing: Workers::new("hashing", cores, initial_estimate(cost)),
+            checking: Workers::new("checking", 1, CHECK_US),
             slowest_us: Arc::default(),
             clock,
             cost,
-        })
+        }
     }
 
     /// Runs the check of a new password.
     ///
-    /// Decision: the check has its own thread. Registration is open to anyone, and such requests
+    /// Decision: the check has its own pool. Registration is open to anyone, and such requests
     /// must not keep the hashing threads from logins.
     pub async fn check(
         &self,
+        party: Party,
         check: impl FnOnce() -> Result<(), RequestError> + Send + 'static,
     ) -> Result<(), RequestError> {
-        let threads = self.checking.clone();
+        let workers = self.checking.clone();
         let work = move |_: &mut Memory| {
             let begun = Instant::now();
             let checked = check();
-            threads.update_estimate(begun.elapsed());
+            workers.update_estimate(begun.elapsed());
             checked
         };
-        self.checking.run(work).await?
+        self.checking.run(party, work).await?
     }
 
     /// Returns the PHC string of a new password.
-    pub async fn hash(&self, password: Plaintext) -> Result<String, RequestError> {
+    pub async fn hash(&self, party: Party, password: Plaintext) -> Result<String, RequestError> {
         if let Some(origin) = ReceivingNode::current()
-            && let Some(phc) = origin.hash(&password).await?
+            && let Some(phc) = origin.hash(party, &password).await?
         {
             return Ok(phc);
         }
         let (cost, salt) = (self.cost, self.clock.random());
-        self.run(move |memory| cost.hash(&password, &salt, memory)).await
+        self.run(party, move |memory| cost.hash(&password, &salt, memory)).await
     }
 
     /// Verifies `password` against the stored one. Without a stored password, it does the same work
@@ -87,11 +89,12 @@ impl HashingPool {
     /// reveal which addresses have such a hash.
     pub async fn verify(
         &self,
+        party: Party,
         password: Plaintext,
         stored: Option<Password>,
     ) -> Result<PasswordCheck, RequestError> {
         if let Some(origin) = ReceivingNode::current()
-            && let Some(check) = origin.verify(&password, stored.clone()).await?
+            && let Some(check) = origin.verify(party, &password, stored.clone()).await?
         {
             return Ok(check);
         }
@@ -102,7 +105,7 @@ impl HashingPool {
             let verified = cost.verify(&password, stored.as_ref(), &salt, memory)?;
             Ok((verified, begun.elapsed()))
         };
-        let (verified, took) = self.run(work).await?;
+        let (verified, took) = self.run(party, work).await?;
         if !verified.matches {
             // The duration of a rejection must not tell if the account exists, or which hash it has.
             let minimum_duration = self.minimum_duration(is_foreign.then_some(took));
@@ -113,19 +116,20 @@ impl HashingPool {
 
     async fn run<T: Send + 'static>(
         &self,
+        party: Party,
         work: impl FnOnce(&mut Memory) -> Result<T, HashingError> + Send + 'static,
     ) -> Result<T, RequestError> {
-        let threads = self.hashing.clone();
+        let workers = self.hashing.clone();
         let timed = move |memory: &mut Memory| {
             let (begun, filled) = (Instant::now(), memory.fills);
             let result = work(memory);
             // Rejected jobs and foreign hashes say nothing about the cost of a native hash.
             if memory.fills == filled + 1 {
-                threads.update_estimate(begun.elapsed());
+                workers.update_estimate(begun.elapsed());
             }
             result
         };
-        let result = self.hashing.run(timed).await?;
+        let result = self.hashing.run(party, timed).await?;
         result.map_err(|error| RequestError::unavailable(error.to_string()))
     }
 
@@ -149,6 +153,7 @@ mod tests {
     use std::sync::mpsc;
 
     use futures::future::join_all;
+    use janua_storage::ids::TenantNumber;
 
     use super::*;
     use crate::clock::SystemClock;
@@ -156,18 +161,19 @@ mod tests {
     #[tokio::test]
     async fn checks_of_new_passwords_do_not_delay_hashing() {
         let cost = Cost { memory_kib: 32, iterations: 1, parallelism: 1 };
-        let pool = HashingPool::start(cost, Arc::new(SystemClock::default())).expect("threads");
+        let pool = HashingPool::new(cost, Arc::new(SystemClock::default()));
+        let party = Party::of_tenant(TenantNumber::DEFAULT);
         let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
         let (ends, waiting): (Vec<_>, Vec<_>) = (0..=cores).map(|_| mpsc::channel::<()>()).unzip();
         let check = |ended: mpsc::Receiver<()>| {
-            pool.check(move || {
+            pool.check(party, move || {
                 // Returns once the other end is dropped.
                 let _ = ended.recv();
                 Ok(())
             })
         };
         let hash = async {
-            let hashed = pool.hash(Plaintext::new("password"));
+            let hashed = pool.hash(party, Plaintext::new("password"));
             let hashed = tokio::time::timeout(Duration::from_secs(30), hashed).await;
             drop(ends);
             hashed.expect("a free thread")

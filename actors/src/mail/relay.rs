@@ -17,7 +17,7 @@ use super::render::Rendered;
 use super::replies;
 use crate::email::with_ascii_domain;
 use crate::error::RequestError;
-use crate::outbox::AT_ONCE;
+use crate::outbox::SLOTS;
 
 /// Timeout for one step of the protocol.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -109,7 +109,7 @@ impl Relay {
         let builder = AsyncSmtpTransport::<Tokio1Executor>::from_url(url.as_str())
             .map_err(to_invalid_relay)?;
         let builder = builder.hello_name(machine_name());
-        let pool = PoolConfig::new().max_size(AT_ONCE).idle_timeout(IDLE);
+        let pool = PoolConfig::new().max_size(SLOTS).idle_timeout(IDLE);
         Ok(Self(builder.port(port).tls(tls).timeout(Some(TIMEOUT)).pool_config(pool)))
     }
 

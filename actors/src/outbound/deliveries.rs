@@ -1,15 +1,16 @@
 //! Deliveries to webhooks. Unlike other calls, they reuse connections, because an endpoint receives many of them.
 
-use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use reqwest::header::HeaderMap;
 use rustls::ClientConfig;
-use tokio::net::lookup_host;
-use tokio::sync::Semaphore;
 use url::{Host, Url};
 
 use super::{NoAnswer, Outbound, Trust, is_public, may_call, root};
+use crate::dns;
+use crate::error::RequestError;
+use crate::fair::{Party, Pool, Slot};
 
 /// Timeout of a delivery, including the body of the response.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -21,8 +22,14 @@ const IDLE: Duration = Duration::from_secs(3);
 /// Maximum number of idle connections to one host.
 const MOST_IDLE: usize = 16;
 
-/// Maximum number of concurrent deliveries to endpoints that respond in time, and to those that do not.
-const MOST: usize = 512;
+/// Number of slots for deliveries to endpoints that respond in time, and to those that do not.
+const SLOTS: usize = 1024;
+
+/// Maximum number of waiting deliveries of one party. Each webhook has at most one, besides tests.
+const MAX_WAITING: usize = 2048;
+
+/// Maximum time that a delivery waits for a slot. It then starts again, without a failed attempt.
+const MAX_WAIT: Duration = Duration::from_secs(60);
 
 /// Maximum size of a response that is read so that the connection can be reused, in bytes.
 const LARGEST: usize = 64 * 1024;
@@ -38,8 +45,8 @@ const LOOKUP: Duration = Duration::from_secs(2);
 /// Invariant: slow endpoints delay no others. They have connections of their own.
 pub(super) struct DeliveryClient {
     clients: Trust,
-    responsive: Semaphore,
-    slow: Semaphore,
+    responsive: Arc<Pool>,
+    slow: Arc<Pool>,
 }
 
 impl DeliveryClient {
@@ -47,7 +54,8 @@ impl DeliveryClient {
         let clients = Trust::new(tls, |client| {
             client.timeout(TIMEOUT).pool_idle_timeout(IDLE).pool_max_idle_per_host(MOST_IDLE)
         })?;
-        Ok(Self { clients, responsive: Semaphore::new(MOST), slow: Semaphore::new(MOST) })
+        let pool = |name| Pool::new(name, SLOTS, MAX_WAITING, MAX_WAIT);
+        Ok(Self { clients, responsive: pool("webhooks"), slow: pool("slow_webhooks") })
     }
 }
 
@@ -59,17 +67,24 @@ pub(crate) struct DeliveryRequest {
     pub headers: HeaderMap,
     /// The JSON body.
     pub body: String,
-    /// True if the last request to the endpoint has failed or was slow.
-    pub is_slow: bool,
 }
 
 impl Outbound {
+    /// Waits for a slot for a delivery. `is_slow` is true if the last request to the endpoint has failed or was slow.
+    pub(crate) async fn delivery_slot(
+        &self,
+        party: Party,
+        is_slow: bool,
+    ) -> Result<Slot, RequestError> {
+        let pool = if is_slow { &self.deliveries.slow } else { &self.deliveries.responsive };
+        pool.acquire(party).await
+    }
+
     /// Sends an event to a webhook. Returns the status and the beginning of the response.
     pub(crate) async fn deliver(
         &self,
         request: DeliveryRequest,
     ) -> Result<(u16, String), NoAnswer> {
-        let DeliveryClient { clients, responsive, slow } = &self.deliveries;
         let forbidden = |reason| NoAnswer::Forbidden("the URL".into(), reason);
         let url = Url::parse(&request.url).map_err(|_| forbidden("no URL"))?;
         may_call(&url, self.private_allowed, self.private_allowed).map_err(forbidden)?;
@@ -79,9 +94,7 @@ impl Outbound {
                 if error.is_timeout() { "timeout".into() } else { root(&error).to_string() };
             NoAnswer::Silent(host.clone(), reason)
         };
-        let permits = if request.is_slow { slow } else { responsive };
-        let _permit = permits.acquire().await.map_err(|_| NoAnswer::Busy)?;
-        let client = clients.get(self.private_allowed);
+        let client = self.deliveries.clients.get(self.private_allowed);
         let sent = client.post(url).headers(request.headers).body(request.body).send().await;
         let mut response = sent.map_err(no_response)?;
         let mut body = Vec::new();
@@ -104,9 +117,9 @@ impl Outbound {
         if self.private_allowed {
             return Ok(());
         }
-        let found = tokio::time::timeout(LOOKUP, lookup_host((name, 0))).await;
-        let Ok(Ok(mut addresses)) = found else { return Ok(()) };
-        if addresses.all(|address: SocketAddr| is_public(address.ip())) {
+        let found = tokio::time::timeout(LOOKUP, dns::addresses(name)).await;
+        let Ok(Ok(addresses)) = found else { return Ok(()) };
+        if addresses.into_iter().all(is_public) {
             Ok(())
         } else {
             Err("must lead to no private address")
@@ -137,7 +150,6 @@ mod tests {
             url: "https://localhost/".into(),
             headers: HeaderMap::new(),
             body: "{}".into(),
-            is_slow: false,
         };
         let refused = outbound.deliver(request).await.expect_err("a private address");
         assert!(refused.to_string().contains("no public address"), "{refused}");

@@ -17,12 +17,14 @@ use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use rustls::ClientConfig;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
-use tokio::sync::Semaphore;
 use url::{Host, Url};
 
 pub(crate) use self::address::is_public;
 use self::deliveries::DeliveryClient;
 pub(crate) use self::deliveries::DeliveryRequest;
+use crate::dns;
+use crate::error::RequestError;
+use crate::fair::{Party, Pool, Slot};
 use crate::redirect::is_loopback;
 
 /// Timeout of a connection attempt.
@@ -34,8 +36,14 @@ const ANSWER: Duration = Duration::from_secs(6);
 /// Maximum size of a response, in bytes.
 const LARGEST: usize = 512 * 1024;
 
-/// Maximum number of concurrent calls.
-const MOST: usize = 256;
+/// Number of slots for calls.
+const SLOTS: usize = 1024;
+
+/// Maximum number of waiting calls of one party.
+const MAX_WAITING: usize = 256;
+
+/// Maximum time that a call waits for a slot.
+const MAX_WAIT: Duration = Duration::from_secs(2);
 
 /// A complete response in memory.
 pub type Response = oauth2::HttpResponse;
@@ -58,9 +66,6 @@ pub enum NoAnswer {
     /// The response exceeds the maximum size.
     #[error("the answer of {0} is too large")]
     TooLarge(String),
-    /// Too many calls are pending.
-    #[error("too many calls are in flight")]
-    Busy,
 }
 
 /// Clients with the same trusted certificate authorities and options.
@@ -77,7 +82,7 @@ pub struct Outbound {
     public: Trust,
     deliveries: DeliveryClient,
     private_allowed: bool,
-    calls: Semaphore,
+    calls: Arc<Pool>,
 }
 
 impl Trust {
@@ -121,11 +126,17 @@ impl Outbound {
     pub fn new(private_allowed: bool) -> Result<Self, String> {
         let tls = authorities::trust(Vec::new()).map_err(|error| error.to_string())?;
         let (public, deliveries) = (Trust::new(&tls, without_reuse)?, DeliveryClient::new(&tls)?);
-        Ok(Self { public, deliveries, private_allowed, calls: Semaphore::new(MOST) })
+        let calls = Pool::new("calls", SLOTS, MAX_WAITING, MAX_WAIT);
+        Ok(Self { public, deliveries, private_allowed, calls })
     }
 
-    /// Sends a request and returns the response. `named` is a host from the operator's
-    /// configuration, which may have any address.
+    /// Waits for a slot. Its holder sends one request or DNS query at a time.
+    pub(crate) async fn slot(&self, party: Party) -> Result<Slot, RequestError> {
+        self.calls.acquire(party).await
+    }
+
+    /// Sends a request and returns the response. The caller holds a `slot`. `named` is a host from
+    /// the operator's configuration, which may have any address.
     pub async fn send(&self, request: Request, named: Option<&str>) -> Result<Response, NoAnswer> {
         self.send_as(request, named, None).await
     }
@@ -147,7 +158,6 @@ impl Outbound {
             let cause = root(&error).to_string();
             NoAnswer::Silent(host.clone(), cause)
         };
-        let _call = self.calls.try_acquire().map_err(|_| NoAnswer::Busy)?;
         let request = reqwest::Request::try_from(request).map_err(silent)?;
         let mut response = client.execute(request).await.map_err(silent)?;
         let mut answer = oauth2::http::Response::new(Vec::new());
@@ -236,8 +246,9 @@ struct PublicOnly;
 impl Resolve for PublicOnly {
     fn resolve(&self, name: Name) -> Resolving {
         Box::pin(async move {
-            let found = tokio::net::lookup_host((name.as_str(), 0)).await?;
-            let public: Vec<SocketAddr> = found.filter(|address| is_public(address.ip())).collect();
+            let found = dns::addresses(name.as_str()).await?.into_iter();
+            let public = found.filter(|address| is_public(*address));
+            let public: Vec<_> = public.map(|address| SocketAddr::new(address, 0)).collect();
             if public.is_empty() {
                 return Err("the name has no public address".into());
             }

@@ -7,7 +7,6 @@ use janua_storage::ids::{ShardId, TenantNumber};
 use janua_storage::outbox::{Channel, Message, MessageAddress, Remove};
 use janua_storage::view::View;
 use quick_cache::sync::Cache;
-use tokio::sync::Semaphore;
 
 use crate::context::Context;
 use crate::directory::Node;
@@ -17,9 +16,6 @@ use crate::tenant::{TenantInner, TenantRef};
 
 /// Maximum number of cached tenants. The cache avoids unsealing a tenant's keys for each message.
 const MOST_TENANTS: usize = 1000;
-
-/// Maximum number of concurrent calls to the webhooks of all tenants, which may be slow.
-const WEBHOOK_CALLS: usize = 32;
 
 /// Delay before another attempt to remove a sent message.
 const REMOVE_AGAIN: Duration = Duration::from_millis(200);
@@ -49,14 +45,12 @@ pub struct Deliveries {
     tenants: Cache<TenantNumber, TenantRef>,
     /// Connections to the mail server, if there is one.
     mail_server: Option<Connections>,
-    webhook_calls: Semaphore,
 }
 
 impl Deliveries {
     pub fn new(node: Arc<Node>) -> Self {
         let mail_server = node.mail.relay.as_ref().map(Relay::connections);
-        let webhook_calls = Semaphore::new(WEBHOOK_CALLS);
-        Self { node, tenants: Cache::new(MOST_TENANTS), mail_server, webhook_calls }
+        Self { node, tenants: Cache::new(MOST_TENANTS), mail_server }
     }
 
     /// Sends one message, if it is still in the outbox.
@@ -71,10 +65,7 @@ impl Deliveries {
         }
         let sent = match (message.channel, &self.mail_server) {
             (Channel::Mail, Some(server)) => self.send_mail(&tenant, &message, server).await,
-            (Channel::Sms, _) => {
-                let _call = self.webhook_calls.acquire().await;
-                tenant.send_text_message(&message).await
-            }
+            (Channel::Sms, _) => tenant.send_text_message(&message).await,
             (Channel::Mail | Channel::Stored, _) => return DeliveryResult::Gone,
         };
         match sent {
@@ -139,8 +130,7 @@ impl Deliveries {
         for tenant in View::new(&records, TenantNumber::CLUSTER).tenants_here()? {
             for channel in [Channel::Mail, Channel::Sms] {
                 let messages = View::new(&records, tenant).list::<Message>(channel)?;
-                let address = |Message { id, .. }| MessageAddress { tenant, channel, id };
-                found.extend(messages.into_iter().map(address));
+                found.extend(messages.iter().map(|message| message.address(tenant)));
             }
         }
         Ok(found)
@@ -151,7 +141,7 @@ impl Deliveries {
         &self,
         address: MessageAddress,
     ) -> Result<Option<(TenantRef, Message)>, RequestError> {
-        let MessageAddress { tenant: number, channel, id } = address;
+        let MessageAddress { tenant: number, channel, id, .. } = address;
         let records = self.node.shards.of(number).read().await?;
         let view = View::new(&records, number);
         let Some(message) = view.get::<Message>((channel, id))? else { return Ok(None) };

@@ -9,5 +9,5 @@ mod queue;
 mod sender;
 
 pub(crate) use content::{millis, open};
-pub(crate) use queue::AT_ONCE;
+pub(crate) use queue::SLOTS;
 pub(crate) use sender::{OutboxSender, OutboxSenderMessage};

@@ -2,6 +2,7 @@
 //!
 //! Decision: the number of attempts is not recorded. After a leader change, the new leader tries at once.
 
+use std::collections::hash_map::Entry::Vacant;
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
@@ -9,8 +10,10 @@ use janua_storage::ids::TenantNumber;
 use janua_storage::outbox::{Channel, MessageAddress};
 use janua_storage::timestamp::Timestamp;
 
-/// Maximum number of concurrent deliveries to one receiver.
-pub const AT_ONCE: u32 = 8;
+use crate::fair::{FairQueue, Party};
+
+/// Number of slots for deliveries to one receiver. A tenant itself can hold eight, an organization five.
+pub const SLOTS: u32 = 24;
 
 /// Delay after the first failure; it doubles with each further failure.
 const FIRST_WAIT: Duration = Duration::from_secs(1);
@@ -37,42 +40,59 @@ impl From<MessageAddress> for Receiver {
 }
 
 /// Messages for one receiver.
-#[derive(Default)]
 pub struct Queue {
-    /// Messages to send, by the time of the next attempt.
+    /// Messages that wait for the time of their next attempt.
     due: BTreeSet<(Timestamp, MessageAddress)>,
-    /// All messages that are waiting or in progress, with their number of failures.
-    known: HashMap<MessageAddress, u32>,
-    in_progress: u32,
+    /// Messages that wait for a slot.
+    ready: FairQueue<MessageAddress>,
+    /// All messages that are waiting or in progress.
+    known: HashMap<MessageAddress, Entry>,
     /// True if the last attempt has failed.
     is_failing: bool,
 }
 
+struct Entry {
+    party: Party,
+    failures: u32,
+}
+
+impl Default for Queue {
+    fn default() -> Self {
+        let ready = FairQueue::new(SLOTS as usize);
+        Self { due: BTreeSet::new(), ready, known: HashMap::new(), is_failing: false }
+    }
+}
+
 impl Queue {
     /// Adds a message, unless it is waiting or in progress.
-    pub fn add(&mut self, message: MessageAddress, now: Timestamp) {
-        if self.known.insert(message, 0).is_none() {
-            self.due.insert((now, message));
+    pub fn add(&mut self, party: Party, message: MessageAddress) {
+        if let Vacant(place) = self.known.entry(message) {
+            place.insert(Entry { party, failures: 0 });
+            self.ready.push(party, message);
         }
     }
 
-    /// Starts the next attempt that is due, if the receiver may have another one.
+    /// Starts the next attempt that is due, if its party may have another one.
     pub fn start_next(&mut self, now: Timestamp) -> Option<MessageAddress> {
-        self.next_attempt().filter(|due| *due <= now)?;
-        self.in_progress += 1;
-        self.due.pop_first().map(|(_, message)| message)
+        while self.next_attempt().is_some_and(|due| due <= now)
+            && let Some((_, message)) = self.due.pop_first()
+            && let Some(entry) = self.known.get(&message)
+        {
+            self.ready.push(entry.party, message);
+        }
+        self.ready.start_next().map(|(_, message)| message)
     }
 
-    /// Time of the next attempt, unless it has to wait for the end of another one.
+    /// Time at which the next failed message is due again.
     pub fn next_attempt(&self) -> Option<Timestamp> {
-        let (due, _) = self.due.first()?;
-        (self.in_progress < AT_ONCE).then_some(*due)
+        self.due.first().map(|(due, _)| *due)
     }
 
     /// Ends the attempt for a message that is sent, or no longer in the outbox.
     pub fn remove(&mut self, message: MessageAddress) {
-        self.in_progress -= 1;
-        self.known.remove(&message);
+        if let Some(entry) = self.known.remove(&message) {
+            self.ready.finish(entry.party);
+        }
     }
 
     /// Ends a successful attempt. If the receiver has failed before, all other messages are due now.
@@ -85,8 +105,8 @@ impl Queue {
 
     /// Ends a failed attempt, and schedules the next one. Returns true if the previous attempt has not failed.
     pub fn fail(&mut self, message: MessageAddress, now: Timestamp) -> bool {
-        self.in_progress -= 1;
-        let failures = self.known.entry(message).or_default();
+        let Some(Entry { party, failures }) = self.known.get_mut(&message) else { return false };
+        self.ready.finish(*party);
         let wait = FIRST_WAIT * (1 << (*failures).min(20));
         *failures += 1;
         self.due.insert((now.after(wait.min(LONGEST_WAIT)), message));
@@ -101,7 +121,7 @@ impl Queue {
 
 #[cfg(test)]
 mod tests {
-    use janua_storage::ids::MessageId;
+    use janua_storage::ids::{MessageId, UserId};
 
     use super::*;
 
@@ -111,7 +131,8 @@ mod tests {
         let mut queue = Queue::default();
         for number in 0..messages {
             let (tenant, id) = (TenantNumber::DEFAULT, MessageId::new(number, 0));
-            queue.add(MessageAddress { tenant, channel: Channel::Sms, id }, START);
+            let message = MessageAddress { tenant, channel: Channel::Sms, id, organization: None };
+            queue.add(Party::of_tenant(tenant), message);
         }
         queue
     }
@@ -145,13 +166,28 @@ mod tests {
     }
 
     #[test]
+    fn a_password_reset_passes_all_invitations() {
+        let mut queue = Queue::default();
+        let tenant = TenantNumber::DEFAULT;
+        let mail = |number| {
+            let id = MessageId::new(number, 0);
+            MessageAddress { tenant, channel: Channel::Mail, id, organization: None }
+        };
+        let inviting = Party::of_user(tenant, UserId::new(1, 1)).in_background();
+        (0..2000).for_each(|number| queue.add(inviting, mail(number)));
+        assert_eq!(std::iter::from_fn(|| queue.start_next(START)).count(), 5);
+        queue.add(Party::of_tenant(tenant), mail(2000));
+        assert_eq!(queue.start_next(START), Some(mail(2000)));
+    }
+
+    #[test]
     fn a_receiver_has_a_limited_number_of_concurrent_deliveries() {
-        let mut queue = queue(u64::from(AT_ONCE) + 1);
+        let mut queue = queue(9);
         let messages: Vec<_> = std::iter::from_fn(|| queue.start_next(START)).collect();
-        assert_eq!((messages.len(), queue.next_attempt()), (AT_ONCE as usize, None));
-        queue.add(messages[0], START);
+        assert_eq!((messages.len(), queue.next_attempt()), (8, None));
+        queue.add(Party::of_tenant(TenantNumber::DEFAULT), messages[0]);
         queue.remove(messages[1]);
         assert!(queue.start_next(START).is_some());
-        assert!(queue.next_attempt().is_none() && !queue.is_empty());
+        assert!(queue.start_next(START).is_none() && !queue.is_empty());
     }
 }

@@ -101,10 +101,13 @@ impl Actor for OutboxSender {
 }
 
 impl State {
+    /// Adds a message. Those of organizations, such as invitations, come after password resets and other mails of the
+    /// tenant itself.
     fn add(&mut self, message: MessageAddress) {
         if self.leads(message.tenant) {
-            let queue = self.queues.entry(message.into()).or_default();
-            queue.add(message, self.node.clock.now());
+            let party = self.node.party(message.tenant, message.organization);
+            let party = if message.organization.is_some() { party.in_background() } else { party };
+            self.queues.entry(message.into()).or_default().add(party, message);
         }
     }
 

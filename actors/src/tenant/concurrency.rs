@@ -5,7 +5,6 @@
 use std::collections::{HashMap, VecDeque};
 use std::time::Duration;
 
-use janua_storage::ids::UserId;
 use ractor::ActorRef;
 use tokio::sync::oneshot;
 
@@ -27,12 +26,6 @@ pub(crate) enum LimitKey {
     LoginAttempts(String),
     /// Registrations of one address.
     Registrations(String),
-    /// Searches for users.
-    Searches,
-    /// Exports of one user's data.
-    Exports(UserId),
-    /// Queries of the audit log.
-    AuditQueries,
     /// Verifications of the audit log.
     AuditVerifications,
     /// Changes of one user or group by a directory.
@@ -76,8 +69,12 @@ impl ConcurrencyLimits {
         permit: PermitSender,
         actor: &ActorRef<TenantMessage>,
     ) {
-        let at_key = self.open.get(&key).map_or(0, |waiters| waiters.waiting.len());
-        if self.waiting >= MOST_WAITING || at_key >= MOST_WAITING_AT_ONE {
+        // A request that need not wait is never rejected, so that one party cannot block all keys.
+        let is_full = |waiters: &Waiters| {
+            waiters.inside >= waiters.most
+                && (self.waiting >= MOST_WAITING || waiters.waiting.len() >= MOST_WAITING_AT_ONE)
+        };
+        if self.open.get(&key).is_some_and(is_full) {
             let _ =
                 permit.send(Err(RequestError::Overloaded { retry_after: Duration::from_secs(1) }));
             return;

@@ -22,7 +22,7 @@ pub(crate) use actor::{TenantActor, TenantMessage};
 pub use cached::CachedTenant;
 pub(crate) use cached::TENANT_KEY;
 pub(crate) use concurrency::{LimitKey, Permit};
-pub(crate) use reading::READERS;
+pub(crate) use reading::Scans;
 
 use crate::directory::Node;
 use crate::error::RequestError;

@@ -1,104 +1,79 @@
-//! Long reads. They run on dedicated threads, with a limit per node.
+//! Scans: long reads, and other work on large input. They run on threads with a low priority.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::OwnedSemaphorePermit;
-
-use super::{LimitKey, Permit, TenantRef};
+use super::TenantRef;
 use crate::error::RequestError;
+use crate::fair::{Party, Pool, Threads};
 
-/// Maximum number of concurrent long reads on a node.
-pub(crate) const READERS: usize = 2;
+/// Number of slots of a node. A tenant itself can hold two, an organization or a user one.
+const SLOTS: usize = 4;
 
-/// Maximum time that a read waits for others to end.
-const TIMEOUT: Duration = Duration::from_secs(5);
+/// Maximum number of waiting scans of one party.
+const MAX_WAITING: usize = 256;
+
+/// Maximum time that a scan waits for others to end.
+const MAX_WAIT: Duration = Duration::from_secs(5);
+
+/// The pool for the scans of a node.
+pub(crate) struct Scans {
+    pool: Arc<Pool>,
+    threads: Arc<Threads>,
+}
+
+impl Default for Scans {
+    fn default() -> Self {
+        let pool = Pool::new("scans", SLOTS, MAX_WAITING, MAX_WAIT);
+        Self { pool, threads: Threads::new("scans") }
+    }
+}
 
 impl TenantRef {
-    /// Runs a long read. At most `most` of them run concurrently within `key`.
-    ///
-    /// Invariant: the number of requests that wait for one key does not matter for other keys.
-    /// They delay a read of another key by at most `most` reads. Only requests with a permit wait
-    /// for a reader, and readers are assigned in the order of arrival.
-    pub(crate) async fn read_with_permit<T: Send + 'static>(
+    /// Runs a scan when it is the party's turn.
+    pub(crate) async fn scan<T: Send + 'static>(
         &self,
-        key: LimitKey,
-        most: usize,
+        party: Party,
         read: impl FnOnce() -> Result<T, RequestError> + Send + 'static,
     ) -> Result<T, RequestError> {
-        let busy = |_| RequestError::Overloaded { retry_after: Duration::from_secs(1) };
-        let permits = tokio::time::timeout(TIMEOUT, self.wait_for_reader(key, most));
-        let permits = permits.await.map_err(busy)??;
-        let reading = tokio::task::spawn_blocking(move || {
-            let _permits = permits;
-            read()
-        });
-        reading.await.map_err(|error| RequestError::unavailable(error.to_string()))?
-    }
-
-    async fn wait_for_reader(
-        &self,
-        key: LimitKey,
-        most: usize,
-    ) -> Result<(Permit, OwnedSemaphorePermit), RequestError> {
-        let permit = self.enter(key, most).await?;
-        let reader = self.0.node.readers.clone().acquire_owned().await;
-        Ok((permit, reader.map_err(|error| RequestError::unavailable(error.to_string()))?))
+        let Scans { pool, threads } = &self.0.node.scans;
+        threads.run(pool.acquire(party).await?, |()| read()).await?
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::sync::{Arc, mpsc};
+    use std::sync::mpsc;
 
-    use janua_storage::engine::{self, Overrides, Shards};
+    use futures::FutureExt;
+    use janua_storage::capability::organizations::OrganizationId;
     use janua_storage::ids::{TenantNumber, UserId};
-    use janua_storage::seal::Key;
-    use janua_storage::version::NEWEST;
 
     use super::*;
     use crate::capability::tenants::Bootstrap;
-    use crate::clock::SystemClock;
-    use crate::directory::{Directory, Options};
+    use crate::fixture::start_directory;
 
-    #[tokio::test]
-    async fn exports_of_one_user_do_not_delay_searches_or_other_exports() {
-        let data = tempfile::tempdir().expect("a folder");
-        let options = engine::Options::new(data.path());
-        let storage = engine::Options { shards: 1, agreed: NEWEST, ..options };
-        let shards = Shards::open(storage, Overrides::default()).await.expect("shards");
-        let (key, clock) = (Key::new([9; 32]), Arc::new(SystemClock::default()));
-        let directory = Directory::start(Arc::new(shards), key, clock, Options::default());
-        let directory = directory.await.expect("a directory");
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn endless_scans_of_one_party_delay_no_scan_of_another() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let directory = start_directory(folder.path()).await;
         directory.create_cluster(Bootstrap::default()).await.expect("a cluster");
         let tenant = directory.tenant(TenantNumber::DEFAULT).await.expect("an answer");
         let tenant = tenant.expect("the default tenant");
-        let (exports_of, one, other) = (LimitKey::Exports, UserId::new(1, 1), UserId::new(1, 2));
-
-        let (begun, is_begun) = mpsc::channel();
-        let mut releases = Vec::new();
-        let mut exports = tokio::task::JoinSet::new();
-        for _ in 0..2 * READERS {
-            let (release, released) = mpsc::channel::<()>();
-            releases.push(release);
-            let (tenant, begun) = (tenant.clone(), begun.clone());
-            exports.spawn(async move {
-                let read = tenant.read_with_permit(exports_of(one), 1, move || {
-                    begun.send(()).ok();
-                    // Ends when the test drops the sender.
-                    released.recv().ok();
-                    Ok(())
-                });
-                read.await
-            });
-        }
-        let first = tokio::task::spawn_blocking(move || is_begun.recv());
-        first.await.expect("a thread").expect("an export has begun");
-        for (key, most) in [(LimitKey::Searches, READERS), (exports_of(other), 1)] {
-            assert_eq!(tenant.read_with_permit(key, most, || Ok(7)).await, Ok(7));
-        }
-        drop(releases);
-        for export in exports.join_all().await {
-            assert_eq!(export, Ok(()));
+        let user = |number| Party::of_user(tenant.number(), UserId::new(1, number));
+        let organization = tenant.party(Some(OrganizationId::new(1, 1)));
+        for heavy in [organization, user(1)] {
+            let (releases, released): (Vec<_>, Vec<_>) =
+                (0..2 * SLOTS).map(|_| mpsc::channel::<()>()).unzip();
+            // A scan ends when the test drops its sender.
+            let endless = |end: mpsc::Receiver<()>| tenant.scan(heavy, move || Ok(end.recv()));
+            let mut scans = futures::future::join_all(released.into_iter().map(endless));
+            assert!((&mut scans).now_or_never().is_none());
+            for quiet in [user(2), tenant.party(None), Party::of_tenant(TenantNumber(99))] {
+                assert_eq!(tenant.scan(quiet, || Ok(7)).await, Ok(7));
+            }
+            drop(releases);
+            assert!(scans.await.iter().all(Result::is_ok));
         }
     }
 }

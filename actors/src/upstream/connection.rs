@@ -1,6 +1,7 @@
 //! Providers that organizations have connected. Their customers choose the issuer, so it may have no
 //! private address.
 
+use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::capability::single_sign_on::Connection;
 use janua_storage::secret::Secret;
 
@@ -14,8 +15,10 @@ pub(super) const GROUPS: &str = "groups";
 const MOST_GROUPS: usize = 10_000;
 
 /// Options of a provider that is the connection of an organization.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub struct ConnectionOptions {
+    /// The organization.
+    pub organization: OrganizationId,
     /// The groups that map to roles.
     pub groups: Vec<String>,
     /// True if members can sign in with it.
@@ -45,11 +48,17 @@ impl Provider {
             },
             trust: None,
             connection: Some(ConnectionOptions {
+                organization: connection.organization,
                 groups: connection.role_mapping.iter().map(|(group, _)| group.clone()).collect(),
                 is_enabled: connection.is_enabled,
                 is_test: false,
             }),
         })
+    }
+
+    /// The organization that has connected the provider, if there is one.
+    pub fn organization(&self) -> Option<OrganizationId> {
+        self.connection.as_ref().map(|connection| connection.organization)
     }
 
     /// True if users can sign in.

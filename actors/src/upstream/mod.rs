@@ -34,6 +34,7 @@ use self::connection::GROUPS;
 use self::documents::DocumentCache;
 use crate::clock::SharedClock;
 use crate::error::{Detail, RequestError};
+use crate::fair::Party;
 use crate::outbound::{NoAnswer, Outbound, Request, Response};
 use crate::pkce;
 
@@ -89,24 +90,30 @@ impl Upstream {
     }
 
     /// Returns the issuer that must respond.
-    pub async fn issuer(&self, provider: &Provider) -> Result<String, RequestError> {
+    pub async fn issuer(&self, party: Party, provider: &Provider) -> Result<String, RequestError> {
         match &provider.kind {
             Kind::GitHub { web, .. } => Ok(web.to_string()),
             Kind::OAuth { api, .. } => Ok(api.authorize.into()),
             Kind::OpenId { issuer, authorize: Some(_), .. } => Ok(issuer.clone()),
             Kind::OpenId { .. } => {
-                let found = with_timeout(self.documents.of(provider, &self.outbound)).await?;
+                let found =
+                    self.converse(party, self.documents.of(provider, &self.outbound)).await?;
                 Ok(found.metadata.issuer.clone())
             }
         }
     }
 
     /// True if the provider's responses contain `iss` (RFC 9207 §3).
-    pub async fn requires_issuer(&self, provider: &Provider) -> Result<bool, RequestError> {
+    pub async fn requires_issuer(
+        &self,
+        party: Party,
+        provider: &Provider,
+    ) -> Result<bool, RequestError> {
         match &provider.kind {
             Kind::GitHub { .. } | Kind::OAuth { .. } => Ok(false),
             Kind::OpenId { .. } => {
-                let found = with_timeout(self.documents.of(provider, &self.outbound)).await?;
+                let found =
+                    self.converse(party, self.documents.of(provider, &self.outbound)).await?;
                 Ok(found.metadata.requires_issuer)
             }
         }
@@ -115,6 +122,7 @@ impl Upstream {
     /// Creates the URL of an authorization request.
     pub async fn authorization_url(
         &self,
+        party: Party,
         provider: &Provider,
         request: AuthorizationRequest<'_>,
     ) -> Result<Url, RequestError> {
@@ -127,7 +135,8 @@ impl Upstream {
                 oidc::authorization_url(provider, endpoint, None, request)
             }
             Kind::OpenId { .. } => {
-                let found = with_timeout(self.documents.of(provider, &self.outbound)).await?;
+                let found =
+                    self.converse(party, self.documents.of(provider, &self.outbound)).await?;
                 let groups = found.metadata.has_groups_scope.then_some(GROUPS);
                 let endpoint = &found.metadata.authorization_endpoint;
                 oidc::authorization_url(provider, endpoint, groups, request)
@@ -138,17 +147,39 @@ impl Upstream {
     /// Exchanges a code for the user's account.
     pub fn account<'a>(
         &'a self,
+        party: Party,
         provider: &'a Provider,
         callback: CodeExchange<'a>,
     ) -> BoxFuture<'a, Result<Account, RequestError>> {
         match &provider.kind {
-            Kind::GitHub { .. } => with_timeout(github::account(self, provider, callback)).boxed(),
+            Kind::GitHub { .. } => {
+                self.converse(party, github::account(self, provider, callback)).boxed()
+            }
             Kind::OAuth { api, base } => {
                 let api = (*api, base.as_deref());
-                with_timeout(oauth_api::account(self, provider, api, callback)).boxed()
+                self.converse(party, oauth_api::account(self, provider, api, callback)).boxed()
             }
-            Kind::OpenId { .. } => with_timeout(oidc::account(self, provider, callback)).boxed(),
+            Kind::OpenId { .. } => {
+                self.converse(party, oidc::account(self, provider, callback)).boxed()
+            }
         }
+    }
+
+    /// Runs the requests of one operation in one slot, with a timeout.
+    ///
+    /// Invariant: the slot is acquired before the lock of an issuer's documents. A party that waits for a slot therefore
+    /// delays no other party with the same issuer.
+    async fn converse<T>(
+        &self,
+        party: Party,
+        requests: impl Future<Output = Result<T, RequestError>>,
+    ) -> Result<T, RequestError> {
+        let conversation = async {
+            let _slot = self.outbound.slot(party).await?;
+            requests.await
+        };
+        let late = || RequestError::unavailable("a provider took too long");
+        timeout(CONVERSATION, conversation).await.unwrap_or_else(|_| Err(late()))
     }
 
     /// Sends a request to a provider.
@@ -195,19 +226,9 @@ fn check_status(answer: Response, target_host: String) -> Result<Response, NoAns
     if is_none { Err(NoAnswer::Status(target_host, status.as_u16())) } else { Ok(answer) }
 }
 
-async fn with_timeout<T>(
-    talk: impl Future<Output = Result<T, RequestError>>,
-) -> Result<T, RequestError> {
-    let late = || RequestError::unavailable("a provider took too long");
-    timeout(CONVERSATION, talk).await.unwrap_or_else(|_| Err(late()))
-}
-
 impl From<NoAnswer> for RequestError {
     fn from(error: NoAnswer) -> Self {
-        match error {
-            NoAnswer::Busy => Self::Overloaded { retry_after: Duration::from_secs(1) },
-            other => Self::unavailable(other.to_string()),
-        }
+        Self::unavailable(error.to_string())
     }
 }
 

@@ -123,6 +123,7 @@ sections! {
     sessions: Sessions {
         per_user: Number<1, 10_000>,
         fresh: Span,
+        streams: Number<1, 10_000>,
     }
     /// Parameters of Argon2id, and the breach check.
     passwords: Passwords {
@@ -149,6 +150,7 @@ sections! {
     webhooks: Webhooks {
         allow_private_addresses: bool,
         retries: Vec<Span>,
+        per_organization: Number<1, 1000>,
     }
     /// Locations of IP addresses.
     geoip: Geoip {

@@ -31,6 +31,7 @@ use self::retention::Retention;
 use self::tree::Node;
 use super::organizations::OrganizationId;
 use super::{Capability, RecordType};
+use crate::effect::Topic;
 use crate::error::StorageError;
 use crate::event::{Detail, Event, Origin, PendingEvent, Personal};
 use crate::ids::{EventId, TenantNumber};
@@ -127,7 +128,7 @@ pub(crate) fn append(
             tree::add_nodes(context, event.sequence)?;
         }
         context.put::<Head>((), &head)?;
-        context.events_written();
+        context.events_written(Topic::Tenant);
     }
     Ok(())
 }

@@ -10,12 +10,12 @@ use crate::capability::organizations::{Organization, OrganizationId};
 use crate::capability::sessions::Session;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
-use crate::effect::Effect;
+use crate::effect::{Effect, Topic};
 use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::expiry;
-use crate::ids::{MessageId, SessionId, TenantNumber, UserId};
-use crate::outbox::{Channel, MessageAddress};
+use crate::ids::{SessionId, TenantNumber, UserId};
+use crate::outbox::MessageAddress;
 use crate::record::{self, KeyPart, Record};
 use crate::records::Records;
 use crate::timestamp::Timestamp;
@@ -204,19 +204,18 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// Notifies the sender of the outbox.
-    pub(crate) fn message_added(&mut self, channel: Channel, id: MessageId) {
-        let message = MessageAddress { tenant: self.tenant, channel, id };
+    pub(crate) fn message_added(&mut self, message: MessageAddress) {
         self.transaction.effect(Effect::Message(message));
     }
 
-    /// Notifies the actors that deliver events to the tenant's webhooks.
-    pub(crate) fn webhooks_changed(&mut self) {
-        self.transaction.effect(Effect::Webhooks(self.tenant));
+    /// Notifies the actors that deliver events to the webhooks of an organization, or of the tenant itself.
+    pub(crate) fn webhooks_changed(&mut self, organization: Option<OrganizationId>) {
+        self.transaction.effect(Effect::Webhooks(self.tenant, organization));
     }
 
-    /// Notifies the readers of the tenant's events.
-    pub(crate) fn events_written(&mut self) {
-        self.transaction.effect(Effect::Events(self.tenant));
+    /// Notifies the readers of a list of events.
+    pub(crate) fn events_written(&mut self, topic: Topic) {
+        self.transaction.effect(Effect::Events(self.tenant, topic));
     }
 
     /// Accepts the changes so far.

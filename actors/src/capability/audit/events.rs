@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use janua_storage::authorization::Authorization;
+use janua_storage::authorization::{Authorization, Principal};
 use janua_storage::capability::audit::{EventBatch, EventFilter};
 use janua_storage::capability::tenants::SigningKey;
 use janua_storage::codec;
@@ -17,14 +17,15 @@ use janua_storage::event::{Event, EventType};
 use janua_storage::ids::{ShardId, TenantNumber};
 use janua_storage::view::View;
 use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
+use super::open_streams::StreamPermit;
 use crate::context::Context;
 use crate::directory::{Directory, Node};
 use crate::error::RequestError;
+use crate::event_notifier::Subscription;
 use crate::shard::ShardHandle;
-use crate::tenant::{LimitKey, READERS, TenantRef};
+use crate::tenant::TenantRef;
 
 /// Maximum number of events that a stream reads at once.
 const AT_ONCE: usize = 100;
@@ -55,8 +56,9 @@ pub struct EventStream {
     node: Arc<Node>,
     request: StreamRequest,
     filter: EventFilter,
-    changes: watch::Receiver<()>,
+    changes: Subscription,
     replica_leaves: BoxFuture<'static, ()>,
+    _permit: Option<StreamPermit>,
 }
 
 impl StreamRequest {
@@ -84,7 +86,7 @@ impl TenantRef {
         let filter = EventFilter { types, organization, ..EventFilter::default() };
         let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
         self.check_position(&records, after)?;
-        self.read_with_permit(LimitKey::AuditQueries, READERS, move || {
+        self.scan(self.party(organization), move || {
             Ok(tenant.view(&records).next_events(&filter, after, most)?)
         })
         .await
@@ -132,14 +134,22 @@ impl Directory {
         self.node().shards.get(shard).is_some_and(ShardHandle::has_current_replica)
     }
 
-    /// Opens an event stream on this node.
-    pub fn open_stream(&self, request: StreamRequest) -> EventStream {
+    /// Opens an event stream on this node, unless its session has too many.
+    pub fn open_stream(&self, request: StreamRequest) -> Result<EventStream, RequestError> {
         let types = request.types.iter().filter_map(|name| EventType::by_name(name)).copied();
         let organization = request.authorization.organization;
         let filter = EventFilter { types: types.collect(), organization, ..EventFilter::default() };
-        let changes = self.node().event_notifier.subscribe(request.tenant);
+        let (user, permit) = match request.authorization.principal {
+            Principal::User { user, session } => {
+                (Some(user), Some(self.node().open_streams.admit(session)?))
+            }
+            _ => (None, None),
+        };
+        let changes =
+            self.node().event_notifier.subscribe_stream(request.tenant, organization, user);
         let replica_leaves = self.node().shards.of(request.tenant).clone().replica_leaves().boxed();
-        EventStream { node: self.node().clone(), request, filter, changes, replica_leaves }
+        let node = self.node().clone();
+        Ok(EventStream { node, request, filter, changes, replica_leaves, _permit: permit })
     }
 
     /// Ends all event streams of this node, because it stops. Their clients continue on another node.

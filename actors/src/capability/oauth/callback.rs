@@ -281,7 +281,9 @@ impl TenantRef {
         provider: &Provider,
         back: &CallbackParams,
     ) -> Result<(), RequestError> {
-        let must = back.issuer.is_none() && self.0.node.upstream.requires_issuer(provider).await?;
+        let party = self.party(provider.organization());
+        let must =
+            back.issuer.is_none() && self.0.node.upstream.requires_issuer(party, provider).await?;
         if must { Err(Rejection::InvalidToken.into()) } else { Ok(()) }
     }
 
@@ -335,15 +337,16 @@ impl TenantRef {
         };
         let upstream = &self.0.node.upstream;
         let ClaimedFlow { provider, flow, .. } = claimed;
+        let party = self.party(provider.organization());
         // The settings may have changed since the flow started.
-        if upstream.issuer(provider).await? != flow.issuer {
+        if upstream.issuer(party, provider).await? != flow.issuer {
             return Err(Rejection::InvalidToken.into());
         }
         let secrets = self.secrets(claimed).await?;
         let FlowSecrets { verifier, nonce, .. } = FlowSecrets::of(secrets.expose())?;
         let redirect_uri = &flow.redirect_uri;
         let callback = CodeExchange { redirect_uri, code: code.expose(), nonce, verifier };
-        upstream.account(provider, callback).await
+        upstream.account(party, provider, callback).await
     }
 
     /// Opens the sealed secrets of a flow.

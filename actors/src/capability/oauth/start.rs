@@ -138,7 +138,8 @@ impl TenantRef {
         let page_state = short(start.page_state, "state", LONGEST_PAGE_STATE)?;
         let scopes = short(start.scope, "scope", LONGEST_SCOPE)?.map(scopes).transpose()?;
         let node = &self.0.node;
-        let issuer = node.upstream.issuer(provider).await?;
+        let party = self.party(provider.organization());
+        let issuer = node.upstream.issuer(party, provider).await?;
         let redirect_uri = provider.redirect_uri(&page, &node.issuer);
         let state = Secret::new(secret::Purpose::State, self.number(), &node.clock.random());
         let browser = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
@@ -152,7 +153,8 @@ impl TenantRef {
             scopes,
             login_hint: short(start.login_hint, "login_hint", LONGEST_HINT)?,
         };
-        let location = node.upstream.authorization_url(provider, authorization).await?.to_string();
+        let location =
+            node.upstream.authorization_url(party, provider, authorization).await?.to_string();
         let kept =
             FlowSecrets { verifier: verifier.expose(), nonce: &nonce, challenge: start.challenge };
         let kept = kept.to_text();

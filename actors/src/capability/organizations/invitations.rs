@@ -29,7 +29,7 @@ use crate::hashing::Plaintext;
 use crate::mail::InvitationText;
 use crate::proposal::PreparedCommand;
 use crate::settings::Registration;
-use crate::tenant::{LimitKey, READERS, TenantRef};
+use crate::tenant::{LimitKey, TenantRef};
 
 /// Validity of an invitation.
 const TTL: Duration = Duration::from_secs(7 * 24 * 3600);
@@ -96,7 +96,7 @@ impl TenantRef {
     ) -> Result<Page<Invitation>, RequestError> {
         let records = self.0.shard.read().await?;
         let tenant = self.0.clone();
-        self.read_with_permit(LimitKey::Searches, READERS, move || {
+        self.scan(self.party(Some(organization)), move || {
             let now = tenant.node.clock.now();
             let is_listed = |invitation: &Invitation| {
                 let role = std::iter::once(invitation.role);
@@ -253,7 +253,7 @@ impl TenantRef {
             return Err(Rejection::InsufficientPermissions.into());
         }
         let rules = Rules::of(&settings.passwords, &email, [&first_name, &last_name]);
-        let password = self.hash_new_password(password, rules).await?;
+        let password = self.hash_new_password(self.party(None), password, rules).await?;
         let (session, refresh_token) = self.new_session(context, &DeviceInfo::default()).await?;
         let (ms, random) = self.0.node.clock.id_bits();
         let user = NewUser {

@@ -18,7 +18,7 @@ use crate::context::Context;
 use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::settings::Creation;
-use crate::tenant::{LimitKey, READERS, TenantRef};
+use crate::tenant::TenantRef;
 
 /// Plan of an organization until a server changes it.
 const PLAN: &str = "free";
@@ -69,7 +69,7 @@ impl TenantRef {
             });
         }
         let tenant = self.0.clone();
-        self.read_with_permit(LimitKey::Searches, READERS, move || {
+        self.scan(self.party(None), move || {
             let view = tenant.view(&records);
             // A server has no role.
             let filter = ListFilter { role: None, ..filter };

@@ -13,7 +13,7 @@ use janua_storage::permission::{Permission, Permissions};
 use super::MembershipInfo;
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::tenant::{LimitKey, READERS, TenantRef};
+use crate::tenant::TenantRef;
 
 /// The offset from which a page of members is a long read.
 const LARGE_OFFSET: usize = 2_000;
@@ -48,11 +48,7 @@ impl TenantRef {
                 Ok(Some(MemberInfo { member, user, permissions }))
             })
         };
-        if is_long {
-            self.read_with_permit(LimitKey::Searches, READERS, read).await
-        } else {
-            read()
-        }
+        if is_long { self.scan(self.party(Some(organization)), read).await } else { read() }
     }
 
     /// Reads a member of an organization.

@@ -18,7 +18,6 @@ use super::schema::{DataType, ResourceType};
 use super::{ScimService, filter};
 use crate::email::EmailAddress;
 use crate::error::RequestError;
-use crate::tenant::{LimitKey, READERS};
 
 /// The most resources on one page, and their number if the client does not limit it.
 pub const MOST_RESULTS: usize = 1000;
@@ -71,11 +70,7 @@ impl ScimService {
             let reader = Reader { view: tenant.view(&records), scope, base_url: &base_url };
             List { reader, query: &query }.page()
         };
-        if is_short {
-            read()
-        } else {
-            self.tenant.read_with_permit(LimitKey::Searches, READERS, read).await
-        }
+        if is_short { read() } else { self.tenant.scan(self.party(), read).await }
     }
 }
 

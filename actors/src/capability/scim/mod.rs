@@ -26,7 +26,8 @@ use self::path::Attributes;
 use self::resource::{Reader, ResourceId};
 pub use self::tokens::{GRACE, ScimCaller};
 use crate::error::RequestError;
-use crate::tenant::{LimitKey, READERS, TenantRef};
+use crate::fair::Party;
+use crate::tenant::TenantRef;
 
 /// Users and groups as resources, for one directory.
 pub struct ScimService {
@@ -43,6 +44,14 @@ impl TenantRef {
 }
 
 impl ScimService {
+    /// The party whose share of the pools the directory uses.
+    fn party(&self) -> Party {
+        self.tenant.party(match self.scope {
+            Scope::Tenant => None,
+            Scope::Organization(id) => Some(id),
+        })
+    }
+
     /// URL of a resource.
     pub fn location(&self, id: ResourceId) -> String {
         format!("{}{}/{id}", self.base_url, id.resource_type().endpoint())
@@ -61,11 +70,7 @@ impl ScimService {
             let reader = Reader { view: tenant.view(&records), scope, base_url: &base_url };
             reader.resource(id, with_members)?.ok_or_else(|| Rejection::NotFound.into())
         };
-        if is_long {
-            self.tenant.read_with_permit(LimitKey::Searches, READERS, read).await
-        } else {
-            read()
-        }
+        if is_long { self.tenant.scan(self.party(), read).await } else { read() }
     }
 
     /// True for a group that is expensive to read.

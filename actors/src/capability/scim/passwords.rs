@@ -31,7 +31,10 @@ pub async fn hash(
     };
     let policy = &tenant.settings().await?.passwords;
     let rules = Rules::of(policy, &email, names.each_ref());
-    tenant.hash_new_password(Plaintext::new(&password), rules).await.map(Some)
+    tenant
+        .hash_new_password(service.party().in_background(), Plaintext::new(&password), rules)
+        .await
+        .map(Some)
 }
 
 /// Address and names in a new resource.

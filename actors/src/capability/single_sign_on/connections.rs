@@ -190,7 +190,7 @@ impl TenantRef {
             .map_err(|problem| RequestError::field("issuer", problem))?;
         let provider = Provider::of_connection(connection, None);
         let provider = provider.ok_or_else(|| RequestError::field("issuer", "must be a URL"))?;
-        match node.upstream.issuer(&provider).await {
+        match node.upstream.issuer(self.party(provider.organization()), &provider).await {
             Err(RequestError::Unavailable { reason }) => {
                 tracing::info!(tenant = %self.id(), reason, "an issuer was rejected");
                 let rule = format!("must be an OpenID Connect issuer that serves {DISCOVERY}");

@@ -80,6 +80,7 @@ impl TenantRef {
             drop(records);
             let Domain { txt_value, verified, .. } = found.ok_or(Rejection::NotFound)?;
             if verified.is_none() {
+                let _slot = self.0.node.outbound.slot(self.party(Some(organization))).await?;
                 let texts = dns::txt_records(self.0.node.dns, &txt_name(&domain)).await?;
                 if texts.iter().all(|text| text.trim() != txt_value) {
                     return Err(Rejection::DomainNotVerified.into());

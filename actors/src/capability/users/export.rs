@@ -15,7 +15,8 @@ use serde_json::Value;
 use crate::capability::mfa::SecondFactors;
 use crate::directory::Caller;
 use crate::error::RequestError;
-use crate::tenant::{LimitKey, TenantRef};
+use crate::fair::Party;
+use crate::tenant::TenantRef;
 
 /// Maximum number of events in one response.
 pub const MOST_EVENTS: u32 = 1000;
@@ -67,7 +68,7 @@ impl TenantRef {
         let user = ManagedUser::new(&view, user, self.0.node.clock.now())?;
         let (passkeys, identities) = (view.list(id)?, view.list(id)?);
         let (events, next) = self
-            .read_with_permit(LimitKey::Exports(id), 1, move || {
+            .scan(Party::of_user(self.number(), id), move || {
                 let (mut found, mut next) = (Vec::new(), None);
                 tenant.view(&records).events_of(id, page.after, |event| {
                     if found.len() == page.limit {

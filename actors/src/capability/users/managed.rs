@@ -69,7 +69,10 @@ impl TenantRef {
             let policy = &self.settings().await?.passwords;
             let rules = Rules::of(policy, email, [&new.first_name, &new.last_name]);
             let password = match new.password {
-                Some(password) => Some(self.hash_new_password(password, rules).await?),
+                Some(password) => Some(
+                    self.hash_new_password(self.party(None).in_background(), password, rules)
+                        .await?,
+                ),
                 None => None,
             };
             let (ms, random) = self.0.node.clock.id_bits();
@@ -115,7 +118,10 @@ impl TenantRef {
                         changes.last_name.as_ref().unwrap_or(&profile.last_name),
                     ];
                     let rules = Rules::of(&self.settings().await?.passwords, email, names);
-                    Some(self.hash_new_password(password, rules).await?)
+                    Some(
+                        self.hash_new_password(self.party(None).in_background(), password, rules)
+                            .await?,
+                    )
                 }
                 None => None,
             };

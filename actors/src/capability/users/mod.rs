@@ -87,7 +87,8 @@ impl TenantRef {
                 return Err(Rejection::EmailAlreadyExists.into());
             }
             let rules = passwords::Rules::new(&settings.passwords, &registration);
-            let password = self.hash_new_password(registration.password, rules).await?;
+            let password =
+                self.hash_new_password(self.party(None), registration.password, rules).await?;
             let (session, refresh_token) =
                 self.new_session(context, &DeviceInfo::default()).await?;
             let (ms, random) = self.0.node.clock.id_bits();

@@ -10,7 +10,7 @@ use unicode_normalization::UnicodeNormalization;
 
 use crate::email::EmailAddress;
 use crate::error::RequestError;
-use crate::tenant::{LimitKey, READERS, TenantRef};
+use crate::tenant::TenantRef;
 
 /// Maximum difference between the time in a user's id and the time of creation.
 const SLACK_MS: u64 = 60_000;
@@ -55,7 +55,7 @@ impl TenantRef {
                 .finish()
                 .try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)));
         }
-        self.read_with_permit(LimitKey::Searches, READERS, move || {
+        self.scan(self.party(None), move || {
             // Ids are in the order of their times.
             let id_at = |ms| UserId::new(ms, 0);
             let first = search.created_after.map(|at| id_at(at.0.saturating_sub(SLACK_MS)));

@@ -3,12 +3,13 @@
 //!
 //! It reads this node's replica. A notification arrives after the change was applied there, so nothing is missed.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::time::Duration;
 
-use janua_storage::capability::webhooks::WebhookId;
+use janua_storage::capability::organizations::OrganizationId;
+use janua_storage::capability::webhooks::{Webhook, WebhookId};
 use janua_storage::ids::{ShardId, TenantNumber};
 use janua_storage::view::View;
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
@@ -27,16 +28,23 @@ const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// Delay before a failed actor is started again.
 const RESTART_DELAY: Duration = Duration::from_secs(5);
 
+/// An organization, or a tenant itself. Its webhooks are notified together, and no others with them.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Owner {
+    pub tenant: TenantNumber,
+    pub organization: Option<OrganizationId>,
+}
+
 /// Message to the dispatcher.
 pub(crate) enum DispatcherMessage {
     /// The leadership of a shard has changed.
     LeadershipChanged(ShardId),
-    /// Webhooks of a tenant were created, changed or deleted.
-    WebhooksChanged(TenantNumber),
-    /// A tenant has new events.
-    EventsWritten(TenantNumber),
+    /// Webhooks of an owner were created, changed or deleted.
+    WebhooksChanged(Owner),
+    /// An owner has new events.
+    EventsWritten(Owner),
     /// A webhook had nothing to do since the message with this number.
-    EndpointIdle(TenantNumber, WebhookId, u64),
+    EndpointIdle(Owner, WebhookId, u64),
 }
 
 /// The message never leaves the node.
@@ -47,12 +55,13 @@ pub(crate) struct Dispatcher;
 
 pub(crate) struct State {
     node: Arc<Node>,
-    tenants: HashMap<TenantNumber, TenantWebhooks>,
+    owners: BTreeMap<Owner, OwnerWebhooks>,
     _tasks: JoinSet<()>,
 }
 
-/// The active webhooks of one tenant.
-struct TenantWebhooks {
+/// The active webhooks of one owner.
+struct OwnerWebhooks {
+    owner: Owner,
     tenant: TenantRef,
     /// Running actors; `None` for webhooks without new events.
     endpoints: HashMap<WebhookId, Option<Running>>,
@@ -85,7 +94,7 @@ impl Actor for Dispatcher {
         }
         tasks.spawn(Reports::flush_continually(node.clone()));
         *node.webhooks.dispatcher.write() = Some(myself);
-        Ok(State { node, tenants: HashMap::new(), _tasks: tasks })
+        Ok(State { node, owners: BTreeMap::new(), _tasks: tasks })
     }
 
     async fn handle(
@@ -103,21 +112,20 @@ impl Actor for Dispatcher {
                     myself.send_after(RETRY_DELAY, again);
                 }
             }
-            DispatcherMessage::WebhooksChanged(tenant) => {
-                if let Err(error) = state.update(tenant, &myself).await {
+            DispatcherMessage::WebhooksChanged(owner) => {
+                if let Err(error) = state.update(owner, &myself).await {
                     tracing::debug!(%error, "the webhooks of a tenant could not be read");
-                    myself.send_after(RETRY_DELAY, move || {
-                        DispatcherMessage::WebhooksChanged(tenant)
-                    });
+                    myself
+                        .send_after(RETRY_DELAY, move || DispatcherMessage::WebhooksChanged(owner));
                 }
             }
-            DispatcherMessage::EventsWritten(tenant) => {
-                if let Some(webhooks) = state.tenants.get_mut(&tenant) {
+            DispatcherMessage::EventsWritten(owner) => {
+                if let Some(webhooks) = state.owners.get_mut(&owner) {
                     webhooks.notify(&myself, false).await?;
                 }
             }
-            DispatcherMessage::EndpointIdle(tenant, webhook, message) => {
-                let webhooks = state.tenants.get_mut(&tenant);
+            DispatcherMessage::EndpointIdle(owner, webhook, message) => {
+                let webhooks = state.owners.get_mut(&owner);
                 if let Some(endpoint) = webhooks.and_then(|all| all.endpoints.get_mut(&webhook)) {
                     // A later message waits in the mailbox if the numbers differ.
                     drop(endpoint.take_if(|running| running.messages == message));
@@ -136,11 +144,11 @@ impl Actor for Dispatcher {
         let SupervisionEvent::ActorFailed(actor, error) = event else { return Ok(()) };
         metrics::counter!("janua_actor_failures_total", "actor" => "webhook").increment(1);
         tracing::error!(%error, "the actor of a webhook failed");
-        for (tenant, webhooks) in &mut state.tenants {
+        for (owner, webhooks) in &mut state.owners {
             for endpoint in webhooks.endpoints.values_mut() {
                 if endpoint.take_if(|one| one.actor.get_id() == actor.get_id()).is_some() {
-                    let tenant = *tenant;
-                    let restart = move || DispatcherMessage::WebhooksChanged(tenant);
+                    let owner = *owner;
+                    let restart = move || DispatcherMessage::WebhooksChanged(owner);
                     myself.send_after(RESTART_DELAY, restart);
                 }
             }
@@ -153,7 +161,7 @@ impl State {
     /// Stops the actors of a shard, even in the middle of a request. The next leader repeats it.
     fn stop_shard(&mut self, shard: ShardId) {
         let shards = &self.node.shards;
-        self.tenants.retain(|tenant, _| shards.shard_of(*tenant) != shard);
+        self.owners.retain(|owner, _| shards.shard_of(owner.tenant) != shard);
     }
 
     async fn start_shard(
@@ -166,30 +174,40 @@ impl State {
         };
         let records = shard.follow()?;
         for tenant in View::new(&records, TenantNumber::CLUSTER).tenants_here()? {
-            self.update(tenant, myself).await?;
+            let webhooks = View::new(&records, tenant).list::<Webhook>(())?;
+            let organizations: BTreeSet<_> = webhooks.iter().map(|one| one.organization).collect();
+            for organization in organizations {
+                self.update(Owner { tenant, organization }, myself).await?;
+            }
         }
         Ok(())
     }
 
-    /// Reads the active webhooks of a tenant, and notifies them.
+    /// Reads the active webhooks of an owner, and notifies them.
     async fn update(
         &mut self,
-        number: TenantNumber,
+        owner: Owner,
         myself: &ActorRef<DispatcherMessage>,
     ) -> Result<(), RequestError> {
+        let Owner { tenant: number, organization } = owner;
         let shard = self.node.shards.of(number);
         let records = if shard.is_leader() { Some(shard.follow()?) } else { None };
         let view = records.as_ref().map(|records| View::new(records, number));
-        let active = view.map(|view| view.active_webhooks()).transpose()?.unwrap_or_default();
+        let active =
+            view.map(|view| view.active_webhooks(organization)).transpose()?.unwrap_or_default();
         let tenant = view.map(|view| view.tenant()).transpose()?.flatten();
         let Some(tenant) = tenant.filter(|_| !active.is_empty()) else {
-            self.tenants.remove(&number);
+            self.owners.remove(&owner);
             return Ok(());
         };
-        let webhooks = self.tenants.entry(number).or_insert_with(|| {
-            let tenant = TenantRef(TenantInner::new(tenant.id, number, self.node.clone()));
-            TenantWebhooks::new(tenant, myself)
-        });
+        // The owners of a tenant share its cached keys.
+        let first = self.owners.range(Owner { tenant: number, organization: None }..).next();
+        let tenant = match first.filter(|(first, _)| first.tenant == number) {
+            Some((_, sibling)) => sibling.tenant.clone(),
+            None => TenantRef(TenantInner::new(tenant.id, number, self.node.clone())),
+        };
+        let webhooks =
+            self.owners.entry(owner).or_insert_with(|| OwnerWebhooks::new(owner, tenant, myself));
         webhooks.endpoints.retain(|id, _| active.contains(id));
         for id in active {
             webhooks.endpoints.entry(id).or_default();
@@ -199,19 +217,19 @@ impl State {
     }
 }
 
-impl TenantWebhooks {
-    fn new(tenant: TenantRef, dispatcher: &ActorRef<DispatcherMessage>) -> Self {
-        let mut written = tenant.0.node.event_notifier.subscribe(tenant.number());
-        let (number, dispatcher) = (tenant.number(), dispatcher.clone());
+impl OwnerWebhooks {
+    fn new(owner: Owner, tenant: TenantRef, dispatcher: &ActorRef<DispatcherMessage>) -> Self {
+        let mut written = tenant.0.node.event_notifier.subscribe(owner.tenant, owner.organization);
+        let dispatcher = dispatcher.clone();
         let mut events = JoinSet::new();
         events.spawn(async move {
             while written.changed().await.is_ok() {
-                if dispatcher.cast(DispatcherMessage::EventsWritten(number)).is_err() {
+                if dispatcher.cast(DispatcherMessage::EventsWritten(owner)).is_err() {
                     return;
                 }
             }
         });
-        Self { tenant, endpoints: HashMap::new(), _events: events }
+        Self { owner, tenant, endpoints: HashMap::new(), _events: events }
     }
 
     /// Notifies all webhooks, and starts the actors that are not running.
@@ -222,7 +240,7 @@ impl TenantWebhooks {
     ) -> Result<(), ActorProcessingErr> {
         for (id, endpoint) in &mut self.endpoints {
             if endpoint.is_none() {
-                *endpoint = Some(Running::start(&self.tenant, *id, dispatcher).await?);
+                *endpoint = Some(Running::start(&self.tenant, self.owner, *id, dispatcher).await?);
             }
             if let Some(running) = endpoint {
                 running.notify(has_changed);
@@ -235,12 +253,14 @@ impl TenantWebhooks {
 impl Running {
     async fn start(
         tenant: &TenantRef,
+        owner: Owner,
         webhook: WebhookId,
         dispatcher: &ActorRef<DispatcherMessage>,
     ) -> Result<Self, ActorProcessingErr> {
         let is_notified = Arc::<AtomicBool>::default();
         let arguments = Arguments {
             tenant: tenant.clone(),
+            owner,
             webhook,
             dispatcher: dispatcher.clone(),
             is_notified: is_notified.clone(),

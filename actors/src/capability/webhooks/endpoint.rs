@@ -19,7 +19,7 @@ use janua_storage::timestamp::Timestamp;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::task::AbortHandle;
 
-use super::dispatcher::DispatcherMessage;
+use super::dispatcher::{DispatcherMessage, Owner};
 use super::progress::{Progress, Step, Upcoming, new_delivery};
 use super::signature::Secrets;
 use crate::error::RequestError;
@@ -57,6 +57,7 @@ pub(super) struct Endpoint;
 /// Arguments of the actor.
 pub(super) struct Arguments {
     pub tenant: TenantRef,
+    pub owner: Owner,
     pub webhook: WebhookId,
     pub dispatcher: ActorRef<DispatcherMessage>,
     /// True while a message about new events waits in the mailbox.
@@ -161,9 +162,9 @@ impl State {
                 Some(Timer(timer.abort_handle()))
             }
             Next::Idle => {
-                let Arguments { tenant, webhook, dispatcher, .. } = &self.arguments;
-                let (tenant, webhook, last) = (tenant.number(), *webhook, self.last_message);
-                let idle = move || DispatcherMessage::EndpointIdle(tenant, webhook, last);
+                let Arguments { owner, webhook, dispatcher, .. } = &self.arguments;
+                let (owner, webhook, last) = (*owner, *webhook, self.last_message);
+                let idle = move || DispatcherMessage::EndpointIdle(owner, webhook, last);
                 Some(Timer(dispatcher.send_after(IDLE, idle).abort_handle()))
             }
         };
@@ -329,12 +330,13 @@ impl TenantRef {
         is_slow: bool,
     ) -> Result<Attempt, RequestError> {
         let node = &self.0.node;
+        let _slot = node.outbound.delivery_slot(self.party(webhook.organization), is_slow).await?;
         let at = node.clock.now();
         let secrets = Secrets::open(&self.cached().await?.key, webhook, at)?;
         let headers = secrets.headers(event, at.unix_seconds(), &body)?;
         let url = webhook.url.clone();
         let started = Instant::now();
-        let request = DeliveryRequest { url: url.clone(), headers, body, is_slow };
+        let request = DeliveryRequest { url: url.clone(), headers, body };
         let result = match node.outbound.deliver(request).await {
             Ok((status, body)) => AttemptResult::Response { status, body },
             Err(error) => AttemptResult::Error(error.to_string()),

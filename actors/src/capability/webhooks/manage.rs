@@ -26,6 +26,9 @@ use crate::tenant::TenantRef;
 /// Time for which deliveries are also signed with the old secret after a rotation.
 const GRACE: Duration = Duration::from_secs(24 * 3600);
 
+/// Maximum number of webhooks of a tenant itself.
+const MAX_OF_TENANT: u32 = 1000;
+
 /// Name of the event that a test sends.
 const TEST: &str = "webhook.test";
 
@@ -81,8 +84,12 @@ impl TenantRef {
         context: &Context,
         new: NewWebhook,
     ) -> Result<(Webhook, Secret), RequestError> {
+        let max = match context.authorization.organization {
+            Some(_) => self.0.node.webhooks.options.per_organization,
+            None => MAX_OF_TENANT,
+        };
         let created = self.propose_with(context, async {
-            self.check_url(&new.url).await?;
+            self.check_url(context, &new.url).await?;
             check_events(&new.events)?;
             let (clock, cached) = (&self.0.node.clock, self.cached().await?);
             let (ms, random) = clock.id_bits();
@@ -96,10 +103,11 @@ impl TenantRef {
                 secret: signature::seal(&cached.key, clock.random(), id, &secret)?,
                 is_active: new.is_active,
                 ordering: new.ordering,
+                max,
             };
             Ok(PreparedCommand::new(&create)?.with_secrets(secret))
         });
-        created.await.map_err(too_many)?.with_secrets()
+        created.await.map_err(|error| too_many(error, max))?.with_secrets()
     }
 
     /// Changes a webhook.
@@ -111,7 +119,7 @@ impl TenantRef {
     ) -> Result<Webhook, RequestError> {
         let updated = self.propose_with(context, async {
             if let Some(url) = &changes.url {
-                self.check_url(url).await?;
+                self.check_url(context, url).await?;
             }
             check_events(changes.events.as_deref().unwrap_or_default())?;
             let (clock, cached) = (&self.0.node.clock, self.cached().await?);
@@ -287,7 +295,9 @@ impl TenantRef {
         }
     }
 
-    async fn check_url(&self, url: &str) -> Result<(), RequestError> {
+    async fn check_url(&self, context: &Context, url: &str) -> Result<(), RequestError> {
+        let party = self.party(context.authorization.organization);
+        let _slot = self.0.node.outbound.slot(party).await?;
         let checked = self.0.node.outbound.check_webhook(url).await;
         checked.map_err(|message| RequestError::field("url", message))
     }
@@ -320,10 +330,10 @@ fn check_events(patterns: &[String]) -> Result<(), RequestError> {
     }
 }
 
-fn too_many(error: RequestError) -> RequestError {
+fn too_many(error: RequestError, max: u32) -> RequestError {
     match error {
         RequestError::Rejected(Rejection::TooMany, _) => {
-            RequestError::field("url", "the maximum number of webhooks is reached")
+            RequestError::field("url", format!("the maximum number of webhooks ({max}) is reached"))
         }
         error => error,
     }

@@ -21,6 +21,7 @@ use janua_storage::timestamp::Timestamp;
 use parking_lot::RwLock;
 use ractor::ActorRef;
 
+use self::dispatcher::Owner;
 pub(crate) use self::dispatcher::{Dispatcher, DispatcherMessage};
 pub use self::manage::{NewWebhook, SignedPayload, WebhookChanges};
 use self::reports::Reports;
@@ -36,6 +37,8 @@ pub struct DeliveryOptions {
     pub limit: Limit,
     /// Times of the further attempts after a failed one, since the first attempt.
     pub retries: Vec<Duration>,
+    /// Maximum number of webhooks of an organization.
+    pub per_organization: u32,
 }
 
 impl Default for DeliveryOptions {
@@ -48,6 +51,7 @@ impl Default for DeliveryOptions {
                 window: Duration::from_secs(60),
             },
             retries: minutes.map(|minutes| Duration::from_secs(minutes * 60)).into(),
+            per_organization: 20,
         }
     }
 }
@@ -84,11 +88,12 @@ impl Webhooks {
     /// Notifies the dispatcher of changed webhooks.
     pub fn notify(&self, effects: &[Effect]) {
         for effect in effects {
-            if let Effect::Webhooks(tenant) = *effect
+            if let Effect::Webhooks(tenant, organization) = *effect
                 && let Some(dispatcher) = &*self.dispatcher.read()
             {
                 // A stopped dispatcher reads all webhooks when it restarts.
-                let _ = dispatcher.cast(DispatcherMessage::WebhooksChanged(tenant));
+                let owner = Owner { tenant, organization };
+                let _ = dispatcher.cast(DispatcherMessage::WebhooksChanged(owner));
             }
         }
     }

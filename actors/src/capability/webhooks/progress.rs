@@ -79,7 +79,7 @@ impl Lane {
     pub fn next(&mut self, view: &View<'_>, webhook: &Webhook) -> Result<Upcoming, StorageError> {
         if self.queue.is_empty() {
             self.position = self.position.max(self.read);
-            let mut events = view.events_after(self.position, READ_AT_ONCE)?;
+            let mut events = view.events_for(webhook.organization, self.position, READ_AT_ONCE)?;
             events.retain(|event| event.sequence <= self.last);
             let Some(last) = events.last() else { return Ok(Upcoming::Nothing) };
             self.read = last.sequence;

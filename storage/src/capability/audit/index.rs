@@ -8,6 +8,7 @@ use std::ops::ControlFlow;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::organizations::OrganizationId;
+use crate::effect::Topic;
 use crate::error::StorageError;
 use crate::event::{Detail, Event, Personal};
 use crate::ids::UserId;
@@ -77,7 +78,7 @@ impl Record for AddressEntry {
     type Key<'a> = ([u8; 16], u64);
 }
 
-/// Adds a new event to the indexes.
+/// Adds a new event to the indexes, and notifies the readers of its lists.
 pub(super) fn add(context: &mut ApplyContext<'_, '_>, event: &Event) -> Result<(), StorageError> {
     for criterion in criteria(event) {
         let key = criterion.to_bytes();
@@ -85,6 +86,11 @@ pub(super) fn add(context: &mut ApplyContext<'_, '_>, event: &Event) -> Result<(
         context.put::<ListEntry>((key, bounds.end), &ListEntry(event.sequence))?;
         bounds.end += 1;
         context.put::<ListBounds>(key, &bounds)?;
+        match criterion {
+            Criterion::Organization(id) => context.events_written(Topic::Organization(id)),
+            Criterion::User(id) => context.events_written(Topic::User(id)),
+            Criterion::Type(_) => {}
+        }
     }
     for address in addresses(event) {
         context.put::<AddressEntry>(
@@ -201,9 +207,46 @@ impl View<'_> {
         &self,
         user: UserId,
         after: u64,
+        visit: impl FnMut(Event) -> ControlFlow<()>,
+    ) -> Result<(), StorageError> {
+        self.visit_list(Criterion::User(user), after, visit)
+    }
+
+    /// Visits the events of an organization or, without one, all events after a sequence, and reads no others.
+    pub(super) fn visit_events(
+        &self,
+        organization: Option<OrganizationId>,
+        after: u64,
+        visit: impl FnMut(Event) -> ControlFlow<()>,
+    ) -> Result<(), StorageError> {
+        match organization {
+            Some(id) => self.visit_list(Criterion::Organization(id), after, visit),
+            None => self.scan((), Some(after), visit),
+        }
+    }
+
+    /// The first events of an organization or, without one, of the tenant after a sequence.
+    pub fn events_for(
+        &self,
+        organization: Option<OrganizationId>,
+        after: u64,
+        max: usize,
+    ) -> Result<Vec<Event>, StorageError> {
+        let mut events = Vec::new();
+        self.visit_events(organization, after, |event| {
+            events.push(event);
+            if events.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        })?;
+        Ok(events)
+    }
+
+    fn visit_list(
+        &self,
+        criterion: Criterion<'_>,
+        after: u64,
         mut visit: impl FnMut(Event) -> ControlFlow<()>,
     ) -> Result<(), StorageError> {
-        let list = EventList::open(*self, Criterion::User(user))?;
+        let list = EventList::open(*self, criterion)?;
         let mut failure = None;
         list.visit(list.position_after(after)?, |sequence| match self.get::<Event>(sequence) {
             Ok(Some(event)) => visit(event),

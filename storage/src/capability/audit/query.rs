@@ -138,7 +138,9 @@ impl View<'_> {
     ) -> Result<EventBatch, StorageError> {
         let mut batch = EventBatch { events: Vec::new(), last: after, has_more: false };
         let mut inspected = 0;
-        self.scan((), Some(after), |event: Event| {
+        // Read first: every event up to it is in the lists.
+        let head = self.audit_head()?.sequence;
+        self.visit_events(filter.organization, after, |event| {
             if batch.events.len() == most || inspected == INSPECTED {
                 batch.has_more = true;
                 return ControlFlow::Break(());
@@ -150,6 +152,9 @@ impl View<'_> {
             }
             ControlFlow::Continue(())
         })?;
+        if !batch.has_more {
+            batch.last = batch.last.max(head);
+        }
         Ok(batch)
     }
 

@@ -374,6 +374,11 @@ impl View<'_> {
         Ok(self.get::<Memberships>(user)?.unwrap_or_default().0)
     }
 
+    /// The owner of an organization with the lowest id.
+    pub fn first_owner(&self, id: OrganizationId) -> Result<Option<UserId>, StorageError> {
+        Ok(self.first::<RoleHolder>((id, OWNER), 1)?.pop().map(|(_, RoleHolder(user))| user))
+    }
+
     /// The organizations of a user, each with the membership, in the order of their creation.
     pub fn organizations_of(
         &self,

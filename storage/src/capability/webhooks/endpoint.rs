@@ -20,9 +20,6 @@ use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
 use crate::view::View;
 
-/// The most webhooks of an organization, and of a tenant itself.
-const MOST: usize = 1000;
-
 /// A webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Webhook {
@@ -111,6 +108,8 @@ pub struct Create {
     pub is_active: bool,
     /// Rule for the events after a failed delivery.
     pub ordering: Ordering,
+    /// Maximum number of webhooks of the organization, or of the tenant itself.
+    pub max: u32,
 }
 
 /// Changes of a webhook. `None` leaves a value unchanged.
@@ -182,7 +181,7 @@ impl Webhook {
 
     pub(super) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>(self.id, self)?;
-        context.webhooks_changed();
+        context.webhooks_changed(self.organization);
         Ok(())
     }
 
@@ -206,7 +205,7 @@ impl Webhook {
         context.delete::<Self>(self.id);
         context.delete::<WebhookOwner>((owner_key(self.organization), self.id));
         delivery::remove_all(context, self.id)?;
-        context.webhooks_changed();
+        context.webhooks_changed(self.organization);
         Ok(())
     }
 }
@@ -226,7 +225,8 @@ impl Command for Create {
         let organization = context.organization_id();
         let owner = owner_key(organization);
         let siblings = record::range::<WebhookOwner>(context.tenant, owner);
-        if context.first_keys(&siblings, MOST)?.len() >= MOST {
+        let max = self.max as usize;
+        if context.first_keys(&siblings, max)?.len() >= max {
             return Err(Rejection::TooMany.into());
         }
         let webhook = Webhook {
@@ -311,6 +311,20 @@ impl Command for Delete {
 }
 
 impl View<'_> {
+    /// The ids of the webhooks that receive events: those of an organization, or of the tenant itself.
+    pub fn active_webhooks(
+        &self,
+        organization: Option<OrganizationId>,
+    ) -> Result<Vec<WebhookId>, StorageError> {
+        let mut active = Vec::new();
+        for WebhookOwner(id) in self.list(owner_key(organization))? {
+            if self.get::<Webhook>(id)?.is_some_and(|webhook| webhook.is_active) {
+                active.push(id);
+            }
+        }
+        Ok(active)
+    }
+
     /// One page of the webhooks of an organization, or of all webhooks of the tenant, oldest first.
     pub fn webhooks(
         &self,

@@ -88,12 +88,6 @@ pub enum Ordering {
 }
 
 impl View<'_> {
-    /// The ids of the webhooks that receive events.
-    pub fn active_webhooks(&self) -> Result<Vec<WebhookId>, StorageError> {
-        let all = self.list::<Webhook>(())?;
-        Ok(all.into_iter().filter(|webhook| webhook.is_active).map(|webhook| webhook.id).collect())
-    }
-
     /// The deliveries that have failed, oldest first.
     pub fn failed_deliveries(&self, webhook: WebhookId) -> Result<Vec<Delivery>, StorageError> {
         let failed = self.list::<FailedDelivery>(webhook)?;

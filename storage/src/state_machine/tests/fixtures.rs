@@ -65,7 +65,7 @@ fn limit(bucket: Bucket) -> Limit {
     Limit { bucket, count: 0, window: HOUR }
 }
 
-fn request_reset(number: u8, channel: Channel) -> Request {
+pub(super) fn request_reset(number: u8, channel: Channel) -> Request {
     let request_reset = password_reset::Request {
         email: email(number),
         mail: mail(number, 1 + u8::from(channel == Channel::Stored), channel),

@@ -1,5 +1,6 @@
 //! Organizations: members, invitations, roles, and the rules for sessions of members.
 
+mod fairness;
 mod guests;
 mod invitations;
 mod lists;

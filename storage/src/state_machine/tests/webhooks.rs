@@ -20,6 +20,7 @@ fn create(id: WebhookId) -> Create {
         secret: sealed(b"secret"),
         is_active: true,
         ordering: Ordering::Window,
+        max: 20,
     }
 }
 

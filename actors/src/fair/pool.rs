@@ -1,0 +1,102 @@
+//! Slots for which tasks wait in a fair queue.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::oneshot;
+
+use super::{FairQueue, Party};
+use crate::error::RequestError;
+
+type Waiters = FairQueue<oneshot::Sender<Slot>>;
+
+/// A limited number of slots.
+///
+/// Invariant: each party has its own limit of waiting jobs. The backlog of one party never rejects a job of another.
+pub(crate) struct Pool {
+    /// Label of the pool in metrics.
+    name: &'static str,
+    waiters: Mutex<Waiters>,
+    max_waiting: AtomicUsize,
+    max_wait: Duration,
+}
+
+/// The right to run one job. Dropping it starts the next one.
+pub(crate) struct Slot {
+    pool: Arc<Pool>,
+    party: Party,
+}
+
+impl Pool {
+    /// Creates a pool. At most `max_waiting` jobs of each party wait, each for at most `max_wait`.
+    pub fn new(
+        name: &'static str,
+        slots: usize,
+        max_waiting: usize,
+        max_wait: Duration,
+    ) -> Arc<Self> {
+        let waiters = Mutex::new(FairQueue::new(slots));
+        Arc::new(Self { name, waiters, max_waiting: max_waiting.into(), max_wait })
+    }
+
+    /// Changes the number of jobs of each party that may wait.
+    pub fn set_max_waiting(&self, max_waiting: usize) {
+        self.max_waiting.store(max_waiting, Ordering::Relaxed);
+    }
+
+    /// Waits for a slot.
+    pub async fn acquire(self: &Arc<Self>, party: Party) -> Result<Slot, RequestError> {
+        let slot = self.enqueue(party)?;
+        match tokio::time::timeout(self.max_wait, slot).await {
+            Ok(Ok(slot)) => Ok(slot),
+            Ok(Err(_)) | Err(_) => Err(self.reject()),
+        }
+    }
+
+    fn enqueue(self: &Arc<Self>, party: Party) -> Result<oneshot::Receiver<Slot>, RequestError> {
+        let max_waiting = self.max_waiting.load(Ordering::Relaxed);
+        let mut waiters = self.waiters.lock();
+        if waiters.waiting(party) >= max_waiting {
+            waiters.retain(party, |waiter| !waiter.is_closed());
+            if waiters.waiting(party) >= max_waiting {
+                return Err(self.reject());
+            }
+        }
+        let (waiter, slot) = oneshot::channel();
+        waiters.push(party, waiter);
+        self.dispatch(waiters);
+        Ok(slot)
+    }
+
+    /// Gives free slots to the next jobs. Jobs of disconnected clients are skipped.
+    fn dispatch(self: &Arc<Self>, mut waiters: MutexGuard<'_, Waiters>) {
+        let mut started = Vec::new();
+        while let Some((party, waiter)) = waiters.start_next() {
+            if waiter.is_closed() {
+                waiters.finish(party);
+            } else {
+                started.push((party, waiter));
+            }
+        }
+        // A slot that cannot be sent is dropped, which needs the lock.
+        drop(waiters);
+        for (party, waiter) in started {
+            drop(waiter.send(Slot { pool: self.clone(), party }));
+        }
+    }
+
+    fn reject(&self) -> RequestError {
+        metrics::counter!("janua_pool_rejected_total", "pool" => self.name).increment(1);
+        RequestError::Overloaded { retry_after: Duration::from_secs(1) }
+    }
+}
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        let mut waiters = self.pool.waiters.lock();
+        waiters.finish(self.party);
+        self.pool.dispatch(waiters);
+    }
+}

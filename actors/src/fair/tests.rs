@@ -1,0 +1,102 @@
+//! Shares of parties: the order of jobs, slots that are held for long, and full queues.
+
+use std::time::Duration;
+
+use futures::FutureExt;
+
+use super::*;
+use crate::error::RequestError;
+
+const SLOTS: usize = 1024;
+
+fn tenant(number: u32) -> Party {
+    Party::of_tenant(TenantNumber(number))
+}
+
+/// An organization of the first tenant.
+fn organization(owner: u16, number: u16) -> Party {
+    let user = Some(UserId::new(1, owner.into()));
+    Party { user, organization: Some(OrganizationId::new(1, number.into())), ..tenant(1) }
+}
+
+/// Adds jobs that never end. Returns the number that start.
+fn hold(queue: &mut FairQueue<()>, parties: impl IntoIterator<Item = Party>) -> usize {
+    parties.into_iter().for_each(|party| queue.push(party, ()));
+    std::iter::from_fn(|| queue.start_next()).count()
+}
+
+/// Runs all jobs one after the other, and returns their parties.
+fn order(parties: &[Party]) -> Vec<Party> {
+    let mut queue = FairQueue::new(1);
+    parties.iter().for_each(|party| queue.push(*party, ()));
+    let run = || queue.start_next().map(|(party, ())| party).inspect(|party| queue.finish(*party));
+    std::iter::from_fn(run).collect()
+}
+
+#[test]
+fn jobs_that_never_end_leave_slots_for_every_other_party() {
+    let mut queue = FairQueue::new(SLOTS);
+    assert_eq!(hold(&mut queue, [organization(1, 1); SLOTS]), SLOTS / 5 + 1);
+    for quiet in [organization(1, 2), organization(2, 3), tenant(1), tenant(2)] {
+        assert_eq!(hold(&mut queue, [quiet]), 1, "{quiet:?}");
+    }
+}
+
+#[test]
+fn the_organizations_of_one_owner_divide_one_share() {
+    let mut queue = FairQueue::new(SLOTS);
+    let many = (0..100).flat_map(|number| [organization(1, number); 20]);
+    assert_eq!(hold(&mut queue, many), SLOTS / 4);
+    assert_eq!(hold(&mut queue, [organization(2, 100); 50]), 50);
+}
+
+#[test]
+fn any_number_of_strangers_leaves_slots_for_their_tenant_and_for_others() {
+    let mut queue = FairQueue::new(SLOTS);
+    let many = (0..400).flat_map(|number| [organization(number, number); 2]);
+    assert!(hold(&mut queue, many) <= SLOTS / 3 + 1);
+    assert_eq!(hold(&mut queue, [tenant(1); 100]), 100);
+    assert_eq!(hold(&mut queue, [tenant(2); 100]), 100);
+}
+
+#[test]
+fn tenants_take_turns_whatever_their_number_of_organizations() {
+    let (first, second, third) = (organization(1, 1), organization(2, 2), organization(3, 3));
+    let jobs = [first, first, second, third, tenant(2), tenant(2)];
+    assert_eq!(order(&jobs), [first, tenant(2), second, tenant(2), third, first]);
+}
+
+#[test]
+fn logins_come_before_the_provisioning_of_their_tenant_only() {
+    let (login, import, other) = (tenant(1), tenant(1).in_background(), tenant(2).in_background());
+    assert_eq!(order(&[import, login, login, other]), [login, other, login, import]);
+}
+
+#[tokio::test]
+async fn a_full_queue_rejects_only_its_own_party() {
+    let pool = Pool::new("test", 1, 1, Duration::from_secs(600));
+    let (heavy, quiet) = (organization(1, 1), organization(2, 2));
+    let held = pool.acquire(heavy).await;
+    let (mut waiting, mut other) = (pool.acquire(heavy).boxed(), pool.acquire(quiet).boxed());
+    assert!((&mut waiting).now_or_never().is_none() && (&mut other).now_or_never().is_none());
+    assert!(matches!(pool.acquire(heavy).await, Err(RequestError::Overloaded { .. })));
+    drop(waiting);
+    let mut next = pool.acquire(heavy).boxed();
+    assert!((&mut next).now_or_never().is_none(), "a cancelled job leaves its place");
+    drop((next, held));
+    assert!(other.await.is_ok());
+}
+
+#[tokio::test]
+async fn a_job_keeps_its_slot_until_it_ends_and_a_panic_returns_it() {
+    let pool = Pool::new("test", 1, 1, Duration::from_secs(600));
+    let threads = Threads::<()>::new("test");
+    let (release, released) = std::sync::mpsc::channel::<()>();
+    let slot = pool.acquire(tenant(1)).await.expect("a slot");
+    let job = threads.run(slot, move |()| released.recv().expect("a panic"));
+    assert!(job.now_or_never().is_none());
+    let mut next = pool.acquire(tenant(2)).boxed();
+    assert!((&mut next).now_or_never().is_none());
+    drop(release);
+    assert_eq!(threads.run(next.await.expect("a slot"), |()| 7).await, Ok(7));
+}

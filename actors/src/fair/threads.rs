@@ -1,0 +1,93 @@
+//! Threads with a low priority, for jobs that occupy a core. Each job holds a slot of a pool, which limits their number.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::thread::{self, ThreadId};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::sync::oneshot;
+
+use super::Slot;
+use crate::error::RequestError;
+
+/// Time after which an idle thread ends, and releases its state.
+const IDLE: Duration = Duration::from_secs(2);
+
+/// Reduced priority of the threads (POSIX nice), which leaves the cores to the rest of the server.
+const NICE: i32 = 10;
+
+type Work<S> = Box<dyn FnOnce(&mut S) + Send>;
+
+/// Threads that start on demand. Each keeps a state `S` between its jobs.
+pub(crate) struct Threads<S = ()> {
+    name: &'static str,
+    /// The thread that has worked last is used first, so that surplus threads end.
+    idle: Mutex<Vec<(ThreadId, Sender<Job<S>>)>>,
+}
+
+struct Job<S> {
+    work: Work<S>,
+    slot: Slot,
+}
+
+impl<S: Default + 'static> Threads<S> {
+    /// Creates the set, without a thread.
+    pub fn new(name: &'static str) -> Arc<Self> {
+        Arc::new(Self { name, idle: Mutex::default() })
+    }
+
+    /// Runs `work` on a thread. The slot is held until the work ends, also if its client is gone.
+    pub async fn run<T: Send + 'static>(
+        self: &Arc<Self>,
+        slot: Slot,
+        work: impl FnOnce(&mut S) -> T + Send + 'static,
+    ) -> Result<T, RequestError> {
+        let (sender, result) = oneshot::channel();
+        let work: Work<S> = Box::new(move |state| drop(sender.send(work(state))));
+        let failed = || RequestError::unavailable(format!("a {} thread failed", self.name));
+        self.free_thread()?.send(Job { work, slot }).map_err(|_| failed())?;
+        result.await.map_err(|_| failed())
+    }
+
+    fn free_thread(self: &Arc<Self>) -> Result<Sender<Job<S>>, RequestError> {
+        if let Some((_, thread)) = self.idle.lock().pop() {
+            return Ok(thread);
+        }
+        let (sender, jobs) = mpsc::channel();
+        let (threads, own) = (self.clone(), sender.clone());
+        let thread = thread::Builder::new().name(self.name.into());
+        let started = thread.spawn(move || threads.work(&own, &jobs));
+        started.map_err(|error| RequestError::unavailable(error.to_string()))?;
+        Ok(sender)
+    }
+
+    fn work(&self, own: &Sender<Job<S>>, jobs: &Receiver<Job<S>>) {
+        // If the system call is not permitted, the thread runs with normal priority.
+        let _ = rustix::process::nice(NICE);
+        let (id, mut state) = (thread::current().id(), S::default());
+        loop {
+            match jobs.recv_timeout(IDLE) {
+                Ok(Job { work, slot }) => {
+                    if catch_unwind(AssertUnwindSafe(|| work(&mut state))).is_err() {
+                        tracing::error!(pool = self.name, "a job panicked");
+                        state = S::default();
+                    }
+                    // In this order, the job that receives the slot finds this thread.
+                    self.idle.lock().push((id, own.clone()));
+                    drop(slot);
+                }
+                Err(_) if self.retire(id) => return,
+                Err(_) => {}
+            }
+        }
+    }
+
+    /// Removes a thread from the idle ones. Returns false if it is about to receive a job.
+    fn retire(&self, id: ThreadId) -> bool {
+        let mut idle = self.idle.lock();
+        let position = idle.iter().position(|(one, _)| *one == id);
+        position.map(|position| idle.remove(position)).is_some()
+    }
+}

@@ -1,0 +1,96 @@
+//! A customer that saturates a pool of the node harms no other party.
+
+use janua_tests::customers::{self, Customer};
+use janua_tests::dns_server::DnsServer;
+use janua_tests::flood::{Flood, SilentServer, WEBHOOKS_PER_ORGANIZATION};
+use janua_tests::issuer::Issuer;
+use janua_tests::node::answer;
+use janua_tests::{Node, Session, Setup, WebhookReceiver, wait};
+use reqwest::{Method, RequestBuilder};
+use serde_json::json;
+
+fn prepare(dns: &DnsServer) -> Setup {
+    customers::prepare(dns)
+        .with("http.max_connections_per_address", 10_000)
+        .with("limits.scim", "1000000/min")
+}
+
+#[tokio::test]
+async fn passwords_of_a_directory_cause_no_rejection_of_logins() {
+    let dns = DnsServer::start().await;
+    let costly = prepare(&dns).with("passwords.memory_kib", 19456).with("passwords.iterations", 8);
+    let node = costly.start().await;
+    let (hostile, alice) = (Customer::create(&node, "hostile").await, node.register("alice").await);
+    hostile.prove_domain(&dns).await;
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let flood = Flood::of_passwords(&hostile, 32 * cores).await;
+    wait::until("the queue is full", async || (flood.rejected() > 0).then_some(())).await;
+    for _ in 0..5 {
+        alice.log_in().await;
+    }
+    node.register("bob").await;
+}
+
+#[tokio::test]
+async fn silent_issuers_of_many_organizations_leave_calls_for_others() {
+    let (dns, silent) = (DnsServer::start().await, SilentServer::start().await);
+    let (node, issuer) = (prepare(&dns).start().await, Issuer::start().await);
+    let (hostile, honest) = (node.register("hostile").await, Customer::create(&node, "acme").await);
+    let mut organizations = Vec::new();
+    for number in 0..10 {
+        organizations.push(hostile.session.creates_organization(&format!("Silent {number}")).await);
+    }
+    let flood = Flood::of_issuers(&hostile.session, &organizations, &silent, 400);
+    wait::until("the share is used", async || (flood.rejected() > 0).then_some(())).await;
+    honest.prove_domain(&dns).await;
+    honest.connect(&issuer, json!({})).await;
+}
+
+#[tokio::test]
+async fn silent_webhooks_of_many_organizations_delay_no_other_delivery() {
+    let (dns, silent) = (DnsServer::start().await, SilentServer::start().await);
+    let (node, receiver) = (prepare(&dns).start().await, WebhookReceiver::start().await);
+    let (hostile, honest) = (node.register("hostile").await, Customer::create(&node, "acme").await);
+    honest.owner.session.creates_webhook(&honest.id, &receiver.url()).await.expect_ok(201);
+    for organization in hostile.session.creates_webhooks(&silent.base, 530).await {
+        hostile.session.renames(&organization, "Renamed").await;
+    }
+    wait::until("the share is used", async || (silent.accepted() >= 250).then_some(())).await;
+    honest.owner.session.renames(&honest.id, "Renamed").await;
+    receiver.call(0).await;
+    assert_eq!(silent.closed(), 0, "the delivery has waited for no timeout");
+}
+
+#[tokio::test]
+async fn an_organization_has_a_limited_number_of_webhooks() {
+    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let (owner, url) = (node.register("alice").await.session, "http://127.0.0.1:9/");
+    let full = owner.creates_webhooks(url, WEBHOOKS_PER_ORGANIZATION).await.remove(0);
+    let rejected = owner.creates_webhook(&full, url).await.expect_error(400, "validation_error");
+    assert!(rejected.body.to_string().contains("webhooks (20)"), "{}", rejected.body);
+    owner.creates_webhook(&owner.creates_organization("Other").await, url).await.expect_ok(201);
+}
+
+fn stream(session: &Session, organization: &str) -> RequestBuilder {
+    session.request(Method::GET, "/events/stream").header("X-Organization-ID", organization)
+}
+
+async fn open(session: &Session, organization: &str) -> Option<reqwest::Response> {
+    let response = stream(session, organization).send().await.expect("a response");
+    (response.status() == 200).then_some(response)
+}
+
+#[tokio::test]
+async fn a_session_has_a_limited_number_of_streams() {
+    let node = Node::start().await;
+    let Customer { id, owner, .. } = Customer::create(&node, "acme").await;
+    let mut streams = Vec::new();
+    for _ in 0..10 {
+        streams.push(open(&owner.session, &id).await.expect("a stream"));
+    }
+    assert!(open(&owner.session, &id).await.is_none());
+    answer(stream(&owner.session, &id)).await.expect_error(429, "rate_limit_exceeded");
+    assert!(open(&owner.log_in().await, &id).await.is_some());
+    streams.pop();
+    wait::until("the closed stream is replaced", async || open(&owner.session, &id).await).await;
+}
