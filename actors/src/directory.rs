@@ -134,6 +134,8 @@ pub(crate) struct Node {
     pub event_notifier: EventNotifier,
     pub open_streams: Arc<OpenStreams>,
     pub scans: Scans,
+    /// The pool that decodes large bodies of requests.
+    pub large_bodies: Scans,
 }
 
 /// Time for which a stopping node still answers other nodes.
@@ -231,7 +233,8 @@ impl Directory {
             dns: options.dns,
             event_notifier: EventNotifier::default(),
             open_streams: OpenStreams::new(options.streams_per_session),
-            scans: Scans::default(),
+            scans: Scans::new("scans"),
+            large_bodies: Scans::new("large_bodies"),
         });
         for shard in node.shards.shards().iter() {
             let node = node.clone();

@@ -31,6 +31,10 @@ impl FromStr for EmailAddress {
     fn from_str(text: &str) -> Result<Self, InvalidEmail> {
         // Keyboards of phones add a space after an address. Copied text can have invisible characters around it.
         let text = text.trim_matches(is_invisible);
+        // Normalization is expensive, and shortens no usual text by as much.
+        if text.len() > 8 * LONGEST {
+            return Err(InvalidEmail);
+        }
         let (local, domain) = text.rsplit_once('@').ok_or(InvalidEmail)?;
         let domain = idna::domain_to_ascii_strict(domain).map_err(|_| InvalidEmail)?;
         if domain.parse::<std::net::Ipv4Addr>().is_ok() {

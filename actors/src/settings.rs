@@ -11,6 +11,9 @@ use serde_json::{Map, Value};
 
 use crate::error::{Detail, RequestError};
 
+/// Maximum size of a tenant's settings as JSON. Requests search their lists, and each change copies them.
+const MAX_BYTES: usize = 262_144;
+
 /// Maximum lifetime of an access token, in seconds.
 pub const LONGEST_ACCESS_TTL: u64 = 24 * 3600;
 
@@ -259,6 +262,10 @@ impl Settings {
         }
         let mut all = serde_json::to_value(self).unwrap_or_default();
         merge(&mut all, patch);
+        if all.to_string().len() > MAX_BYTES {
+            let rule = format!("must have at most {MAX_BYTES} bytes as JSON");
+            return Err(RequestError::field("settings", rule));
+        }
         let settings: Self = serde_path_to_error::deserialize(all).map_err(not_of_type)?;
         settings.check()?;
         Ok(settings)

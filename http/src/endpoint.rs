@@ -153,7 +153,7 @@ impl Endpoint {
     {
         let answer = move |call: Call, body: Bytes| {
             async move {
-                let input = I::decode(&call, &body)?;
+                let (call, input) = crate::input::decode::<I>(call, body).await?;
                 let output = handler(call, input).await?;
                 output.respond()
             }

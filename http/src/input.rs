@@ -1,6 +1,9 @@
 //! Types that a handler can read from a request.
 
+use bytes::Bytes;
 use garde::Validate;
+use janua_actors::tenant::TenantRef;
+use janua_storage::ids::TenantNumber;
 use serde::de::DeserializeOwned;
 use utoipa::ToSchema;
 use utoipa::openapi::content::ContentBuilder;
@@ -24,6 +27,24 @@ pub const JSON: &str = "application/json";
 
 /// The media type of HTML forms (URL Standard §5).
 pub const FORM: &str = "application/x-www-form-urlencoded";
+
+/// Maximum number of invalid fields that a response lists.
+const MAX_DETAILS: usize = 100;
+
+/// Size in bytes from which a body is decoded off the runtime's threads.
+const LARGE_BODY: usize = 64 * 1024;
+
+/// Decodes the input of a request. The call is returned with it.
+pub(crate) async fn decode<I: Input>(call: Call, body: Bytes) -> Result<(Call, I), Error> {
+    let app = call.app.clone();
+    let Some(directory) = app.directory().ok().filter(|_| body.len() >= LARGE_BODY) else {
+        return I::decode(&call, &body).map(|input| (call, input));
+    };
+    let tenant = call.caller.tenant.as_ref().map_or(TenantNumber::DEFAULT, TenantRef::number);
+    let authorization = call.authorization.clone();
+    let decode = move || I::decode(&call, &body).map(|input| (call, input));
+    directory.decode_large_body(tenant, &authorization, decode).await?
+}
 
 /// Input of a handler, beside the call.
 pub trait Input: Sized + Send + 'static {
@@ -116,7 +137,7 @@ fn validation_error(report: garde::Report) -> Error {
     let detail = |(path, error): &(garde::Path, garde::Error)| {
         validation::detail(in_camel_case(&path.to_string()), error)
     };
-    Error::invalid(report.iter().map(detail).collect())
+    Error::invalid(report.iter().take(MAX_DETAILS).map(detail).collect())
 }
 
 /// Adds the schema of `T` with all schemas that it references, and returns a reference to it.

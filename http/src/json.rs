@@ -3,6 +3,7 @@
 //!
 //! - It is one JSON value, with nothing after it.
 //! - It has at most 64 levels.
+//! - It has at most 80,000 values for each MiB. In memory, a value needs up to 400 bytes.
 //! - No object has a duplicate key.
 //! - No text contains NUL.
 //!
@@ -11,6 +12,7 @@
 //! possible.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::marker::PhantomData;
@@ -24,6 +26,9 @@ use crate::error::{Code, Detail, Error};
 
 /// Maximum number of nested arrays and objects.
 const DEPTH: usize = 64;
+
+/// Maximum number of values for each MiB of a body. A group with all the members that fit has fewer.
+const MAX_VALUES: usize = 80_000;
 
 /// Decodes a body that is one JSON object.
 pub fn decode<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
@@ -107,8 +112,14 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for Fields<T> {
 fn inspect(body: &[u8]) -> Result<(), Error> {
     let text = std::str::from_utf8(body).map_err(|_| malformed("it is not UTF-8"))?;
     let mut json = serde_json::Deserializer::from_str(text);
-    let strict = Strict { depth: DEPTH };
+    let max_values = MAX_VALUES * body.len().div_ceil(1 << 20).max(1);
+    let values = Cell::new(0);
+    let strict = Strict { depth: DEPTH, values: &values, max_values };
     strict.deserialize(&mut json).and_then(|()| json.end()).map_err(|error| {
+        if values.get() > max_values {
+            let message = format!("The body must have at most {max_values} JSON values");
+            return Error::new(Code::PayloadTooLarge, message);
+        }
         let position = format!("at line {} column {}", error.line(), error.column());
         match error.classify() {
             serde_json::error::Category::Data => {
@@ -135,14 +146,19 @@ pub(crate) fn explain<E: fmt::Display>(error: serde_path_to_error::Error<E>) -> 
 }
 
 #[derive(Clone, Copy)]
-struct Strict {
+struct Strict<'a> {
     depth: usize,
+    /// The number of values so far.
+    values: &'a Cell<usize>,
+    max_values: usize,
 }
 
-impl Strict {
+impl Strict<'_> {
     fn deeper<E: serde::de::Error>(self) -> Result<Self, E> {
         let depth = self.depth.checked_sub(1);
-        depth.map(|depth| Self { depth }).ok_or_else(|| E::custom("it is nested too deeply"))
+        depth
+            .map(|depth| Self { depth, ..self })
+            .ok_or_else(|| E::custom("it is nested too deeply"))
     }
 }
 
@@ -150,15 +166,19 @@ fn without_nul<E: serde::de::Error>(text: &str) -> Result<(), E> {
     if text.contains('\0') { Err(E::custom("it contains a NUL character")) } else { Ok(()) }
 }
 
-impl<'de> DeserializeSeed<'de> for Strict {
+impl<'de> DeserializeSeed<'de> for Strict<'_> {
     type Value = ();
 
     fn deserialize<D: Deserializer<'de>>(self, json: D) -> Result<(), D::Error> {
+        self.values.set(self.values.get() + 1);
+        if self.values.get() > self.max_values {
+            return Err(serde::de::Error::custom("it has too many values"));
+        }
         json.deserialize_any(self)
     }
 }
 
-impl<'de> Visitor<'de> for Strict {
+impl<'de> Visitor<'de> for Strict<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -190,11 +190,14 @@ pub fn as_ip_range(text: &str) -> Option<String> {
     range.ok().map(|range| range.trunc().to_string())
 }
 
+/// Validates the number of entries of a list.
+pub fn entry_count(count: usize) -> Verdict {
+    if count > MOST_TEXTS { violation("must have at most 100 entries") } else { Ok(()) }
+}
+
 /// Validates each text of a list. The list has at most 100.
 pub fn each(texts: &[String], rule: impl Fn(&str) -> Verdict) -> Verdict {
-    if texts.len() > MOST_TEXTS {
-        return violation("must have at most 100 entries");
-    }
+    entry_count(texts.len())?;
     let wrong = texts.iter().find_map(|text| rule(text).err());
     wrong.map_or(Ok(()), Err)
 }

@@ -197,6 +197,8 @@ pub enum Rejection {
     CredentialExists,
     /// The account, organization or tenant has reached the maximum number of these records.
     TooMany,
+    /// The command must be atomic, and changes more records and events than one log entry may.
+    TooManyChanges,
     /// Another tenant or organization has this id or slug.
     SlugTaken,
     /// Fields are missing, malformed or out of range.

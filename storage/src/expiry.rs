@@ -24,8 +24,8 @@ pub const CAPABILITY: Capability = Capability {
     ..Capability::EMPTY
 };
 
-/// The number of changes after which one command removes no further record, so that others do not wait long.
-const MOST_CHANGES: usize = 1000;
+/// The cost at which a command removes no further record. It leaves room for a step of the last one.
+const MAX_COST: usize = 1000;
 
 /// An entry of the index. Its key contains the time and the complete key of the record.
 #[derive(Debug, Serialize, Deserialize)]
@@ -111,7 +111,7 @@ impl Command for RemoveExpired {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Vec<bool>, ApplyError> {
         let mut removed = Vec::with_capacity(self.entries.len());
         for (at, key) in self.entries {
-            if context.changes() >= MOST_CHANGES {
+            if context.cost() >= MAX_COST {
                 break;
             }
             removed.push(remove(context, at, &key)?);

@@ -171,8 +171,11 @@ impl OneTimeToken {
         mut self,
         context: &mut ApplyContext<'_, '_>,
         hash: SecretHash,
-    ) -> Result<(), StorageError> {
+    ) -> Result<(), ApplyError> {
+        if subject_index::is_revoked(context, hash)? {
+            return Err(Rejection::InvalidToken.into());
+        }
         self.used = Some(context.now);
-        context.put::<Self>(hash, &self)
+        Ok(context.put::<Self>(hash, &self)?)
     }
 }

@@ -4,6 +4,7 @@
 //! Invariant: every token and message for a person has an entry, which is written in the same
 //! batch.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
@@ -22,8 +23,10 @@ use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
 
 /// Registration of the index.
-pub const CAPABILITY: Capability =
-    Capability { records: &[RecordType::of::<SubjectEntry>()], ..Capability::EMPTY };
+pub const CAPABILITY: Capability = Capability {
+    records: &[RecordType::of::<SubjectEntry>(), RecordType::of::<PendingRemoval>()],
+    ..Capability::EMPTY
+};
 
 /// An entry of the index. Its key contains the subject, and the record's key without its tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,6 +42,50 @@ impl Record for SubjectEntry {
     fn expires(&self) -> Option<Timestamp> {
         Some(self.expires)
     }
+}
+
+/// Revoked records of a subject that did not fit into their entry. The record expires at once: each removal is one step,
+/// and the last one removes the record.
+///
+/// Invariant: a listed token cannot be used.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingRemoval {
+    subject: [u8; 17],
+    /// Keys of the records, without their tenant.
+    targets: BTreeSet<Vec<u8>>,
+    since: Timestamp,
+}
+
+impl Record for PendingRemoval {
+    const KIND: u8 = 122;
+    type Key<'a> = [u8; 17];
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.since)
+    }
+
+    fn remove(mut self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
+        while context.has_room()
+            && let Some(target) = self.targets.pop_first()
+        {
+            remove_target(context, self.subject, &target)?;
+        }
+        if self.targets.is_empty() {
+            context.delete_key(key.to_vec());
+            return Ok(());
+        }
+        Ok(context.put::<Self>(self.subject, &self)?)
+    }
+}
+
+/// True if a token was revoked, and its record is not removed yet.
+pub(crate) fn is_revoked(
+    context: &ApplyContext<'_, '_>,
+    token: SecretHash,
+) -> Result<bool, StorageError> {
+    let key = record::key::<OneTimeToken>(context.tenant, token);
+    let pending = context.list::<PendingRemoval>(())?;
+    Ok(pending.iter().any(|pending| pending.targets.contains(&key[size_of::<u32>()..])))
 }
 
 /// The person to whom a record belongs.
@@ -162,23 +209,44 @@ fn remove(
     subject: Subject<'_>,
     selects: impl Fn(&ApplyContext<'_, '_>, (u8, &[u8])) -> Result<bool, StorageError>,
 ) -> Result<(), ApplyError> {
-    let prefix = record::range::<SubjectEntry>(context.tenant, subject.to_bytes());
-    let mut entries = Vec::new();
+    let subject = subject.to_bytes();
+    let prefix = record::range::<SubjectEntry>(context.tenant, subject);
+    let mut targets = Vec::new();
     context.records().scan(&prefix, None, &mut |entry, _| {
-        entries.push(entry.to_vec());
+        targets.push(entry[prefix.len()..].to_vec());
         ControlFlow::Continue(())
     })?;
-    for entry in entries {
-        let target = &entry[prefix.len()..];
-        let key = [&record::all_of(context.tenant), target].concat();
+    let mut later = BTreeSet::new();
+    for target in targets {
+        let key = [record::all_of(context.tenant).as_slice(), &target].concat();
         let kind = target.first().copied().unwrap_or_default();
-        if let Some(value) = context.records().get(&key)? {
-            if !selects(context, (kind, &value))? {
-                continue;
-            }
-            capability::record(kind)?.remove(context, &key, &value)?;
+        match context.records().get(&key)? {
+            Some(value) if !selects(context, (kind, &value))? => {}
+            _ if context.has_room() => remove_target(context, subject, &target)?,
+            Some(_) => drop(later.insert(target)),
+            // The entry expires by itself.
+            None => {}
         }
-        context.delete_key(entry);
     }
+    if later.is_empty() {
+        return Ok(());
+    }
+    let earlier = context.get::<PendingRemoval>(subject)?;
+    later.extend(earlier.into_iter().flat_map(|earlier| earlier.targets));
+    let pending = PendingRemoval { subject, targets: later, since: context.now };
+    Ok(context.put::<PendingRemoval>(subject, &pending)?)
+}
+
+/// Removes a record and its entry.
+fn remove_target(
+    context: &mut ApplyContext<'_, '_>,
+    subject: [u8; 17],
+    target: &[u8],
+) -> Result<(), ApplyError> {
+    let key = [record::all_of(context.tenant).as_slice(), target].concat();
+    if let (Some(kind), Some(value)) = (target.first(), context.records().get(&key)?) {
+        capability::record(*kind)?.remove(context, &key, &value)?;
+    }
+    context.delete::<SubjectEntry>((subject, target));
     Ok(())
 }

@@ -69,6 +69,8 @@ enum Row {
     Streams,
     /// First synchronization by SCIM, and lookups of users
     Scim,
+    /// CPU time and memory of the worst body for each endpoint
+    WorstInput,
     /// CPU of an idle node with many tenants, against one tenant
     Tenants,
     /// POST /auth/refresh at three nodes, against an etcd of three
@@ -135,6 +137,7 @@ fn main() {
                 Row::WebhookQueue => rows::webhook_queue::measure(effort, &mut table).await,
                 Row::Streams => rows::streams::measure(effort, &mut table).await,
                 Row::Scim => rows::scim::measure(effort, &mut table).await,
+                Row::WorstInput => rows::worst_input::measure(&mut table).await,
                 Row::Tenants => rows::tenants::measure(effort, &mut table).await,
                 Row::ClusterRefresh => rows::cluster::rates::refresh(effort, &mut table).await,
                 Row::ClusterMe => rows::cluster::rates::me(effort, &mut table).await,

@@ -22,6 +22,9 @@ use crate::tenant::TenantRef;
 /// Minimum interval between two recorded uses of a key.
 const COARSE: Duration = Duration::from_secs(300);
 
+/// The number of keys whose use one command records.
+const KEYS_PER_COMMAND: usize = 1000;
+
 /// Maximum number of keys whose last use is held in memory.
 const MOST_USES: usize = 10_000;
 
@@ -141,8 +144,10 @@ impl KeyUses {
     pub async fn flush(node: &Arc<Node>) {
         let now = node.clock.now();
         for (tenant, keys) in node.key_uses.take(now) {
-            if let Err(error) = node.propose(tenant, &RecordUse { keys }).await {
-                tracing::debug!(%error, "uses of keys were not recorded");
+            for some in keys.chunks(KEYS_PER_COMMAND) {
+                if let Err(error) = node.propose(tenant, &RecordUse { keys: some.to_vec() }).await {
+                    tracing::debug!(%error, "uses of keys were not recorded");
+                }
             }
         }
     }

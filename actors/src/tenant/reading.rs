@@ -3,7 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_storage::authorization::{Authorization, Principal};
+use janua_storage::ids::TenantNumber;
+
 use super::TenantRef;
+use crate::directory::Directory;
 use crate::error::RequestError;
 use crate::fair::{Party, Pool, Threads};
 
@@ -16,16 +20,24 @@ const MAX_WAITING: usize = 256;
 /// Maximum time that a scan waits for others to end.
 const MAX_WAIT: Duration = Duration::from_secs(5);
 
-/// The pool for the scans of a node.
+/// A pool for scans.
 pub(crate) struct Scans {
     pool: Arc<Pool>,
     threads: Arc<Threads>,
 }
 
-impl Default for Scans {
-    fn default() -> Self {
-        let pool = Pool::new("scans", SLOTS, MAX_WAITING, MAX_WAIT);
-        Self { pool, threads: Threads::new("scans") }
+impl Scans {
+    /// Creates a pool with this label in metrics.
+    pub fn new(name: &'static str) -> Self {
+        Self { pool: Pool::new(name, SLOTS, MAX_WAITING, MAX_WAIT), threads: Threads::new(name) }
+    }
+
+    async fn run<T: Send + 'static>(
+        &self,
+        party: Party,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, RequestError> {
+        self.threads.run(self.pool.acquire(party).await?, |()| work()).await
     }
 }
 
@@ -36,8 +48,26 @@ impl TenantRef {
         party: Party,
         read: impl FnOnce() -> Result<T, RequestError> + Send + 'static,
     ) -> Result<T, RequestError> {
-        let Scans { pool, threads } = &self.0.node.scans;
-        threads.run(pool.acquire(party).await?, |()| read()).await?
+        self.0.node.scans.run(party, read).await?
+    }
+}
+
+impl Directory {
+    /// Decodes the large body of a request when it is the turn of its sender.
+    ///
+    /// Decision: bodies have a pool of their own. Anonymous clients can send them, and must delay no scan of the tenant.
+    pub async fn decode_large_body<T: Send + 'static>(
+        &self,
+        tenant: TenantNumber,
+        authorization: &Authorization,
+        decode: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, RequestError> {
+        let party = match (authorization.principal, authorization.organization) {
+            (Principal::User { user, .. }, _) => Party::of_user(tenant, user),
+            (Principal::Anonymous, _) => Party::of_tenant(tenant).in_background(),
+            (_, organization) => self.node().party(tenant, organization),
+        };
+        self.node().large_bodies.run(party, decode).await
     }
 }
 
@@ -47,7 +77,7 @@ mod tests {
 
     use futures::FutureExt;
     use janua_storage::capability::organizations::OrganizationId;
-    use janua_storage::ids::{TenantNumber, UserId};
+    use janua_storage::ids::UserId;
 
     use super::*;
     use crate::capability::tenants::Bootstrap;

@@ -8,6 +8,7 @@ use std::borrow::Cow;
 
 use http::StatusCode as S;
 use janua_storage::command::Rejection;
+use janua_storage::state_machine::MAX_CHANGES;
 
 use super::code::{Row, Sample, catalogue, row};
 
@@ -167,8 +168,8 @@ catalogue! {
     /// The resource does not have the version that the client expects.
     PreconditionFailed(PreconditionFailed) = row(S::PRECONDITION_FAILED, "precondition_failed",
         "The resource has changed; read it again");
-    /// The body exceeds the limit.
-    PayloadTooLarge() = row(S::PAYLOAD_TOO_LARGE, "payload_too_large",
+    /// The body, or the number of changes that it causes, exceeds the limit.
+    PayloadTooLarge(TooManyChanges) = row(S::PAYLOAD_TOO_LARGE, "payload_too_large",
         "The body is too large");
     /// The endpoint does not support the media type of the body.
     UnsupportedMediaType() = row(S::UNSUPPORTED_MEDIA_TYPE, "unsupported_media_type",
@@ -228,6 +229,10 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
     let message = match rejection {
         Rejection::MissingPermission(permission) => {
             return Some(format!("The caller needs the permission {permission}").into());
+        }
+        Rejection::TooManyChanges => {
+            let limit = format!("A request changes at most {MAX_CHANGES} records and events");
+            return Some(format!("{limit}; send the changes in several requests").into());
         }
         Rejection::TooMany => "The maximum number is reached; remove another one first",
         Rejection::RoleNotFound => "The organization has no such role; see GET /roles",

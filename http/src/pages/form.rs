@@ -24,6 +24,9 @@ use crate::input::{FORM, Input, Schemas, reference};
 
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
+/// Maximum number of fields of a form.
+const MAX_FIELDS: usize = 100;
+
 /// Fields of a posted form. All fields are texts, and a missing field is empty. The page displays
 /// their errors.
 pub struct Form<T>(pub T);
@@ -38,6 +41,10 @@ where
     fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
         let mut fields = Map::new();
         for (name, value) in url::form_urlencoded::parse(body) {
+            if fields.len() == MAX_FIELDS {
+                let message = format!("must have at most {MAX_FIELDS} fields");
+                return Err(Error::invalid(vec![Detail::new("body", message)]));
+            }
             if fields.insert(name.clone().into_owned(), Value::from(&*value)).is_some() {
                 return Err(Error::invalid(vec![Detail::new(name, "must occur only once")]));
             }

@@ -4,6 +4,7 @@
 
 mod administrators;
 mod applications;
+mod bounds;
 mod clock;
 mod cluster;
 mod cors;

@@ -121,7 +121,7 @@ sections! {
     }
     /// Session limits.
     sessions: Sessions {
-        per_user: Number<1, 10_000>,
+        per_user: Number<1, 500>,
         fresh: Span,
         streams: Number<1, 10_000>,
     }

@@ -37,6 +37,10 @@ pub struct ApplyContext<'c, 't> {
     organization: Option<OrganizationId>,
     /// Events of the command, each with its tenant.
     events: Vec<(TenantNumber, PendingEvent)>,
+    /// Reads of loops that may change little. They count for the cost of the entry.
+    pub(crate) reads: usize,
+    /// In a dry run, the cost of the earlier parts of the command.
+    pub(crate) earlier_cost: usize,
 }
 
 impl<'c, 't> ApplyContext<'c, 't> {
@@ -55,6 +59,8 @@ impl<'c, 't> ApplyContext<'c, 't> {
             address: None,
             organization,
             events: Vec::new(),
+            reads: 0,
+            earlier_cost: 0,
         }
     }
 
@@ -161,9 +167,9 @@ impl<'c, 't> ApplyContext<'c, 't> {
         expiry::add_entry(self.transaction, at, key)
     }
 
-    /// The number of changes of the command so far.
-    pub(crate) fn changes(&self) -> usize {
-        self.transaction.changes()
+    /// The number of records and events that the command has changed so far.
+    pub(super) fn changes(&self) -> usize {
+        self.transaction.changes() + self.events.len()
     }
 
     /// Writes an event together with the changes of the command.

@@ -4,11 +4,13 @@
 
 mod context;
 mod shard_time;
+mod size;
 #[cfg(test)]
 mod tests;
 
 pub use context::ApplyContext;
 pub use shard_time::ShardTime;
+pub use size::MAX_CHANGES;
 
 use crate::authorization::Authorization;
 use crate::capability::{self, audit};
@@ -66,7 +68,9 @@ fn run(
     if !command_type.allows_restricted_session {
         authorization.require_within_restriction(context)?;
     }
-    command_type.apply(context, &command.content)
+    let reply = command_type.apply(context, &command.content)?;
+    context.require_entry_size()?;
+    Ok(reply)
 }
 
 /// The time at which a proposal is applied.

@@ -17,6 +17,7 @@ pub mod streams;
 pub mod tenants;
 pub mod webhook_queue;
 pub mod webhooks;
+pub mod worst_input;
 
 mod clients;
 

@@ -1,5 +1,6 @@
 //! References between the operations of a bulk request.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 
 use serde_json::Value;
@@ -11,9 +12,11 @@ use super::write::{Action, Operation};
 /// come first: only groups have members that must exist.
 pub fn order(operations: &[Operation]) -> Vec<usize> {
     let mut order: Vec<_> = (0..operations.len()).collect();
+    let named = operations.iter().enumerate();
+    let positions: HashMap<_, _> =
+        named.filter_map(|(position, one)| Some((one.bulk_id.as_deref()?, position))).collect();
     let refers_ahead = operations.iter().enumerate().any(|(position, operation)| {
-        let later = operations[position + 1..].iter().filter_map(|one| one.bulk_id.as_ref());
-        later.into_iter().any(|bulk_id| refers_to(operation, &format!("bulkId:{bulk_id}")))
+        refers_to(operation, &|bulk_id| positions.get(bulk_id).is_some_and(|at| *at > position))
     });
     if refers_ahead {
         order.sort_by_key(|position| {
@@ -24,9 +27,11 @@ pub fn order(operations: &[Operation]) -> Vec<usize> {
     order
 }
 
-fn refers_to(operation: &Operation, reference: &str) -> bool {
-    let in_value = |value: &Value| contains(value, reference);
-    operation.id.as_deref() == Some(reference)
+/// True if an operation refers to a `bulkId` that `selects` accepts.
+fn refers_to(operation: &Operation, selects: &dyn Fn(&str) -> bool) -> bool {
+    let is_reference = |text: &str| text.strip_prefix("bulkId:").is_some_and(selects);
+    let in_value = |value: &Value| contains(value, &is_reference);
+    operation.id.as_deref().is_some_and(is_reference)
         || match &operation.action {
             Action::Put(attributes) => attributes.values().any(in_value),
             Action::Patch(operations) => {
@@ -36,21 +41,24 @@ fn refers_to(operation: &Operation, reference: &str) -> bool {
         }
 }
 
-fn contains(value: &Value, reference: &str) -> bool {
+fn contains(value: &Value, selects: &dyn Fn(&str) -> bool) -> bool {
     match value {
-        Value::String(text) => text == reference,
-        Value::Array(items) => items.iter().any(|item| contains(item, reference)),
-        Value::Object(members) => members.values().any(|item| contains(item, reference)),
+        Value::String(text) => selects(text),
+        Value::Array(items) => items.iter().any(|item| contains(item, selects)),
+        Value::Object(members) => members.values().any(|item| contains(item, selects)),
         _ => false,
     }
 }
 
 /// Replaces references to operations of the same bulk request by ids (RFC 7644 §3.7.2).
-pub fn resolve(operation: &Operation, references: &HashMap<String, String>) -> Operation {
-    let mut operation = operation.clone();
-    if references.is_empty() {
-        return operation;
+pub fn resolve<'a>(
+    operation: &'a Operation,
+    references: &HashMap<String, String>,
+) -> Cow<'a, Operation> {
+    if references.is_empty() || !refers_to(operation, &|_| true) {
+        return Cow::Borrowed(operation);
     }
+    let mut operation = operation.clone();
     if let Some(id) = operation.id.as_deref().and_then(|id| references.get(id)) {
         operation.id = Some(id.clone());
     }
@@ -65,7 +73,7 @@ pub fn resolve(operation: &Operation, references: &HashMap<String, String>) -> O
         }
         Action::Delete => {}
     }
-    operation
+    Cow::Owned(operation)
 }
 
 fn replace(value: &mut Value, references: &HashMap<String, String>) {

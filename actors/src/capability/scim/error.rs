@@ -14,10 +14,19 @@ pub const INVALID_PATH: &str = "invalidPath";
 pub const NO_TARGET: &str = "noTarget";
 /// A value is missing or does not fit its attribute.
 pub const INVALID_VALUE: &str = "invalidValue";
+/// The request exceeds a bound of its work.
+pub const TOO_MANY: &str = "tooMany";
 /// Another resource has the value.
 pub const UNIQUENESS: &str = "uniqueness";
 /// The attribute cannot be changed or removed.
 pub const MUTABILITY: &str = "mutability";
+
+/// True if an error concerns the size of a whole request, and not one of its operations.
+pub fn is_bound(error: &RequestError) -> bool {
+    let RequestError::Rejected(rejection, details) = error else { return false };
+    *rejection == Rejection::TooManyChanges
+        || details.iter().any(|detail| detail.problem == Problem::Scim(TOO_MANY))
+}
 
 /// Creates an error with its SCIM type.
 pub fn scim_error(

@@ -6,16 +6,66 @@ use janua_storage::timestamp::Timestamp;
 use scim_v2::filter::{AttrExp, AttrPath, CompValue, CompareOp, Filter, ValFilter};
 use serde_json::Value;
 
-use super::error::{INVALID_FILTER, scim_error};
+use super::error::{INVALID_FILTER, TOO_MANY, scim_error};
 use super::path::{self, Attributes, Location};
 use super::schema::{self, Attribute, DataType, ResourceType};
 use crate::error::RequestError;
+
+/// Maximum length of a filter or a path, in bytes.
+const MAX_LENGTH: usize = 65_536;
+
+/// The number of bytes for which a term counts once more.
+const BYTES_PER_TERM: usize = 128;
+
+/// Rejects a filter or a path that is too long to be parsed.
+pub fn require_length(field: &str, text: &str) -> Result<(), RequestError> {
+    if text.len() > MAX_LENGTH {
+        return Err(scim_error(TOO_MANY, field, format!("must have at most {MAX_LENGTH} bytes")));
+    }
+    Ok(())
+}
+
+/// The number of terms of a filter. A long term counts as several.
+pub fn terms(filter: &Filter) -> usize {
+    match filter {
+        Filter::Attr(expression) => terms_of(expression),
+        Filter::ValuePath(selection) => {
+            length(&selection.attr) / BYTES_PER_TERM + terms_in_brackets(&selection.filter)
+        }
+        Filter::Not(inner) => terms(inner) + usize::from(matches!(**inner, Filter::Not(_))),
+        Filter::And(all) | Filter::Or(all) => all.iter().map(terms).sum(),
+    }
+}
+
+/// The number of terms of a filter in brackets.
+pub fn terms_in_brackets(filter: &ValFilter) -> usize {
+    match filter {
+        ValFilter::Attr(expression) => terms_of(expression),
+        ValFilter::Not(inner) => {
+            terms_in_brackets(inner) + usize::from(matches!(**inner, ValFilter::Not(_)))
+        }
+        ValFilter::And(all) | ValFilter::Or(all) => all.iter().map(terms_in_brackets).sum(),
+    }
+}
+
+fn terms_of(expression: &AttrExp) -> usize {
+    let bytes = match expression {
+        AttrExp::Comparison(path, _, CompValue::Str(text)) => length(path) + text.len(),
+        AttrExp::Comparison(path, ..) | AttrExp::Present(path) => length(path),
+    };
+    1 + bytes / BYTES_PER_TERM
+}
+
+fn length(path: &AttrPath) -> usize {
+    path.name.len() + path.uri.iter().chain(&path.sub_attr).map(String::len).sum::<usize>()
+}
 
 /// Parses a filter.
 ///
 /// Microsoft Entra ID sends `emails[type eq "work"].value eq "…"`, which the grammar does not allow. It means
 /// `emails[type eq "work" and value eq "…"]`.
 pub fn parse(text: &str) -> Result<Filter, RequestError> {
+    require_length("filter", text)?;
     let parsed = text.parse::<Filter>().or_else(|error| match move_into_brackets(text) {
         Some(moved) => moved.parse().map_err(|_| error),
         None => Err(error),

@@ -7,20 +7,35 @@ use std::ops::ControlFlow;
 use janua_storage::capability::organizations::Member;
 use janua_storage::capability::scim::{IndexedAttribute, ScimGroup, Scope};
 use janua_storage::capability::users::{EmailOwner, User};
-use janua_storage::timestamp::Timestamp;
+use janua_storage::ids::UserId;
 use scim_v2::filter::{AttrExp, AttrPath, CompValue, CompareOp, Filter, ValFilter};
 use serde_json::Value;
 
-use super::path::{self, Attributes, Location};
+use super::budget::{self, Size};
+use super::members::{collect_ids, is_members};
+use super::path::{Attributes, Location};
 use super::projection::Projection;
-use super::resource::{Reader, ResourceId};
-use super::schema::{DataType, ResourceType};
+use super::resource::{MANY_ADDRESSES, Members, Reader, ResourceId};
+use super::schema::ResourceType;
+use super::sort::SortKey;
 use super::{ScimService, filter};
 use crate::email::EmailAddress;
 use crate::error::RequestError;
 
 /// The most resources on one page, and their number if the client does not limit it.
 pub const MOST_RESULTS: usize = 1000;
+
+/// The number of values after which a page of large resources ends early.
+const MAX_PAGE_VALUES: usize = 2_000_000;
+
+/// The number of values up to which a resource counts once for the bound of a filter.
+const USUAL_RESOURCE: usize = 500;
+
+/// The number of values of an attribute up to which a term counts once.
+const USUAL_ATTRIBUTE: usize = 32;
+
+/// The cost of reading the id of a resource, in values.
+const ID_WEIGHT: usize = 20;
 
 /// A list of resources to be read.
 #[derive(Debug, Clone)]
@@ -46,8 +61,8 @@ pub struct ListQuery {
 pub struct ListPage {
     /// The number of resources that match.
     pub total: usize,
-    /// The resources on the page.
-    pub resources: Vec<Attributes>,
+    /// The resources on the page, each as JSON text. It needs much less memory than their values.
+    pub resources: Vec<String>,
 }
 
 impl ScimService {
@@ -58,19 +73,11 @@ impl ScimService {
                 filter::check(filter, *resource_type)?;
             }
         }
-        let tenant = self.tenant.0.clone();
-        let records = tenant.shard.read().await?;
-        let (scope, base_url) = (self.scope, self.base_url.clone());
-        let reads_members = query.resource_types.contains(&ResourceType::Group)
-            && (query.projection.has_members() || query.filter.as_ref().is_some_and(names_members));
-        let is_short = !reads_members
-            && query.sort_by.is_none()
-            && query.filter.as_ref().is_some_and(|filter| is_indexed(filter, &query));
-        let read = move || {
-            let reader = Reader { view: tenant.view(&records), scope, base_url: &base_url };
-            List { reader, query: &query }.page()
-        };
-        if is_short { read() } else { self.tenant.scan(self.party(), read).await }
+        let service = self.clone();
+        self.run(move |records, budget| {
+            List { reader: service.reader(records, budget), query: &query }.page()
+        })
+        .await
     }
 }
 
@@ -97,10 +104,17 @@ impl List<'_> {
             ids = self.select(ids)?;
         }
         let page = ids.iter().skip(self.query.start_index - 1).take(self.query.count);
-        let mut resources = Vec::new();
+        let members = if projection.has_members() { Members::All } else { Members::None };
+        let passes = 1 + (projection.attributes.len() + projection.excluded.len()) / 8;
+        let (mut resources, mut values) = (Vec::new(), 0);
         for id in page {
-            if let Some(resource) = self.reader.resource(*id, projection.has_members())? {
-                resources.push(projection.apply(id.resource_type(), resource));
+            if values >= MAX_PAGE_VALUES {
+                break;
+            }
+            if let Some(resource) = self.reader.resource(*id, &members, true)? {
+                values += passes * budget::weight(&resource);
+                let shown = projection.apply(id.resource_type(), resource);
+                resources.push(Value::Object(shown).to_string());
             }
         }
         Ok(ListPage { total: ids.len(), resources })
@@ -108,34 +122,39 @@ impl List<'_> {
 
     /// The ids of all resources of a type, in the order of their creation.
     fn all(&self, resource_type: ResourceType) -> Result<Vec<ResourceId>, RequestError> {
-        let Reader { view, scope, .. } = self.reader;
-        let mut ids = Vec::new();
+        let Reader { view, scope, budget, .. } = self.reader;
+        let (mut ids, mut result) = (Vec::new(), Ok(()));
+        let mut add = |id| {
+            ids.push(id);
+            result = budget.count(ID_WEIGHT);
+            if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        };
         match (resource_type, scope) {
-            (ResourceType::Group, _) => view.scan(scope, None, |group: ScimGroup| {
-                ids.push(ResourceId::Group(group.id));
-                ControlFlow::Continue(())
-            })?,
-            (ResourceType::User, Scope::Tenant) => view.scan((), None, |user: User| {
-                ids.push(ResourceId::User(user.profile.id));
-                ControlFlow::Continue(())
-            })?,
+            (ResourceType::Group, _) => {
+                view.scan(scope, None, |group: ScimGroup| add(ResourceId::Group(group.id)))?;
+            }
+            (ResourceType::User, Scope::Tenant) => {
+                view.scan((), None, |user: User| add(ResourceId::User(user.profile.id)))?;
+            }
             (ResourceType::User, Scope::Organization(id)) => {
-                view.scan(id, None, |member: Member| {
-                    ids.push(ResourceId::User(member.user));
-                    ControlFlow::Continue(())
-                })?;
+                view.scan(id, None, |member: Member| add(ResourceId::User(member.user)))?;
             }
         }
-        Ok(ids)
+        result.map(|()| ids)
     }
 
     /// The resources that match the filter, in the requested order.
     fn select(&self, ids: Vec<ResourceId>) -> Result<Vec<ResourceId>, RequestError> {
         let ListQuery { filter, sort_by, is_descending, .. } = self.query;
-        let with_members = filter.as_ref().is_some_and(names_members);
+        let terms = filter.as_ref().map_or(0, filter::terms);
+        self.reader.budget.spend_on_filter(terms.saturating_mul(ids.len()))?;
+        let members = filter.as_ref().map_or(Members::None, compared_members);
+        let with_groups =
+            sort_by.as_ref().is_some_and(is_groups) || filter.as_ref().is_some_and(names_groups);
         let mut selected = Vec::new();
         for id in ids {
-            let Some(resource) = self.reader.resource(id, with_members)? else { continue };
+            let Some(resource) = self.reader.resource(id, &members, with_groups)? else { continue };
+            self.reader.budget.spend_on_filter(further_comparisons(&resource, terms))?;
             let resource_type = id.resource_type();
             let is_match = filter
                 .as_ref()
@@ -207,7 +226,12 @@ impl List<'_> {
             IndexedAttribute::UserExternalId | IndexedAttribute::GroupExternalId
         );
         let text = if is_exact { value.to_owned() } else { value.to_lowercase() };
-        let ids = view.scim_ids_with(scope, attribute, &text)?;
+        let mut ids = view.scim_ids_with(scope, attribute, &text)?;
+        if attribute == IndexedAttribute::EmailValue {
+            ids.extend(view.scim_ids_with(scope, attribute, MANY_ADDRESSES)?);
+        }
+        self.reader.budget.spend_on_filter(ids.len().saturating_sub(1))?;
+        self.reader.budget.count(ID_WEIGHT)?;
         let mut found: BTreeSet<_> =
             ids.into_iter().map(|id| ResourceId::from_bytes(resource_type, id)).collect();
         // A user whom the directory has not changed has the address of the account.
@@ -277,58 +301,49 @@ fn lookup_by(resource_type: ResourceType, path: &AttrPath) -> Option<Lookup> {
     })
 }
 
-/// True if the index finds all candidates for a filter.
-fn is_indexed(filter: &Filter, query: &ListQuery) -> bool {
-    query.resource_types.iter().all(|resource_type| match filter {
-        Filter::And(all) => all.iter().any(|one| is_indexed(one, query)),
-        Filter::Or(any) => any.iter().all(|one| is_indexed(one, query)),
-        _ => lookup(*resource_type, filter).is_some(),
-    })
+/// The comparisons for which a large resource counts, beyond one for each term.
+fn further_comparisons(resource: &Attributes, terms: usize) -> usize {
+    let weights: Vec<_> = resource.values().map(|value| Size::of(value).weight()).collect();
+    let widest = weights.iter().copied().fold(weights.len(), usize::max);
+    let excess = weights.iter().sum::<usize>().saturating_sub(USUAL_RESOURCE);
+    terms * (widest / USUAL_ATTRIBUTE) + excess / 8
 }
 
-fn names_members(filter: &Filter) -> bool {
-    let is_members = |path: &AttrPath| path.name.eq_ignore_ascii_case("members");
+/// The members on which a filter depends. Most filters name them, so that the size of a group does not matter.
+fn compared_members(filter: &Filter) -> Members {
+    let mut ids = Vec::new();
+    if collect_members(filter, &mut ids) { Members::Among(ids) } else { Members::All }
+}
+
+/// Collects the members that a filter names. Returns false if it depends on others.
+fn collect_members(filter: &Filter, ids: &mut Vec<UserId>) -> bool {
     match filter {
-        Filter::Attr(AttrExp::Present(path) | AttrExp::Comparison(path, ..)) => is_members(path),
-        Filter::ValuePath(selection) => is_members(&selection.attr),
-        Filter::Not(inner) => names_members(inner),
-        Filter::And(all) | Filter::Or(all) => all.iter().any(names_members),
+        Filter::Attr(AttrExp::Comparison(path, CompareOp::Eq, CompValue::Str(id)))
+            if is_members(&path.name) =>
+        {
+            ids.extend(id.parse::<UserId>());
+            path.sub_attr.as_ref().is_none_or(|part| part.eq_ignore_ascii_case("value"))
+        }
+        Filter::Attr(AttrExp::Present(path) | AttrExp::Comparison(path, ..)) => {
+            !is_members(&path.name)
+        }
+        Filter::ValuePath(selection) => {
+            !is_members(&selection.attr.name) || collect_ids(&selection.filter, ids)
+        }
+        Filter::Not(inner) => collect_members(inner, ids),
+        Filter::And(all) | Filter::Or(all) => all.iter().all(|one| collect_members(one, ids)),
     }
 }
 
-/// The value that determines the position of a resource.
-#[derive(Debug, Clone, PartialEq, PartialOrd)]
-enum SortKey {
-    Boolean(bool),
-    Number(f64),
-    Time(Timestamp),
-    Text(String),
+fn is_groups(path: &AttrPath) -> bool {
+    path.name.eq_ignore_ascii_case("groups")
 }
 
-impl SortKey {
-    /// For a list of values, the primary one counts, else the first.
-    fn of(resource_type: ResourceType, resource: &Attributes, path: &AttrPath) -> Option<Self> {
-        let location = Location::new(resource_type, resource, path);
-        let value = match location.value(resource)? {
-            Value::Array(items) => {
-                items.iter().find(|item| super::normalize::is_primary(item)).or(items.first())?
-            }
-            single => single,
-        };
-        let definition = location.target(resource_type);
-        match path::part_of(value, location.sub_attribute.as_deref())? {
-            Value::Bool(value) => Some(Self::Boolean(*value)),
-            Value::Number(number) => number.as_f64().map(Self::Number),
-            Value::String(text) => {
-                let is_time = definition.is_some_and(|known| known.data_type == DataType::DateTime);
-                let is_case_exact = definition.is_some_and(|known| known.is_case_exact);
-                Some(match text.parse().ok().filter(|_| is_time) {
-                    Some(time) => Self::Time(time),
-                    None if is_case_exact => Self::Text(text.clone()),
-                    None => Self::Text(text.to_lowercase()),
-                })
-            }
-            _ => None,
-        }
+fn names_groups(filter: &Filter) -> bool {
+    match filter {
+        Filter::Attr(AttrExp::Present(path) | AttrExp::Comparison(path, ..)) => is_groups(path),
+        Filter::ValuePath(selection) => is_groups(&selection.attr),
+        Filter::Not(inner) => names_groups(inner),
+        Filter::And(all) | Filter::Or(all) => all.iter().any(names_groups),
     }
 }

@@ -1,85 +1,188 @@
-//! Changes of single members of a group. Most requests name the members that they add and remove. All others are then
-//! not read, so that the cost does not depend on the size of the group.
+//! Changes of the members of a group. They are computed apart from the other attributes. Most requests name the members that
+//! they add and remove. All others are then not read, so that the cost does not depend on the size of the group.
 
 use std::collections::BTreeMap;
 
-use janua_storage::capability::scim::{Change, GroupData, GroupMember, ScimGroup};
+use janua_storage::capability::scim::{GroupId, GroupMember};
 use janua_storage::ids::UserId;
 use scim_v2::filter::{AttrExp, CompValue, CompareOp, PatchPath, ValFilter};
+use serde_json::Value;
 
+use super::budget::Budget;
 use super::normalize;
-use super::patch::{Operator, PatchOperation};
-use super::resource::{Reader, parse_members};
+use super::patch::{self, Operator, PatchOperation};
+use super::path::Attributes;
+use super::resource::Reader;
 use super::schema::ResourceType;
 use crate::error::RequestError;
 
-/// Members that a request names: with their data if it adds them, without if it removes them.
-type NamedMembers = BTreeMap<UserId, Option<GroupMember>>;
+/// The cost of a member that a request names, in values.
+const MEMBER_WEIGHT: usize = 20;
 
-/// The members that operations add and remove. `None` if an operation changes anything else.
-pub fn named(operations: &[PatchOperation]) -> Option<NamedMembers> {
-    let mut members = NamedMembers::new();
-    for operation in operations {
-        let (path, adds) = (operation.path.as_deref()?, operation.operator == Operator::Add);
-        if operation.operator == Operator::Replace {
-            return None;
-        }
-        if path.eq_ignore_ascii_case("members") {
-            let definition = ResourceType::Group.attribute("members");
-            let items =
-                normalize::value(definition, "members", operation.value.clone()?).ok()??;
-            let named = parse_members(items.as_array()?);
-            members.extend(named.map(|member| (member.user, adds.then_some(member))));
-        } else if !adds {
-            members.extend(selected(path)?.parse().ok().map(|user| (user, None)));
-        } else {
-            return None;
-        }
-    }
-    Some(members)
+/// The members that a request wants.
+#[derive(Debug, Default)]
+pub struct WantedMembers {
+    /// True if the members that the request does not name leave the group.
+    pub is_complete: bool,
+    /// Members that the request names: with their data if it adds them, without if it removes them.
+    pub named: BTreeMap<UserId, Option<GroupMember>>,
 }
 
-/// The id in the path `members[value eq "…"]`.
-fn selected(path: &str) -> Option<String> {
-    let Ok(PatchPath::Value(selection)) = path.parse::<PatchPath>() else { return None };
-    let attribute = &selection.attr;
-    let is_members = attribute.uri.is_none()
-        && attribute.name.eq_ignore_ascii_case("members")
-        && selection.sub_attr.is_none();
-    match selection.filter {
-        ValFilter::Attr(AttrExp::Comparison(part, CompareOp::Eq, CompValue::Str(value)))
-            if is_members && part.name.eq_ignore_ascii_case("value") =>
-        {
-            Some(value)
-        }
-        _ => None,
-    }
+/// True for the name of the attribute `members`.
+pub fn is_members(name: &str) -> bool {
+    name.eq_ignore_ascii_case("members")
 }
 
-/// Computes the change of a group whose members are added and removed by name.
-pub fn change(
-    reader: Reader<'_>,
-    group: &ScimGroup,
-    members: NamedMembers,
-) -> Result<Change, RequestError> {
-    let (mut added, mut removed) = (Vec::new(), Vec::new());
-    for (user, member) in members {
-        let before = reader.view.get::<GroupMember>((reader.scope, (group.id, user)))?;
-        match (member, before) {
-            (Some(member), None) => added.push(member),
-            (Some(member), Some(before)) => {
-                if member.display.is_some() && member != before {
-                    added.push(member);
+/// True if an operation at this path may change members.
+fn may_change_members(path: &str) -> bool {
+    path.to_ascii_lowercase().contains("members")
+        || path.eq_ignore_ascii_case(ResourceType::Group.schema().id)
+}
+
+impl WantedMembers {
+    /// The members of a whole resource.
+    pub fn of_resource(resource: &Attributes, budget: &Budget) -> Result<Self, RequestError> {
+        let mut wanted = Self { is_complete: true, ..Self::default() };
+        for (_, value) in resource.iter().filter(|(name, _)| is_members(name)) {
+            wanted.apply(Operator::Add, Some(value), budget)?;
+        }
+        Ok(wanted)
+    }
+
+    /// Separates the changes of members from the other operations. `None` if an operation has to read all members.
+    pub fn split(
+        operations: &[PatchOperation],
+        budget: &Budget,
+    ) -> Result<Option<(Self, Vec<PatchOperation>)>, RequestError> {
+        let (mut wanted, mut others) = (Self::default(), Vec::new());
+        for operation in operations {
+            let operator = operation.operator;
+            match (operation.path.as_deref(), &operation.value) {
+                (Some(path), value) if is_members(path) => {
+                    wanted.apply(operator, value.as_ref(), budget)?;
                 }
+                (Some(path), _) if may_change_members(path) => {
+                    let ids = selected_ids(path, budget)?;
+                    let Some(ids) = ids.filter(|_| operator == Operator::Remove) else {
+                        return Ok(None);
+                    };
+                    wanted.named.extend(ids.into_iter().map(|user| (user, None)));
+                }
+                (None, Some(Value::Object(attributes))) if operator != Operator::Remove => {
+                    let mut rest = Attributes::new();
+                    for (name, value) in attributes {
+                        if is_members(name) {
+                            wanted.apply(operator, Some(value), budget)?;
+                        } else if may_change_members(name) {
+                            return Ok(None);
+                        } else {
+                            rest.insert(name.clone(), value.clone());
+                        }
+                    }
+                    if !rest.is_empty() {
+                        others.push(PatchOperation {
+                            operator,
+                            path: None,
+                            value: Some(rest.into()),
+                        });
+                    }
+                }
+                _ => others.push(operation.clone()),
             }
-            (None, Some(_)) => removed.push(user),
-            (None, None) => {}
         }
+        Ok(Some((wanted, others)))
     }
-    let data = GroupData {
-        name: group.name.clone(),
-        attributes: group.attributes.clone(),
-        indexed: group.indexed.clone(),
-    };
-    Ok(Change::SaveGroup { id: group.id, expected: Some(group.version), data, added, removed })
+
+    /// Applies an operation at the path `members`. Members that are no users are ignored.
+    fn apply(
+        &mut self,
+        operator: Operator,
+        value: Option<&Value>,
+        budget: &Budget,
+    ) -> Result<(), RequestError> {
+        let value = value.filter(|value| !value.is_null());
+        if operator == Operator::Replace || (operator == Operator::Remove && value.is_none()) {
+            *self = Self { is_complete: true, ..Self::default() };
+        }
+        let items = match value {
+            Some(Value::Array(items)) => items.as_slice(),
+            Some(single) => std::slice::from_ref(single),
+            None => &[],
+        };
+        let definition = ResourceType::Group.attribute("members");
+        for item in items {
+            budget.count(MEMBER_WEIGHT)?;
+            let item = normalize::item(definition, item.clone())?.unwrap_or_default();
+            if let Some(user) = item["value"].as_str().and_then(|id| id.parse().ok()) {
+                let member =
+                    GroupMember { user, display: item["display"].as_str().map(str::to_owned) };
+                self.named.insert(user, (operator != Operator::Remove).then_some(member));
+            }
+        }
+        Ok(())
+    }
+
+    /// Compares them with the present members. Returns those who are added, and those who are removed.
+    pub fn difference(
+        mut self,
+        reader: Reader<'_>,
+        group: GroupId,
+    ) -> Result<(Vec<GroupMember>, Vec<UserId>), RequestError> {
+        let (mut added, mut removed) = (Vec::new(), Vec::new());
+        if self.is_complete {
+            reader.visit_members(group, |present| {
+                match self.named.remove(&present.user).flatten() {
+                    Some(wanted) if wanted == present => {}
+                    Some(wanted) => added.push(wanted),
+                    None => removed.push(present.user),
+                }
+                Ok(())
+            })?;
+            added.extend(self.named.into_values().flatten());
+            return Ok((added, removed));
+        }
+        for (user, wanted) in self.named {
+            reader.budget.count(MEMBER_WEIGHT)?;
+            match (wanted, reader.view.get::<GroupMember>((reader.scope, (group, user)))?) {
+                (Some(wanted), None) => added.push(wanted),
+                (Some(wanted), Some(present)) => {
+                    if wanted.display.is_some() && wanted != present {
+                        added.push(wanted);
+                    }
+                }
+                (None, Some(_)) => removed.push(user),
+                (None, None) => {}
+            }
+        }
+        Ok((added, removed))
+    }
+}
+
+/// The users in a path such as `members[value eq "…"]`. `None` for a path that selects members in another way.
+fn selected_ids(path: &str, budget: &Budget) -> Result<Option<Vec<UserId>>, RequestError> {
+    // Directories send thousands of these paths in one request, and the parser costs much more.
+    let plain = path.strip_prefix("members[value eq \"").and_then(|rest| rest.strip_suffix("\"]"));
+    if let Some(id) = plain.filter(|id| !id.contains(['"', '\\'])) {
+        return Ok(Some(id.parse().into_iter().collect()));
+    }
+    let PatchPath::Value(selection) = patch::parse_path(path, budget)? else { return Ok(None) };
+    let is_whole = selection.attr.uri.is_none()
+        && is_members(&selection.attr.name)
+        && selection.sub_attr.is_none();
+    let mut ids = Vec::new();
+    Ok((is_whole && collect_ids(&selection.filter, &mut ids)).then_some(ids))
+}
+
+/// Collects the users that a filter in brackets names. Returns false if it may select others.
+pub fn collect_ids(filter: &ValFilter, ids: &mut Vec<UserId>) -> bool {
+    match filter {
+        ValFilter::Attr(AttrExp::Comparison(part, CompareOp::Eq, CompValue::Str(id)))
+            if part.name.eq_ignore_ascii_case("value") =>
+        {
+            ids.extend(id.parse::<UserId>());
+            true
+        }
+        ValFilter::Or(any) => any.iter().all(|one| collect_ids(one, ids)),
+        _ => false,
+    }
 }

@@ -1,6 +1,8 @@
 //! SCIM 2.0: provisioning of users and groups by the directory of a customer.
 
+mod budget;
 mod bulk;
+mod change;
 pub mod error;
 pub mod filter;
 pub mod list;
@@ -12,6 +14,7 @@ pub mod path;
 pub mod projection;
 pub mod resource;
 pub mod schema;
+mod sort;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -21,19 +24,35 @@ pub mod write;
 use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::capability::scim::Scope;
 use janua_storage::command::Rejection;
+use janua_storage::records::Records;
+use janua_storage::view::View;
+use serde_json::Value;
 
-use self::path::Attributes;
-use self::resource::{Reader, ResourceId};
+use self::budget::Budget;
+use self::projection::Projection;
+use self::resource::{Members, Reader, ResourceId};
 pub use self::tokens::{GRACE, ScimCaller};
 use crate::error::RequestError;
 use crate::fair::Party;
 use crate::tenant::TenantRef;
 
 /// Users and groups as resources, for one directory.
+#[derive(Clone)]
 pub struct ScimService {
     tenant: TenantRef,
     scope: Scope,
     base_url: String,
+}
+
+/// A resource for a response.
+#[derive(Debug)]
+pub struct ShownResource {
+    /// The wanted attributes, as JSON.
+    pub text: String,
+    /// The version, which is also the `ETag`.
+    pub version: String,
+    /// URL of the resource.
+    pub location: String,
 }
 
 impl TenantRef {
@@ -57,27 +76,43 @@ impl ScimService {
         format!("{}{}/{id}", self.base_url, id.resource_type().endpoint())
     }
 
-    /// Reads a resource. Members of groups are read if they are wanted.
-    pub async fn get(
+    /// Reads a resource with the attributes that a client wants.
+    pub async fn show(
         &self,
         id: ResourceId,
-        with_members: bool,
-    ) -> Result<Attributes, RequestError> {
-        let is_long = with_members && self.has_many_members(id).await?;
-        let (tenant, scope, base_url) = (self.tenant.0.clone(), self.scope, self.base_url.clone());
-        let records = tenant.shard.read().await?;
-        let read = move || {
-            let reader = Reader { view: tenant.view(&records), scope, base_url: &base_url };
-            reader.resource(id, with_members)?.ok_or_else(|| Rejection::NotFound.into())
-        };
-        if is_long { self.tenant.scan(self.party(), read).await } else { read() }
+        projection: Projection,
+    ) -> Result<ShownResource, RequestError> {
+        let members = if projection.has_members() { Members::All } else { Members::None };
+        let service = self.clone();
+        self.run(move |records, budget| {
+            let resource = service.reader(records, budget).resource(id, &members, true)?;
+            let resource = resource.ok_or(Rejection::NotFound)?;
+            let version = resource::version_of(&resource).to_owned();
+            let text = Value::Object(projection.apply(id.resource_type(), resource)).to_string();
+            Ok(ShownResource { text, version, location: service.location(id) })
+        })
+        .await
     }
 
-    /// True for a group that is expensive to read.
-    async fn has_many_members(&self, id: ResourceId) -> Result<bool, RequestError> {
-        let ResourceId::Group(group) = id else { return Ok(false) };
-        let records = self.tenant.0.shard.read().await?;
-        let view = self.tenant.0.view(&records);
-        Reader { view, scope: self.scope, base_url: &self.base_url }.has_many_members(group)
+    /// Reads the versions of resources; `None` for one that does not exist.
+    pub async fn versions(
+        &self,
+        ids: Vec<ResourceId>,
+    ) -> Result<Vec<Option<String>>, RequestError> {
+        let service = self.clone();
+        self.run(move |records, budget| {
+            let reader = service.reader(records, budget);
+            let version = |id: &ResourceId| -> Result<_, RequestError> {
+                let resource = reader.resource(*id, &Members::None, false)?;
+                Ok(resource.map(|resource| resource::version_of(&resource).to_owned()))
+            };
+            ids.iter().map(version).collect()
+        })
+        .await
+    }
+
+    fn reader<'a>(&'a self, records: &'a dyn Records, budget: &'a Budget) -> Reader<'a> {
+        let view = View::new(records, self.tenant.number());
+        Reader { view, scope: self.scope, base_url: &self.base_url, budget }
     }
 }

@@ -23,7 +23,12 @@ pub async fn hash(
         Some(id) => {
             let user = id.parse().map_err(|_| Rejection::NotFound)?;
             // The rules for passwords must not reveal anything about users of other organizations.
-            service.get(ResourceId::User(user), false).await?;
+            service
+                .versions(vec![ResourceId::User(user)])
+                .await?
+                .pop()
+                .flatten()
+                .ok_or(Rejection::NotFound)?;
             let profile = tenant.user(user).await?.profile;
             (profile.email, [profile.first_name, profile.last_name])
         }
@@ -77,8 +82,7 @@ fn is_password(path: &str) -> bool {
 }
 
 fn take_from(attributes: &mut Attributes) -> Option<String> {
-    let name = path::key(attributes, "password")?.to_owned();
-    attributes.remove(&name).and_then(text)
+    path::take(attributes, "password").and_then(text)
 }
 
 fn text(value: Value) -> Option<String> {

@@ -8,7 +8,8 @@
 use scim_v2::filter::{PatchPath, PatchValuePath};
 use serde_json::{Map, Value};
 
-use super::error::{INVALID_PATH, INVALID_SYNTAX, MUTABILITY, NO_TARGET, scim_error};
+use super::budget::{Budget, MAX_RESOURCE_BYTES, Size, too_large};
+use super::error::{INVALID_PATH, INVALID_SYNTAX, MUTABILITY, NO_TARGET, TOO_MANY, scim_error};
 use super::filter;
 use super::normalize::{self, invalid, is_primary};
 use super::path::{self, Attributes, Location};
@@ -18,6 +19,12 @@ use super::values::{
 };
 use crate::email::EmailAddress;
 use crate::error::RequestError;
+
+/// Maximum number of operations on one resource. Those that name members of a group do not count.
+const MAX_OPERATIONS: usize = 1000;
+
+/// The cost of parsing a path, in values.
+const PATH_WEIGHT: usize = 100;
 
 /// Kind of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,25 +49,28 @@ pub struct PatchOperation {
 }
 
 /// Reads the operations of a request.
-pub fn parse(body: &Attributes) -> Result<Vec<PatchOperation>, RequestError> {
+pub fn parse(mut body: Attributes) -> Result<Vec<PatchOperation>, RequestError> {
     let invalid = |message: &str| scim_error(INVALID_SYNTAX, "Operations", message);
-    let operations = path::get(body, "Operations").and_then(Value::as_array);
-    let operations = operations.ok_or_else(|| invalid("must be a list of operations"))?;
-    let parsed = operations.iter().map(|operation| {
-        let operation = operation.as_object().ok_or_else(|| invalid("must be objects"))?;
-        let operator = path::get(operation, "op").and_then(Value::as_str).unwrap_or_default();
+    let Some(Value::Array(operations)) = path::take(&mut body, "Operations") else {
+        return Err(invalid("must be a list of operations"));
+    };
+    let parsed = operations.into_iter().map(|operation| {
+        let Value::Object(mut operation) = operation else {
+            return Err(invalid("must be objects"));
+        };
+        let operator = path::get(&operation, "op").and_then(Value::as_str).unwrap_or_default();
         let operator = match operator.to_ascii_lowercase().as_str() {
             "add" => Operator::Add,
             "remove" => Operator::Remove,
             "replace" => Operator::Replace,
             _ => return Err(invalid("op must be add, remove or replace")),
         };
-        let path = match path::get(operation, "path") {
+        let path = match path::get(&operation, "path") {
             None | Some(Value::Null) => None,
             Some(Value::String(path)) => Some(path.trim().to_owned()),
             Some(_) => return Err(invalid("path must be a text")),
         };
-        let value = path::get(operation, "value").cloned();
+        let value = path::take(&mut operation, "value");
         if operator == Operator::Add && value.is_none() {
             return Err(self::invalid("value", "is required"));
         }
@@ -69,48 +79,106 @@ pub fn parse(body: &Attributes) -> Result<Vec<PatchOperation>, RequestError> {
     parsed.collect()
 }
 
-/// Applies an operation to a resource.
+/// Parses the path of an operation.
+pub fn parse_path(text: &str, budget: &Budget) -> Result<PatchPath, RequestError> {
+    filter::require_length("path", text)?;
+    budget.spend_on_operations(PATH_WEIGHT + text.len() / 4)?;
+    text.parse::<PatchPath>().map_err(|error| scim_error(INVALID_PATH, "path", error.to_string()))
+}
+
+/// Applies operations to a resource.
+///
+/// Invariant: the resource is within its size limit after each operation. An operation that copies its value is rejected
+/// before the copies exceed the limit.
 pub fn apply(
     resource_type: ResourceType,
-    resource: &mut Attributes,
-    operation: &PatchOperation,
-) -> Result<(), RequestError> {
-    let PatchOperation { operator, path, value } = operation;
-    let mut patch = Patch { resource_type, resource, operator: *operator };
-    match path {
-        Some(path) => patch.apply_at(path, value.clone()),
-        None if *operator == Operator::Remove => {
-            Err(scim_error(NO_TARGET, "path", "remove needs a path"))
+    mut resource: Attributes,
+    operations: &[PatchOperation],
+    budget: &Budget,
+) -> Result<Attributes, RequestError> {
+    require_count(operations.len())?;
+    let members = resource.get("members").filter(|_| resource_type == ResourceType::Group);
+    let mut patch = Patch {
+        resource_type,
+        operator: Operator::Add,
+        budget,
+        max_bytes: MAX_RESOURCE_BYTES + members.map_or(0, |members| Size::of(members).bytes),
+        size: Size::of_attributes(&resource),
+        count: 0,
+        resource: &mut resource,
+    };
+    for PatchOperation { operator, path, value } in operations {
+        patch.operator = *operator;
+        match path {
+            Some(path) => patch.apply_at(path, value.as_ref())?,
+            None if *operator == Operator::Remove => {
+                return Err(scim_error(NO_TARGET, "path", "remove needs a path"));
+            }
+            None => patch.apply_to_all(value.as_ref())?,
         }
-        None => patch.apply_to_all(value.clone()),
     }
+    Ok(resource)
+}
+
+fn require_count(operations: usize) -> Result<(), RequestError> {
+    if operations > MAX_OPERATIONS {
+        let message = format!("must be at most {MAX_OPERATIONS}; send several requests");
+        return Err(scim_error(TOO_MANY, "Operations", message));
+    }
+    Ok(())
 }
 
 struct Patch<'a> {
     resource_type: ResourceType,
     resource: &'a mut Attributes,
     operator: Operator,
+    budget: &'a Budget,
+    max_bytes: usize,
+    /// Size of the resource after the last operation.
+    size: Size,
+    /// The number of operations so far. One without a path counts for each of its attributes.
+    count: usize,
 }
 
 impl Patch<'_> {
     /// Applies each member of an object at the path that is its name. Attributes that clients cannot change are skipped,
     /// because some clients send whole resources.
-    fn apply_to_all(&mut self, value: Option<Value>) -> Result<(), RequestError> {
+    fn apply_to_all(&mut self, value: Option<&Value>) -> Result<(), RequestError> {
         let Some(Value::Object(members)) = value else {
             return Err(invalid("value", "must be an object if there is no path"));
         };
         for (name, value) in members {
-            let definition = self.resource_type.attribute(&name);
+            let definition = self.resource_type.attribute(name);
             if definition.is_none_or(|known| known.mutability != Mutability::ReadOnly) {
-                self.apply_at(&name, Some(value))?;
+                self.apply_at(name, Some(value))?;
             }
         }
         Ok(())
     }
 
-    fn apply_at(&mut self, text: &str, value: Option<Value>) -> Result<(), RequestError> {
-        let path = text.parse::<PatchPath>();
-        let path = path.map_err(|error| scim_error(INVALID_PATH, "path", error.to_string()))?;
+    /// Applies one operation within the bounds.
+    fn apply_at(&mut self, text: &str, value: Option<&Value>) -> Result<(), RequestError> {
+        self.count += 1;
+        require_count(self.count)?;
+        let path = parse_path(text, self.budget)?;
+        let passes = match &path {
+            PatchPath::Value(selection) => 1 + filter::terms_in_brackets(&selection.filter),
+            PatchPath::Attr(_) => 1,
+        };
+        let added = value.map(Size::of).unwrap_or_default();
+        self.budget.spend_on_operations(passes * self.size.weight() + added.weight())?;
+        require_space(added.bytes, self.max_bytes)?;
+        self.change_at(text, path, value.cloned())?;
+        self.size = Size::of_attributes(&*self.resource);
+        require_space(self.size.bytes, self.max_bytes)
+    }
+
+    fn change_at(
+        &mut self,
+        text: &str,
+        path: PatchPath,
+        value: Option<Value>,
+    ) -> Result<(), RequestError> {
         let attribute = match &path {
             PatchPath::Attr(path) => path,
             PatchPath::Value(selection) => &selection.attr,
@@ -159,12 +227,14 @@ impl Patch<'_> {
         if removes && is_required && location.sub_attribute.is_none() && !self.is_optional(name) {
             return Err(scim_error(MUTABILITY, text, "is required"));
         }
-        let operator = self.operator;
+        let (operator, max_bytes) = (self.operator, self.max_bytes);
         let container = self.container(location.extension.as_deref(), !removes);
         let Some(container) = container else { return Ok(()) };
         match &location.sub_attribute {
             Some(part) => {
                 let value = value.filter(|_| !removes);
+                let copies = container.get(name).and_then(Value::as_array).map_or(1, Vec::len);
+                require_space(copies * copied_bytes(Some(part), value.as_ref()), max_bytes)?;
                 change_part(container, name, definition, part, value)?;
             }
             None if removes => remove_values(container, name, value.as_ref()),
@@ -190,7 +260,7 @@ impl Patch<'_> {
         urn: Option<&str>,
         value: Option<Value>,
     ) -> Result<(), RequestError> {
-        let Some(urn) = urn else { return self.apply_to_all(value) };
+        let Some(urn) = urn else { return self.apply_to_all(value.as_ref()) };
         if self.operator == Operator::Remove {
             self.resource.remove(urn);
             return Ok(());
@@ -224,7 +294,7 @@ impl Patch<'_> {
         let Some(name) = &location.attribute else {
             return Err(scim_error(NO_TARGET, "path", "selects no values"));
         };
-        let removes = operator == Operator::Remove;
+        let (removes, max_bytes) = (operator == Operator::Remove, self.max_bytes);
         let value = value.filter(|_| !removes);
         let Some(container) = self.container(location.extension.as_deref(), !removes) else {
             return Ok(());
@@ -242,7 +312,9 @@ impl Patch<'_> {
                 Ok(())
             }
             _ => {
-                let is_absent = !items.iter().any(is_selected);
+                let copies = items.iter().filter(|item| is_selected(item)).count();
+                require_space(copies * copied_bytes(part, value.as_ref()), max_bytes)?;
+                let is_absent = copies == 0;
                 // A filter by the value itself selects an existing one, such as a member who may have left.
                 let template = described(&selection.filter)
                     .filter(|new| part.is_some() && path::key(new, "value").is_none());
@@ -281,4 +353,13 @@ impl Patch<'_> {
             self.resource.remove(urn);
         }
     }
+}
+
+/// The size of a value with the name of its part.
+fn copied_bytes(part: Option<&str>, value: Option<&Value>) -> usize {
+    value.map_or(0, |value| part.map_or(0, str::len) + Size::of(value).bytes)
+}
+
+fn require_space(bytes: usize, max_bytes: usize) -> Result<(), RequestError> {
+    if bytes > max_bytes { Err(too_large()) } else { Ok(()) }
 }

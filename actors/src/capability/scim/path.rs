@@ -46,6 +46,12 @@ pub fn get<'a>(object: &'a Attributes, name: &str) -> Option<&'a Value> {
     object.get(key(object, name)?)
 }
 
+/// Removes a member from an object, ignoring the case of its name.
+pub fn take(object: &mut Attributes, name: &str) -> Option<Value> {
+    let key = key(object, name)?.to_owned();
+    object.remove(&key)
+}
+
 impl Location {
     /// Finds the position that a path denotes. Known names get their usual spelling, others that of the resource.
     pub fn new(resource_type: ResourceType, resource: &Attributes, path: &AttrPath) -> Self {

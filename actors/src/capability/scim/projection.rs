@@ -1,5 +1,7 @@
 //! Selection of the attributes in a response: `attributes` and `excludedAttributes` (RFC 7644 §3.9).
 
+use std::collections::HashSet;
+
 use serde_json::{Map, Value};
 
 use super::path::{self, Attributes, Location};
@@ -38,8 +40,12 @@ impl Projection {
                     selected.insert(name.to_owned(), value.clone());
                 }
             }
+            let mut included = Vec::new();
             for location in self.attributes.iter().map(locate) {
-                include(&mut selected, &resource, &location);
+                if !included.contains(&location) {
+                    include(&mut selected, &resource, &location);
+                    included.push(location);
+                }
             }
             remove_absent_schemas(resource_type, &mut selected);
             return selected;
@@ -56,10 +62,11 @@ impl Projection {
 
 /// Removes the URNs of extensions that the response does not contain (RFC 7643 §3).
 fn remove_absent_schemas(resource_type: ResourceType, resource: &mut Attributes) {
-    let present: Vec<_> = resource.keys().filter(|name| name.contains(':')).cloned().collect();
+    let present: HashSet<_> = resource.keys().filter(|name| name.contains(':')).cloned().collect();
     if let Some(Value::Array(schemas)) = resource.get_mut("schemas") {
         schemas.retain(|urn| {
-            urn == resource_type.schema().id || present.iter().any(|present| urn == present)
+            urn == resource_type.schema().id
+                || urn.as_str().is_some_and(|urn| present.contains(urn))
         });
     }
 }

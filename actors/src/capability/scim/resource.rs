@@ -13,6 +13,7 @@ use janua_storage::view::View;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use super::budget::{self, Budget, MAX_RESOURCE_BYTES};
 use super::error::UNIQUENESS;
 use super::normalize::{invalid, is_primary};
 use super::path::Attributes;
@@ -20,11 +21,17 @@ use super::schema::ResourceType;
 use crate::email::EmailAddress;
 use crate::error::{Detail, Problem, RequestError};
 
-/// The most bytes of a resource as JSON.
-const MOST_BYTES: usize = 65_536;
+/// Maximum length of the name of a group in bytes. The resource of each member contains it.
+const MAX_GROUP_NAME: usize = 1024;
 
-/// The number of members from which on a group is expensive to read.
-const MANY_MEMBERS: usize = 1000;
+/// Maximum number of addresses of a user that have their own entry in the index. It limits the changes of a new user.
+const MAX_INDEXED_ADDRESSES: usize = 5;
+
+/// The value under which the index lists the users with more addresses. Each search for an address reads them.
+pub const MANY_ADDRESSES: &str = "";
+
+/// The cost of reading one member or one group of a user, in values.
+const ENTRY_WEIGHT: usize = 10;
 
 /// The most characters of a name in an account.
 const LONGEST_NAME: usize = 100;
@@ -74,6 +81,17 @@ impl std::fmt::Display for ResourceId {
     }
 }
 
+/// The members with which a group is read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Members {
+    /// No members.
+    None,
+    /// Those of these users who are members.
+    Among(Vec<UserId>),
+    /// All members.
+    All,
+}
+
 /// Reads resources.
 #[derive(Clone, Copy)]
 pub struct Reader<'a> {
@@ -83,29 +101,31 @@ pub struct Reader<'a> {
     pub scope: Scope,
     /// URL of the service.
     pub base_url: &'a str,
+    /// The work of the request.
+    pub budget: &'a Budget,
 }
 
 impl Reader<'_> {
-    /// Reads a resource; `None` if it does not exist. Members of groups are read if they are wanted.
+    /// Reads a resource; `None` if it does not exist. A user has the attribute `groups` if it is wanted.
     pub fn resource(
         &self,
         id: ResourceId,
-        with_members: bool,
+        members: &Members,
+        with_groups: bool,
     ) -> Result<Option<Attributes>, RequestError> {
         match id {
             ResourceId::User(id) => match self.view.scim_user(self.scope, id)? {
-                Some(user) => self.user(&user).map(Some),
+                Some(user) => self.user(&user, with_groups).map(Some),
                 None => Ok(None),
             },
             ResourceId::Group(id) => match self.view.get::<ScimGroup>((self.scope, id))? {
-                Some(group) => self.group(&group, with_members).map(Some),
+                Some(group) => self.group(&group, members).map(Some),
                 None => Ok(None),
             },
         }
     }
 
-    /// A user with the groups.
-    pub fn user(&self, user: &DirectoryUser) -> Result<Attributes, RequestError> {
+    fn user(&self, user: &DirectoryUser, with_groups: bool) -> Result<Attributes, RequestError> {
         let profile = &user.account.profile;
         let times = match &user.record {
             Some(record) => (record.created, record.modified),
@@ -113,40 +133,52 @@ impl Reader<'_> {
         };
         let id = ResourceId::User(profile.id);
         let attributes = user_attributes(user)?;
-        let version = version(&attributes);
+        self.budget.count(budget::weight(&attributes))?;
+        let version = user_version(&attributes);
         let mut resource = self.complete(id, attributes, times, &version);
-        let groups = self.view.scim_groups_of(self.scope, profile.id)?;
-        let groups = groups.iter().map(|group| {
-            let reference = self.location(ResourceId::Group(group.id));
-            let (value, display) = (group.id.to_string(), &group.name);
-            json!({ "value": value, "$ref": reference, "display": display, "type": "direct" })
-        });
-        resource.insert("groups".into(), Value::Array(groups.collect()));
+        if with_groups {
+            resource.insert("groups".into(), Value::Array(self.groups_of(profile.id)?));
+        }
         Ok(resource)
     }
 
-    /// A group, with its members if they are wanted.
-    pub fn group(&self, group: &ScimGroup, with_members: bool) -> Result<Attributes, RequestError> {
-        let mut attributes = parse(&group.attributes)?;
-        if with_members {
-            let members = self.members(group.id)?;
-            if !members.is_empty() {
-                attributes.insert("members".into(), Value::Array(members));
-            }
+    fn groups_of(&self, user: UserId) -> Result<Vec<Value>, RequestError> {
+        let mut groups = Vec::new();
+        for group in self.view.scim_groups_of(self.scope, user)? {
+            let group = group?;
+            self.budget.count(ENTRY_WEIGHT)?;
+            let reference = self.location(ResourceId::Group(group.id));
+            let (value, display) = (group.id.to_string(), group.name);
+            groups.push(
+                json!({ "value": value, "$ref": reference, "display": display, "type": "direct" }),
+            );
         }
-        let version = format!("W/\"{}\"", group.version);
-        let times = (group.created, group.modified);
-        Ok(self.complete(ResourceId::Group(group.id), attributes, times, &version))
+        Ok(groups)
     }
 
-    /// True if a group has more than [`MANY_MEMBERS`].
-    pub fn has_many_members(&self, group: GroupId) -> Result<bool, RequestError> {
-        let mut count = 0;
-        self.view.scan((self.scope, group), None, |_: GroupMember| {
-            count += 1;
-            if count > MANY_MEMBERS { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    fn group(&self, group: &ScimGroup, members: &Members) -> Result<Attributes, RequestError> {
+        let mut attributes = parse(&group.attributes)?;
+        self.budget.count(budget::weight(&attributes))?;
+        let members = self.members(group.id, members)?;
+        if !members.is_empty() {
+            attributes.insert("members".into(), Value::Array(members));
+        }
+        let times = (group.created, group.modified);
+        Ok(self.complete(ResourceId::Group(group.id), attributes, times, &group_version(group)))
+    }
+
+    /// Visits the members of a group, in the order of their ids.
+    pub fn visit_members(
+        &self,
+        group: GroupId,
+        mut visit: impl FnMut(GroupMember) -> Result<(), RequestError>,
+    ) -> Result<(), RequestError> {
+        let mut result = Ok(());
+        self.view.scan((self.scope, group), None, |member: GroupMember| {
+            result = self.budget.count(ENTRY_WEIGHT).and_then(|()| visit(member));
+            if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
-        Ok(count > MANY_MEMBERS)
+        result
     }
 
     /// Rejects a new group that has the name and the `externalId` of another one. Microsoft Entra ID requires this.
@@ -163,18 +195,28 @@ impl Reader<'_> {
         Ok(())
     }
 
-    fn members(&self, group: GroupId) -> Result<Vec<Value>, RequestError> {
-        let members = self.view.list::<GroupMember>((self.scope, group))?;
-        let members = members.into_iter().map(|member| {
+    fn members(&self, group: GroupId, wanted: &Members) -> Result<Vec<Value>, RequestError> {
+        let mut items = Vec::new();
+        let mut add = |member: GroupMember| {
             let reference = self.location(ResourceId::User(member.user));
             let value = member.user.to_string();
             let mut item = json!({ "value": value, "$ref": reference, "type": "User" });
             if let Some(display) = member.display {
                 item["display"] = display.into();
             }
-            item
-        });
-        Ok(members.collect())
+            items.push(item);
+            Ok(())
+        };
+        match wanted {
+            Members::None => {}
+            Members::Among(users) => {
+                for user in users {
+                    self.view.get((self.scope, (group, *user)))?.map_or(Ok(()), &mut add)?;
+                }
+            }
+            Members::All => self.visit_members(group, add)?,
+        }
+        Ok(items)
     }
 
     /// URL of a resource.
@@ -212,8 +254,14 @@ pub fn version_of(resource: &Attributes) -> &str {
     resource["meta"]["version"].as_str().unwrap_or_default()
 }
 
-fn version(attributes: &Attributes) -> String {
-    let digest = Sha256::digest(Value::Object(attributes.clone()).to_string());
+/// The version of a group.
+pub fn group_version(group: &ScimGroup) -> String {
+    format!("W/\"{}\"", group.version)
+}
+
+/// The version of a user with these attributes.
+pub fn user_version(attributes: &Attributes) -> String {
+    let digest = Sha256::digest(serde_json::to_vec(attributes).unwrap_or_default());
     let digits: String = digest[..8].iter().map(|byte| format!("{byte:02x}")).collect();
     format!("W/\"{digits}\"")
 }
@@ -282,6 +330,9 @@ pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
     let mut addresses: Vec<_> = texts.map(str::to_lowercase).collect();
     addresses.sort();
     addresses.dedup();
+    if addresses.len() > MAX_INDEXED_ADDRESSES {
+        addresses = vec![MANY_ADDRESSES.to_owned()];
+    }
     indexed.extend(addresses.into_iter().map(|text| (IndexedAttribute::EmailValue, text)));
     let name = |part: &str| resource.get("name").and_then(|name| clean(name[part].as_str()?));
     Ok(UserData {
@@ -298,6 +349,9 @@ pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
 /// Extracts the name of a group, and the values that the index needs. `resource` has no members.
 pub fn group_data(resource: Attributes) -> Result<GroupData, RequestError> {
     let name = required(&resource, "displayName")?.to_owned();
+    if name.len() > MAX_GROUP_NAME {
+        return Err(invalid("displayName", &format!("must have at most {MAX_GROUP_NAME} bytes")));
+    }
     let mut indexed = vec![(IndexedAttribute::GroupName, name.to_lowercase())];
     if let Some(id) = resource.get("externalId").and_then(Value::as_str) {
         indexed.push((IndexedAttribute::GroupExternalId, id.to_owned()));
@@ -305,23 +359,9 @@ pub fn group_data(resource: Attributes) -> Result<GroupData, RequestError> {
     Ok(GroupData { name, indexed: IndexedValues(indexed), attributes: serialize(resource)? })
 }
 
-/// Takes the members out of a group. Members that are no users are ignored.
-pub fn take_members(resource: &mut Attributes) -> Vec<GroupMember> {
-    let Some(Value::Array(items)) = resource.remove("members") else { return Vec::new() };
-    parse_members(&items).collect()
-}
-
-/// Converts values of the attribute `members`.
-pub fn parse_members(items: &[Value]) -> impl Iterator<Item = GroupMember> + '_ {
-    items.iter().filter_map(|item| {
-        let user = item["value"].as_str()?.parse().ok()?;
-        Some(GroupMember { user, display: item["display"].as_str().map(str::to_owned) })
-    })
-}
-
 /// Keeps the stored text of attributes that are the same. `apply` compares texts.
 pub fn keep_equal(attributes: &mut String, stored: &str) -> Result<(), RequestError> {
-    if parse(attributes)? == parse(stored)? {
+    if attributes != stored && parse(attributes)? == parse(stored)? {
         stored.clone_into(attributes);
     }
     Ok(())
@@ -334,8 +374,8 @@ fn required<'a>(resource: &'a Attributes, name: &str) -> Result<&'a str, Request
 
 fn serialize(resource: Attributes) -> Result<String, RequestError> {
     let text = Value::Object(resource).to_string();
-    if text.len() > MOST_BYTES {
-        return Err(invalid("body", "has too many attributes"));
+    if text.len() > MAX_RESOURCE_BYTES {
+        return Err(budget::too_large());
     }
     Ok(text)
 }

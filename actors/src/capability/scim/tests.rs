@@ -3,11 +3,13 @@
 use janua_storage::ids::UserId;
 use serde_json::{Value, json};
 
+use super::budget::Budget;
 use super::error::{INVALID_FILTER, INVALID_VALUE, MUTABILITY, NO_TARGET};
+use super::members::WantedMembers;
 use super::path::Attributes;
 use super::projection::Projection;
 use super::schema::{ENTERPRISE_URN, ResourceType, USER_URN};
-use super::{filter, members, normalize, patch, resource};
+use super::{filter, normalize, patch, resource};
 use crate::error::{Problem, RequestError};
 
 fn object(value: Value) -> Attributes {
@@ -96,12 +98,8 @@ fn a_malformed_filter_is_rejected() {
 }
 
 fn patched(resource: Attributes, operations: Value) -> Result<Attributes, RequestError> {
-    let operations = patch::parse(&object(json!({ "Operations": operations })))?;
-    let mut resource = resource;
-    for operation in &operations {
-        patch::apply(ResourceType::User, &mut resource, operation)?;
-    }
-    Ok(resource)
+    let operations = patch::parse(object(json!({ "Operations": operations })))?;
+    patch::apply(ResourceType::User, resource, &operations, &Budget::default())
 }
 
 fn changed(operation: Value) -> Attributes {
@@ -319,9 +317,17 @@ fn a_response_names_the_schemas_that_it_contains() {
 fn requests_that_name_single_members_are_recognized() {
     let (one, other) = (UserId::new(1, 1), UserId::new(1, 2));
     let named = |operations: Value| {
-        let operations = patch::parse(&object(json!({ "Operations": operations })));
-        let members = members::named(&operations.expect("operations"))?;
-        Some(members.into_iter().map(|(user, added)| (user, added.is_some())).collect::<Vec<_>>())
+        let operations = patch::parse(object(json!({ "Operations": operations })));
+        let split = WantedMembers::split(&operations.expect("operations"), &Budget::default());
+        let (wanted, _) =
+            split.expect("valid operations").filter(|(wanted, _)| !wanted.is_complete)?;
+        Some(
+            wanted
+                .named
+                .into_iter()
+                .map(|(user, added)| (user, added.is_some()))
+                .collect::<Vec<_>>(),
+        )
     };
     let add = json!({ "op": "Add", "path": "members", "value": [{ "value": one.to_string(), "$ref": null }] });
     let filter = format!("members[value eq \"{other}\"]");
@@ -334,9 +340,14 @@ fn requests_that_name_single_members_are_recognized() {
         json!({ "op": "remove", "path": "members" }),
         json!({ "op": "replace", "path": "members", "value": [] }),
         json!({ "op": "remove", "path": "members[value sw \"usr\"]" }),
+        json!({ "op": "replace", "value": { "members": [] } }),
+    ] {
+        assert_eq!(named(json!([add, further])), None, "{further}");
+    }
+    for further in [
         json!({ "op": "replace", "path": "displayName", "value": "New" }),
         json!({ "op": "add", "value": { "members": [] } }),
     ] {
-        assert_eq!(named(json!([add, further])), None, "{further}");
+        assert_eq!(named(json!([add, further])), Some(vec![(one, true)]), "{further}");
     }
 }

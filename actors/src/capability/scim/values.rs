@@ -1,6 +1,6 @@
 //! Changes of single values by PATCH operations.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use scim_v2::filter::{AttrExp, CompValue, CompareOp, ValFilter};
 use serde_json::{Map, Value};
@@ -13,7 +13,7 @@ use super::schema::{self, Attribute};
 use crate::error::RequestError;
 
 /// The parts of a complex value that the request clears with `null`.
-pub fn cleared_parts(value: &Value) -> Vec<String> {
+pub fn cleared_parts(value: &Value) -> HashSet<String> {
     let members = value.as_object().into_iter().flatten();
     members.filter(|(_, value)| value.is_null()).map(|(name, _)| name.clone()).collect()
 }
@@ -25,7 +25,7 @@ pub fn set_value(
     name: &str,
     operator: Operator,
     value: Option<Value>,
-    cleared: &[String],
+    cleared: &HashSet<String>,
 ) {
     let Some(value) = value else {
         if cleared.is_empty() {

@@ -2,27 +2,36 @@
 //!
 //! The new content is computed where the records are read, and proposed with the versions of the resources. If another
 //! request has changed one of them in the meantime, the content is computed again.
+//!
+//! The members of a group may follow in steps. The request runs them before it responds. If it ends early, a background job
+//! completes them.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::capability::scim::{
-    Change, GroupId, GroupMember, Rehearsal, ResourceIds, ScimGroup, UserData, Write,
-};
+use janua_storage::authorization::Authorization;
+use janua_storage::capability::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
 use janua_storage::command::Rejection;
 use janua_storage::ids::UserId;
-use serde_json::{Value, json};
+use janua_storage::records::Records;
+use serde_json::Value;
 
-use super::patch::{self, PatchOperation};
+use super::budget::{self, Budget, Size};
+use super::error::is_bound;
+use super::patch::PatchOperation;
 use super::path::{self, Attributes};
-use super::resource::{self, Reader, ResourceId, user_attributes, version_of};
+use super::resource::{Reader, ResourceId};
 use super::schema::ResourceType;
-use super::{ScimService, bulk, members, normalize, passwords};
+use super::{ScimService, bulk, change, passwords};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
 use crate::settings::Registration;
 use crate::tenant::LimitKey;
+
+/// The cost of the dry run of one operation, in values.
+const DRY_RUN_WEIGHT: usize = 500;
 
 /// The number of attempts, if other requests change the same resources.
 const MOST_ATTEMPTS: usize = 8;
@@ -55,7 +64,7 @@ pub enum Action {
 
 impl Action {
     /// True if the request has a value for an attribute, or for a part of it.
-    fn names(&self, attribute: &str) -> bool {
+    pub(super) fn names(&self, attribute: &str) -> bool {
         let is_named = |path: &String| {
             let before_filter = path.split('[').next().unwrap_or_default();
             path::parse(before_filter).name.eq_ignore_ascii_case(attribute)
@@ -74,6 +83,34 @@ impl Action {
             Self::Delete => false,
         }
     }
+
+    /// The cost of one pass over the content, in values.
+    fn weight(&self) -> usize {
+        match self {
+            Self::Put(attributes) => budget::weight(attributes),
+            Self::Patch(operations) => {
+                let values = operations.iter().filter_map(|one| one.value.as_ref());
+                operations.len() + values.map(|value| Size::of(value).weight()).sum::<usize>()
+            }
+            Self::Delete => 0,
+        }
+    }
+}
+
+/// The operations of a request, in the order in which they run.
+struct Batch {
+    operations: Vec<Operation>,
+    /// Hash of the new password of each operation.
+    hashes: Vec<Option<String>>,
+    authorization: Authorization,
+    /// True if the tenant accepts new accounts.
+    may_register: bool,
+}
+
+/// Result of the dry run of a batch.
+enum Computed {
+    Changes(Vec<Change>),
+    Failed { index: usize, error: RequestError },
 }
 
 /// Result of several operations. Either all of them are stored, or none.
@@ -107,10 +144,12 @@ impl ScimService {
     pub async fn write_all(
         &self,
         context: &Context,
-        mut operations: Vec<Operation>,
+        operations: Vec<Operation>,
     ) -> Result<BulkOutcome, RequestError> {
         let order = bulk::order(&operations);
-        operations = order.iter().map(|position| operations[*position].clone()).collect();
+        let mut unordered: Vec<_> = operations.into_iter().map(Some).collect();
+        let mut operations: Vec<_> =
+            order.iter().filter_map(|position| unordered[*position].take()).collect();
         let types: Vec<_> = operations.iter().map(|operation| operation.resource_type).collect();
         let mut hashes = Vec::with_capacity(operations.len());
         for (index, operation) in operations.iter_mut().enumerate() {
@@ -122,18 +161,32 @@ impl ScimService {
                 Err(error) => return Err(error),
             }
         }
+        let may_register = self.tenant.settings().await?.registration != Registration::Closed;
+        let authorization = context.authorization.clone();
+        let batch = Arc::new(Batch { operations, hashes, authorization, may_register });
         for _ in 0..MOST_ATTEMPTS {
             let mut failed = None;
             let written = self.tenant.propose_with(context, async {
                 // Changes of one resource run one after the other, so that they seldom have to be repeated.
-                let permit = match &*operations {
+                let permit = match &*batch.operations {
                     [Operation { id: Some(id), .. }] => {
                         Some(self.tenant.enter(LimitKey::Resource(id.clone()), 1).await?)
                     }
                     _ => None,
                 };
-                let changes = self.changes(context, &operations, &hashes, &mut failed).await?;
-                Ok(PreparedCommand::new(&Write { changes })?.with_permit(permit))
+                let (service, batch) = (self.clone(), batch.clone());
+                match self
+                    .run(move |records, budget| service.compute(records, budget, &batch))
+                    .await?
+                {
+                    Computed::Changes(changes) => {
+                        Ok(PreparedCommand::new(&Write { changes })?.with_permit(permit))
+                    }
+                    Computed::Failed { index, error } => {
+                        failed = Some(index);
+                        Err(error)
+                    }
+                }
             });
             match (written.await, failed) {
                 (Ok(accepted), _) => {
@@ -143,10 +196,18 @@ impl ScimService {
                         ids.map(|(id, resource_type)| ResourceId::from_bytes(*resource_type, id));
                     let mut ids: Vec<_> = order.iter().zip(ids).collect();
                     ids.sort();
-                    return Ok(BulkOutcome::Stored(ids.into_iter().map(|(_, id)| id).collect()));
+                    let ids: Vec<_> = ids.into_iter().map(|(_, id)| id).collect();
+                    self.complete_groups(context, &ids).await?;
+                    return Ok(BulkOutcome::Stored(ids));
                 }
-                (Err(RequestError::Rejected(Rejection::Stale, _)), _) => {}
-                (Err(error @ RequestError::Rejected(..)), Some(index)) => {
+                (Err(RequestError::Rejected(Rejection::Stale, _)), _) => {
+                    let named = batch.operations.iter().filter_map(|operation| {
+                        ResourceId::parse(operation.resource_type, operation.id.as_ref()?).ok()
+                    });
+                    let named: Vec<_> = named.collect();
+                    self.complete_groups(context, &named).await?;
+                }
+                (Err(error @ RequestError::Rejected(..)), Some(index)) if !is_bound(&error) => {
                     return Ok(BulkOutcome::Failed { index: order[index], error });
                 }
                 (Err(error), _) => return Err(error),
@@ -155,28 +216,51 @@ impl ScimService {
         Err(RequestError::Overloaded { retry_after: Duration::from_secs(1) })
     }
 
-    /// Computes the changes of all operations. `failed` is set to the position of one that is rejected.
-    async fn changes(
+    /// Runs the remaining steps of the groups among these resources.
+    async fn complete_groups(
         &self,
         context: &Context,
-        operations: &[Operation],
-        hashes: &[Option<String>],
-        failed: &mut Option<usize>,
-    ) -> Result<Vec<Change>, RequestError> {
-        let node = &self.tenant.0.node;
-        let new_ids: Vec<_> = operations.iter().map(|_| node.clock.id_bits()).collect();
-        let new_ids = new_ids.into_iter().zip(operations).map(|((ms, random), operation)| {
+        ids: &[ResourceId],
+    ) -> Result<(), RequestError> {
+        for id in ids {
+            let ResourceId::Group(id) = *id else { continue };
+            while self.is_group_changing(id).await? {
+                match self.tenant.propose(&context.for_step(), ContinueGroup { id }).await {
+                    // The change may have taken the permission from its author.
+                    Err(RequestError::Rejected(..)) => return Ok(()),
+                    result => result?,
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn is_group_changing(&self, id: GroupId) -> Result<bool, RequestError> {
+        let records = self.tenant.0.shard.read().await?;
+        Ok(self.tenant.0.view(&records).is_group_changing(self.scope, id)?)
+    }
+
+    /// Computes the changes of all operations.
+    fn compute(
+        &self,
+        records: &dyn Records,
+        budget: &Budget,
+        batch: &Batch,
+    ) -> Result<Computed, RequestError> {
+        let Batch { operations, hashes, authorization, may_register } = batch;
+        budget.count(operations.iter().map(|one| DRY_RUN_WEIGHT + one.action.weight()).sum())?;
+        let clock = &self.tenant.0.node.clock;
+        let new_ids = operations.iter().map(|operation| {
+            let (ms, random) = clock.id_bits();
             match operation.resource_type {
                 ResourceType::User => ResourceId::User(UserId::new(ms, random)),
                 ResourceType::Group => ResourceId::Group(GroupId::new(ms, random)),
             }
         });
         let new_ids: Vec<_> = new_ids.collect();
-        let may_register = self.tenant.settings().await?.registration != Registration::Closed;
-        let records = self.tenant.0.shard.read().await?;
-        let authorization = context.authorization.clone();
-        let (tenant, now) = (self.tenant.number(), node.clock.now());
-        let mut rehearsal = Rehearsal::new(&records, tenant, now, authorization);
+        let (tenant, now) = (self.tenant.number(), clock.now());
+        let mut dry_run =
+            DryRun::new(records, tenant, now, authorization.clone(), operations.len());
         let mut references: HashMap<String, String> = HashMap::new();
         for (operation, id) in operations.iter().zip(&new_ids) {
             if let (Some(bulk_id), None) = (&operation.bulk_id, &operation.id) {
@@ -185,16 +269,16 @@ impl ScimService {
         }
         let mut changes = Vec::with_capacity(operations.len());
         for (index, operation) in operations.iter().enumerate() {
-            *failed = Some(index);
-            let operation = &bulk::resolve(operation, &references);
-            let reader = Reader {
-                view: rehearsal.view(),
-                scope: rehearsal.scope(),
-                base_url: &self.base_url,
+            let operation = bulk::resolve(operation, &references);
+            let (view, scope) = (dry_run.view(), dry_run.scope());
+            let reader = Reader { view, scope, base_url: &self.base_url, budget };
+            let (new_id, password) = (new_ids[index], hashes[index].clone());
+            let change = change::compute(reader, &operation, new_id, password, *may_register);
+            let applied = change.and_then(|change| Ok((dry_run.apply(change.clone())?, change)));
+            let (id, change) = match applied {
+                Ok(applied) => applied,
+                Err(error) => return Ok(Computed::Failed { index, error }),
             };
-            let change =
-                change(reader, operation, new_ids[index], hashes[index].clone(), may_register)?;
-            let id = rehearsal.apply(change.clone())?;
             if let (Some(bulk_id), None) = (&operation.bulk_id, &operation.id) {
                 // A new user may be an existing account.
                 let id = ResourceId::from_bytes(operation.resource_type, id);
@@ -202,151 +286,8 @@ impl ScimService {
             }
             changes.push(change);
         }
-        *failed = None;
-        Ok(changes)
+        Ok(Computed::Changes(changes))
     }
-}
-
-/// Computes the change of one operation.
-fn change(
-    reader: Reader<'_>,
-    operation: &Operation,
-    new_id: ResourceId,
-    password: Option<String>,
-    may_register: bool,
-) -> Result<Change, RequestError> {
-    let id = match &operation.id {
-        Some(id) => Some(ResourceId::parse(operation.resource_type, id)?),
-        None => None,
-    };
-    match id.unwrap_or(new_id) {
-        ResourceId::User(user) => change_user(reader, operation, user, password, may_register),
-        ResourceId::Group(group) => change_group(reader, operation, group),
-    }
-}
-
-fn change_user(
-    reader: Reader<'_>,
-    operation: &Operation,
-    id: UserId,
-    password: Option<String>,
-    may_register: bool,
-) -> Result<Change, RequestError> {
-    let present = match operation.id {
-        Some(_) => {
-            let user = reader.view.scim_user(reader.scope, id)?.ok_or(Rejection::NotFound)?;
-            require_version(operation, &reader.user(&user)?)?;
-            Some(user)
-        }
-        None => None,
-    };
-    let expected = present.as_ref().map(|user| user.version()).unwrap_or_default();
-    let mut attributes = match &operation.action {
-        Action::Delete => return Ok(Change::DeleteUser { id, expected }),
-        Action::Put(attributes) => {
-            let is_active = present.as_ref().is_none_or(|user| user.is_active());
-            let mut attributes = normalize::resource(ResourceType::User, attributes.clone())?;
-            attributes.entry("active").or_insert(is_active.into());
-            attributes
-        }
-        Action::Patch(_) => match &present {
-            Some(user) => user_attributes(user)?,
-            None => return Err(Rejection::NotFound.into()),
-        },
-    };
-    apply_operations(operation, &mut attributes)?;
-    let address = if attributes.contains_key("emails") { "emails" } else { "userName" };
-    let mut data = resource::user_data(attributes)?;
-    let Some(present) = present else {
-        return Ok(Change::CreateUser { id, data: UserData { password, ..data }, may_register });
-    };
-    if let Some(record) = &present.record {
-        resource::keep_equal(&mut data.attributes, &record.attributes)?;
-    }
-    // Only the values of the request reach the account. The stored ones may come from a party with less authority.
-    let is_active = data.is_active.filter(|_| operation.action.names("active"));
-    let email = data.email.filter(|_| operation.action.names(address));
-    let data = UserData { password, is_active, email, ..data };
-    Ok(Change::UpdateUser { id, expected, data })
-}
-
-fn change_group(
-    reader: Reader<'_>,
-    operation: &Operation,
-    id: GroupId,
-) -> Result<Change, RequestError> {
-    let present = match operation.id {
-        Some(_) => {
-            let group = reader.view.get::<ScimGroup>((reader.scope, id))?;
-            let group = group.ok_or(Rejection::NotFound)?;
-            require_version(operation, &reader.group(&group, false)?)?;
-            Some(group)
-        }
-        None => None,
-    };
-    if let (Action::Patch(operations), Some(group)) = (&operation.action, &present)
-        && let Some(named) = members::named(operations)
-    {
-        return members::change(reader, group, named);
-    }
-    let expected = present.as_ref().map(|group| group.version);
-    let members = match &present {
-        Some(_) => reader.view.list::<GroupMember>((reader.scope, id))?,
-        None => Vec::new(),
-    };
-    let mut attributes = match &operation.action {
-        Action::Delete => {
-            return Ok(Change::DeleteGroup { id, expected: expected.unwrap_or_default() });
-        }
-        Action::Put(attributes) => normalize::resource(ResourceType::Group, attributes.clone())?,
-        Action::Patch(_) => match &present {
-            Some(group) => {
-                let mut attributes = resource::parse(&group.attributes)?;
-                let items = members.iter().map(|member| match &member.display {
-                    Some(name) => json!({ "value": member.user.to_string(), "display": name }),
-                    None => json!({ "value": member.user.to_string() }),
-                });
-                attributes.insert("members".into(), items.collect());
-                attributes
-            }
-            None => return Err(Rejection::NotFound.into()),
-        },
-    };
-    apply_operations(operation, &mut attributes)?;
-    let wanted = resource::take_members(&mut attributes);
-    let wanted_ids: BTreeSet<_> = wanted.iter().map(|member| member.user).collect();
-    let before: HashMap<_, _> = members.iter().map(|member| (member.user, member)).collect();
-    let removed = before.keys().filter(|user| !wanted_ids.contains(user)).copied();
-    let mut removed: Vec<_> = removed.collect();
-    removed.sort();
-    let is_new = |member: &GroupMember| before.get(&member.user) != Some(&member);
-    let added = wanted.into_iter().filter(is_new).collect();
-    let mut data = resource::group_data(attributes)?;
-    match &present {
-        Some(group) => resource::keep_equal(&mut data.attributes, &group.attributes)?,
-        None => reader.require_new_group(&data)?,
-    }
-    Ok(Change::SaveGroup { id, expected, data, added, removed })
-}
-
-fn apply_operations(
-    operation: &Operation,
-    attributes: &mut Attributes,
-) -> Result<(), RequestError> {
-    let Action::Patch(operations) = &operation.action else { return Ok(()) };
-    for one in operations {
-        patch::apply(operation.resource_type, attributes, one)?;
-    }
-    Ok(())
-}
-
-/// Rejects a resource that has none of the versions that the client accepts.
-fn require_version(operation: &Operation, resource: &Attributes) -> Result<(), Rejection> {
-    let version = version_of(resource);
-    let is_accepted = operation.versions.as_ref().is_none_or(|versions| {
-        versions.iter().any(|accepted| accepted == "*" || is_same_version(accepted, version))
-    });
-    if is_accepted { Ok(()) } else { Err(Rejection::PreconditionFailed) }
 }
 
 /// Compares entity tags. All are weak, and some clients send them without the mark.

@@ -82,14 +82,18 @@ impl Reports {
             let mut pending = reports.pending.lock();
             pending.extract_if(|key, _| is_of_shard(key)).map(|(_, report)| report).collect()
         };
-        for some in taken.chunks(AT_ONCE) {
-            if !shard.is_leader() {
-                return;
-            }
-            if let Err(error) = write(node, shard, some.to_vec()).await {
-                tracing::debug!(shard = %shard.id(), %error, "the progress of webhooks was not recorded");
-                reports.restore(some);
-            }
+        let mut rest = taken.as_slice();
+        while !rest.is_empty() && shard.is_leader() {
+            let some = &rest[..rest.len().min(AT_ONCE)];
+            let handled = match write(node, shard, some.to_vec()).await {
+                Ok(recorded) => recorded as usize,
+                Err(error) => {
+                    tracing::debug!(shard = %shard.id(), %error, "the progress of webhooks was not recorded");
+                    reports.restore(some);
+                    some.len()
+                }
+            };
+            rest = &rest[handled..];
         }
     }
 
@@ -107,11 +111,12 @@ impl Reports {
     }
 }
 
+/// Proposes reports, and returns the number of those that were recorded.
 async fn write(
     node: &Node,
     shard: &ShardHandle,
     reports: Vec<DeliveryReport>,
-) -> Result<(), RequestError> {
+) -> Result<u32, RequestError> {
     let command = EncodedCommand::new(&ReportDeliveries { reports })?;
     let proposal = node.proposal(TenantNumber::CLUSTER, &Context::system(), command);
     Ok(shard.write(proposal).await?.reply()?)

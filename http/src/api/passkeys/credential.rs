@@ -17,6 +17,9 @@ const LONGEST_ID: usize = 1023;
 /// Maximum number of transports that are stored for an authenticator.
 const TRANSPORTS: usize = 8;
 
+/// Maximum length of a binary field as text. An attestation with its certificates has a few thousand characters.
+const MAX_BINARY_LENGTH: usize = 65_536;
+
 /// Default name of a passkey.
 const NAME: &str = "Passkey";
 
@@ -37,6 +40,9 @@ fn bytes(text: &str) -> Option<Vec<u8>> {
 /// Checks that a text is non-empty base64url.
 fn binary(text: &str, _: &()) -> garde::Result {
     validation::not_empty(text, &())?;
+    if text.len() > MAX_BINARY_LENGTH {
+        return Err(garde::Error::new(format!("must have at most {MAX_BINARY_LENGTH} characters")));
+    }
     match bytes(text) {
         Some(bytes) if !bytes.is_empty() => Ok(()),
         _ => Err(garde::Error::new("must be base64url")),

@@ -4,11 +4,10 @@
 
 use http::StatusCode;
 use janua_actors::capability::scim::error::{INVALID_SYNTAX, INVALID_VALUE, scim_error};
-use janua_actors::capability::scim::path::{self, Attributes};
-use janua_actors::capability::scim::resource::{ResourceId, version_of};
+use janua_actors::capability::scim::patch;
+use janua_actors::capability::scim::path;
 use janua_actors::capability::scim::schema::ResourceType;
 use janua_actors::capability::scim::write::{Action, BulkOutcome, Operation};
-use janua_actors::capability::scim::{ScimService, patch};
 use serde_json::{Value, json};
 
 use super::error;
@@ -17,8 +16,8 @@ use super::{base_url, service};
 use crate::call::Call;
 use crate::error::{Code, Error};
 
-/// The most operations in one request.
-pub const MOST_OPERATIONS: usize = 1000;
+/// Maximum number of operations in one request. So many new users always fit into one log entry.
+pub const MAX_OPERATIONS: usize = 200;
 
 /// An operation as the client has sent it.
 struct Request<'a> {
@@ -27,23 +26,24 @@ struct Request<'a> {
     base_url: &'a str,
     bulk_id: Option<&'a str>,
     version: Option<&'a str>,
-    data: Option<&'a Attributes>,
 }
 
 /// Makes several changes at once.
-pub async fn bulk(call: Call, ScimBody(body): ScimBody) -> Result<Scim<200>, Error> {
-    let operations = path::get(&body, "Operations").and_then(Value::as_array);
-    let operations = operations
-        .ok_or_else(|| scim_error(INVALID_SYNTAX, "Operations", "must be a list of operations"))?;
-    if operations.len() > MOST_OPERATIONS {
-        let message = format!("A request has at most {MOST_OPERATIONS} operations");
+pub async fn bulk(call: Call, ScimBody(mut body): ScimBody) -> Result<Scim<200>, Error> {
+    let Some(Value::Array(mut operations)) = path::take(&mut body, "Operations") else {
+        return Err(scim_error(INVALID_SYNTAX, "Operations", "must be a list of operations").into());
+    };
+    if operations.len() > MAX_OPERATIONS {
+        let message = format!("A request has at most {MAX_OPERATIONS} operations (maxOperations)");
         return Err(Error::new(Code::PayloadTooLarge, message));
     }
+    let data = operations.iter_mut().map(|one| path::take(one.as_object_mut()?, "data"));
+    let data: Vec<_> = data.collect();
     let base_url = base_url(&call);
     let requests: Vec<_> = operations.iter().map(|one| Request::new(one, &base_url)).collect();
     let mut parsed = Vec::with_capacity(requests.len());
-    for (index, request) in requests.iter().enumerate() {
-        match request.operation() {
+    for (index, (request, data)) in requests.iter().zip(data).enumerate() {
+        match request.operation(data) {
             Ok(operation) => parsed.push(operation),
             Err(error) => return Ok(failure(&requests, index, &error)),
         }
@@ -52,31 +52,27 @@ pub async fn bulk(call: Call, ScimBody(body): ScimBody) -> Result<Scim<200>, Err
     match service.write_all(&call.context(), parsed).await? {
         BulkOutcome::Failed { index, error } => Ok(failure(&requests, index, &error.into())),
         BulkOutcome::Stored(ids) => {
-            let mut results = Vec::with_capacity(ids.len());
-            for (request, id) in requests.iter().zip(ids) {
-                results.push(match &*request.method {
-                    "DELETE" => request.result(StatusCode::NO_CONTENT),
-                    _ => stored(&service, request, id).await?,
-                });
-            }
-            Ok(response(results))
+            let versions = service.versions(ids.clone()).await?;
+            let results = requests.iter().zip(ids).zip(versions);
+            let results = results
+                .map(|((request, id), version)| stored(request, service.location(id), version));
+            Ok(response(results.collect()))
         }
     }
 }
 
-async fn stored(
-    service: &ScimService,
-    request: &Request<'_>,
-    id: ResourceId,
-) -> Result<Value, Error> {
-    let is_new = request.method == "POST";
-    let mut result = request.result(if is_new { StatusCode::CREATED } else { StatusCode::OK });
-    result["location"] = service.location(id).into();
-    // A later operation of the request may have deleted the resource.
-    if let Ok(resource) = service.get(id, false).await {
-        result["version"] = version_of(&resource).into();
+/// Creates the result of a stored operation. It has no version if a later operation has deleted the resource.
+fn stored(request: &Request<'_>, location: String, version: Option<String>) -> Value {
+    let mut result = match &*request.method {
+        "DELETE" => return request.result(StatusCode::NO_CONTENT),
+        "POST" => request.result(StatusCode::CREATED),
+        _ => request.result(StatusCode::OK),
+    };
+    result["location"] = location.into();
+    if let Some(version) = version {
+        result["version"] = version.into();
     }
-    Ok(result)
+    result
 }
 
 fn failure(requests: &[Request<'_>], failed: usize, error: &Error) -> Scim<200> {
@@ -114,11 +110,10 @@ impl<'a> Request<'a> {
             base_url,
             bulk_id: text("bulkId"),
             version: text("version"),
-            data: member("data").and_then(Value::as_object),
         }
     }
 
-    fn operation(&self) -> Result<Operation, Error> {
+    fn operation(&self, data: Option<Value>) -> Result<Operation, Error> {
         let mut parts = self.path.trim_start_matches('/').splitn(2, '/');
         let endpoint = parts.next().unwrap_or_default();
         let id = parts.next().filter(|id| !id.is_empty()).map(str::to_owned);
@@ -127,13 +122,16 @@ impl<'a> Request<'a> {
         let invalid = |field: &str, message: &str| scim_error(INVALID_VALUE, field, message);
         let resource_type =
             resource_type.ok_or_else(|| invalid("path", "must begin with /Users or /Groups"))?;
-        let data = || self.data.ok_or_else(|| invalid("data", "is required"));
+        let data = match data {
+            Some(Value::Object(data)) => Ok(data),
+            _ => Err(invalid("data", "is required")),
+        };
         let action = match (&*self.method, &id) {
             ("POST", None) if self.bulk_id.is_none() => {
                 return Err(invalid("bulkId", "is required").into());
             }
-            ("POST", None) | ("PUT", Some(_)) => Action::Put(data()?.clone()),
-            ("PATCH", Some(_)) => Action::Patch(patch::parse(data()?)?),
+            ("POST", None) | ("PUT", Some(_)) => Action::Put(data?),
+            ("PATCH", Some(_)) => Action::Patch(patch::parse(data?)?),
             ("DELETE", Some(_)) => Action::Delete,
             _ => return Err(invalid("method", "does not fit the path").into()),
         };

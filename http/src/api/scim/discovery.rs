@@ -6,7 +6,7 @@ use janua_actors::capability::scim::schema::{
 };
 use serde_json::{Value, json};
 
-use super::bulk::MOST_OPERATIONS;
+use super::bulk::MAX_OPERATIONS;
 use super::message::Scim;
 use super::{base_url, list_response};
 use crate::call::Call;
@@ -42,7 +42,7 @@ async fn service_provider_config(call: Call, _: Empty) -> Result<Scim<200>, Erro
         "patch": supported,
         "bulk": {
             "supported": true,
-            "maxOperations": MOST_OPERATIONS,
+            "maxOperations": MAX_OPERATIONS,
             "maxPayloadSize": call.app.settings.sizes.body,
         },
         "filter": { "supported": true, "maxResults": MOST_RESULTS },
@@ -75,7 +75,7 @@ fn reject_filter(call: &Call) -> Result<(), Error> {
 async fn resource_types(call: Call, _: Empty) -> Result<Scim<200>, Error> {
     reject_filter(&call)?;
     let all = ResourceType::ALL.map(|resource_type| describe_type(&call, resource_type));
-    Ok(list_response(all.len(), 1, all.into()))
+    Ok(list_response(all.len(), 1, all.iter().map(Value::to_string).collect()))
 }
 
 async fn resource_type(call: Call, _: Empty) -> Result<Scim<200>, Error> {
@@ -108,7 +108,7 @@ fn describe_type(call: &Call, resource_type: ResourceType) -> Value {
 async fn schemas(call: Call, _: Empty) -> Result<Scim<200>, Error> {
     reject_filter(&call)?;
     let all: Vec<_> = SCHEMAS.iter().map(|schema| describe_schema(&call, schema)).collect();
-    Ok(list_response(all.len(), 1, all))
+    Ok(list_response(all.len(), 1, all.iter().map(Value::to_string).collect()))
 }
 
 async fn schema(call: Call, _: Empty) -> Result<Scim<200>, Error> {

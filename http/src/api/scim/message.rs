@@ -2,8 +2,8 @@
 
 use http::header::{CONTENT_TYPE, ETAG, LOCATION};
 use http::{HeaderValue, StatusCode};
+use janua_actors::capability::scim::ShownResource;
 use janua_actors::capability::scim::path::Attributes;
-use janua_actors::capability::scim::resource::version_of;
 use serde_json::Value;
 use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::request_body::{RequestBody, RequestBodyBuilder};
@@ -43,19 +43,22 @@ pub struct Scim<const STATUS: u16>(pub Response);
 impl<const STATUS: u16> Scim<STATUS> {
     /// Creates a response with the usual status.
     pub fn new(body: Value) -> Self {
-        let mut response = Response::new(Body::from(body.to_string()));
+        Self::of_text(body.to_string())
+    }
+
+    /// Creates a response with JSON text.
+    pub fn of_text(body: String) -> Self {
+        let mut response = Response::new(Body::from(body));
         *response.status_mut() = usual(STATUS);
         response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
         Self(response)
     }
 
-    /// Creates a response with a resource. `complete` is the resource with all attributes.
-    pub fn resource(complete: &Attributes, shown: Attributes) -> Self {
-        let Self(mut response) = Self::new(Value::Object(shown));
-        let location = complete["meta"]["location"].as_str().unwrap_or_default();
-        let version = version_of(complete);
+    /// Creates a response with a resource.
+    pub fn resource(ShownResource { text, version, location }: ShownResource) -> Self {
+        let Self(mut response) = Self::of_text(text);
         for (name, value) in [(ETAG, version), (LOCATION, location)] {
-            if let Ok(value) = HeaderValue::from_str(value)
+            if let Ok(value) = HeaderValue::from_str(&value)
                 && (name == ETAG || STATUS == 201)
             {
                 response.headers_mut().insert(name, value);

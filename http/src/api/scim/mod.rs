@@ -10,14 +10,12 @@ mod tokens;
 
 use http::StatusCode;
 use http::header::{ETAG, HeaderName, IF_MATCH, IF_NONE_MATCH};
-use janua_actors::capability::scim::path::Attributes;
 use janua_actors::capability::scim::projection::Projection;
-use janua_actors::capability::scim::resource::{ResourceId, version_of};
+use janua_actors::capability::scim::resource::ResourceId;
 use janua_actors::capability::scim::schema::ResourceType;
 use janua_actors::capability::scim::write::{Action, Operation, is_same_version};
 use janua_actors::capability::scim::{ScimService, patch};
 use janua_storage::permission::Permission;
-use serde_json::{Value, json};
 
 use self::message::{Scim, ScimBody};
 use self::query::{AttributesQuery, ResourceQuery};
@@ -172,19 +170,24 @@ async fn page(
     let query = query.into_list(resource_types)?;
     let start_index = query.start_index;
     let page = service(call)?.list(query).await?;
-    let resources = page.resources.into_iter().map(Value::Object).collect();
-    Ok(list_response(page.total, start_index, resources))
+    Ok(list_response(page.total, start_index, page.resources))
 }
 
-/// Creates the response with a page of resources (RFC 7644 §3.4.2).
-fn list_response(total: usize, start_index: usize, resources: Vec<Value>) -> Scim<200> {
-    Scim::new(json!({
-        "schemas": ["urn:ietf:params:scim:api:messages:2.0:ListResponse"],
-        "totalResults": total,
-        "startIndex": start_index,
-        "itemsPerPage": resources.len(),
-        "Resources": resources,
-    }))
+/// Creates the response with a page of resources, each as JSON text (RFC 7644 §3.4.2).
+fn list_response(total: usize, start_index: usize, resources: Vec<String>) -> Scim<200> {
+    let (schema, count) = ("urn:ietf:params:scim:api:messages:2.0:ListResponse", resources.len());
+    let mut text = format!(
+        r#"{{"schemas":["{schema}"],"totalResults":{total},"startIndex":{start_index},"itemsPerPage":{count},"Resources":["#
+    );
+    text.reserve(resources.iter().map(|resource| resource.len() + 1).sum::<usize>() + 2);
+    for (index, resource) in resources.into_iter().enumerate() {
+        if index > 0 {
+            text.push(',');
+        }
+        text.push_str(&resource);
+    }
+    text.push_str("]}");
+    Scim::of_text(text)
 }
 
 async fn create(
@@ -194,8 +197,7 @@ async fn create(
 ) -> Result<Scim<201>, Error> {
     let action = Action::Put(body);
     let operation = Operation { resource_type, id: None, versions: None, bulk_id: None, action };
-    let (complete, shown) = write(&call, operation).await?;
-    Ok(Scim::resource(&complete, shown))
+    write(&call, operation).await
 }
 
 async fn replace(
@@ -203,9 +205,7 @@ async fn replace(
     ScimBody(body): ScimBody,
     resource_type: ResourceType,
 ) -> Result<Scim<200>, Error> {
-    let (complete, shown) =
-        write(&call, existing(&call, resource_type, Action::Put(body))?).await?;
-    Ok(Scim::resource(&complete, shown))
+    write(&call, existing(&call, resource_type, Action::Put(body))?).await
 }
 
 async fn change(
@@ -213,9 +213,8 @@ async fn change(
     ScimBody(body): ScimBody,
     resource_type: ResourceType,
 ) -> Result<Scim<200>, Error> {
-    let action = Action::Patch(patch::parse(&body)?);
-    let (complete, shown) = write(&call, existing(&call, resource_type, action)?).await?;
-    Ok(Scim::resource(&complete, shown))
+    let action = Action::Patch(patch::parse(body)?);
+    write(&call, existing(&call, resource_type, action)?).await
 }
 
 async fn delete(call: Call, _: Empty, resource_type: ResourceType) -> Result<Scim<204>, Error> {
@@ -226,14 +225,15 @@ async fn delete(call: Call, _: Empty, resource_type: ResourceType) -> Result<Sci
     Ok(Scim(response))
 }
 
-/// Stores a change. Returns the resource with all attributes, and with those that the client wants.
-async fn write(call: &Call, operation: Operation) -> Result<(Attributes, Attributes), Error> {
+/// Stores a change, and responds with the resource.
+async fn write<const STATUS: u16>(
+    call: &Call,
+    operation: Operation,
+) -> Result<Scim<STATUS>, Error> {
     let service = service(call)?;
+    let projection = Projection::try_from(AttributesQuery::of(&call.query))?;
     let id = service.write(&call.context(), operation).await?;
-    let projection = Projection::from(AttributesQuery::of(&call.query));
-    let complete = service.get(id, projection.has_members()).await?;
-    let shown = projection.apply(id.resource_type(), complete.clone());
-    Ok((complete, shown))
+    Ok(Scim::resource(service.show(id, projection).await?))
 }
 
 async fn get(
@@ -242,13 +242,10 @@ async fn get(
     resource_type: ResourceType,
 ) -> Result<Scim<200>, Error> {
     let id = ResourceId::parse(resource_type, id(&call, resource_type))?;
-    let projection = Projection::from(query);
-    let complete = service(&call)?.get(id, projection.has_members()).await?;
-    let version = version_of(&complete);
+    let shown = service(&call)?.show(id, Projection::try_from(query)?).await?;
     let known = versions(&call, &IF_NONE_MATCH).unwrap_or_default();
-    let is_known = known.iter().any(|known| known == "*" || is_same_version(known, version));
-    let shown = projection.apply(resource_type, complete.clone());
-    let Scim(mut response) = Scim::<200>::resource(&complete, shown);
+    let is_known = known.iter().any(|known| known == "*" || is_same_version(known, &shown.version));
+    let Scim(mut response) = Scim::<200>::resource(shown);
     if is_known {
         let version = response.headers_mut().remove(ETAG);
         response = Response::default();

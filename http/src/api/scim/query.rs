@@ -1,7 +1,7 @@
 //! Parameters of lists, in a query or in the body of a search (RFC 7644 §3.4.2 and §3.4.3).
 
 use garde::Validate;
-use janua_actors::capability::scim::error::{INVALID_VALUE, scim_error};
+use janua_actors::capability::scim::error::{INVALID_VALUE, TOO_MANY, scim_error};
 use janua_actors::capability::scim::filter;
 use janua_actors::capability::scim::list::{ListQuery, MOST_RESULTS};
 use janua_actors::capability::scim::path::{self, Attributes};
@@ -12,6 +12,12 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::error::Error;
+
+/// Maximum number of names in `attributes` and in `excludedAttributes`.
+const MAX_NAMES: usize = 100;
+
+/// Maximum length of the name of an attribute in a parameter, in bytes.
+const MAX_NAME_LENGTH: usize = 256;
 
 /// The attributes of a resource in a response.
 #[derive(Debug, Default, Deserialize, Validate, ToSchema)]
@@ -54,9 +60,14 @@ pub struct ResourceQuery {
     excluded_attributes: Option<String>,
 }
 
-impl From<AttributesQuery> for Projection {
-    fn from(query: AttributesQuery) -> Self {
-        Self { attributes: names(query.attributes), excluded: names(query.excluded_attributes) }
+impl TryFrom<AttributesQuery> for Projection {
+    type Error = Error;
+
+    fn try_from(query: AttributesQuery) -> Result<Self, Error> {
+        Ok(Self {
+            attributes: names("attributes", query.attributes)?,
+            excluded: names("excludedAttributes", query.excluded_attributes)?,
+        })
     }
 }
 
@@ -72,10 +83,24 @@ impl AttributesQuery {
     }
 }
 
-fn names(text: Option<String>) -> Vec<String> {
+fn names(field: &str, text: Option<String>) -> Result<Vec<String>, Error> {
     let text = text.unwrap_or_default();
     let names = text.split(',').map(str::trim).filter(|name| !name.is_empty());
-    names.map(str::to_owned).collect()
+    let names: Vec<_> = names.take(MAX_NAMES + 1).collect();
+    if names.len() > MAX_NAMES {
+        return Err(
+            scim_error(TOO_MANY, field, format!("must have at most {MAX_NAMES} names")).into()
+        );
+    }
+    names.into_iter().map(|text| name(field, text).map(str::to_owned)).collect()
+}
+
+fn name<'a>(field: &str, text: &'a str) -> Result<&'a str, Error> {
+    if text.len() > MAX_NAME_LENGTH {
+        let message = format!("a name has at most {MAX_NAME_LENGTH} bytes");
+        return Err(scim_error(INVALID_VALUE, field, message).into());
+    }
+    Ok(text)
 }
 
 impl ResourceQuery {
@@ -118,13 +143,17 @@ impl ResourceQuery {
         Ok(ListQuery {
             resource_types: resource_types.to_vec(),
             filter: filter.as_deref().map(filter::parse).transpose()?,
-            sort_by: self.sort_by.as_deref().map(path::parse),
+            sort_by: self
+                .sort_by
+                .as_deref()
+                .map(|text| name("sortBy", text).map(path::parse))
+                .transpose()?,
             is_descending: self
                 .sort_order
                 .is_some_and(|order| order.eq_ignore_ascii_case("descending")),
             start_index: within(self.start_index, 1).unwrap_or(1),
             count: within(self.count, 0).unwrap_or(MOST_RESULTS).min(MOST_RESULTS),
-            projection: AttributesQuery { attributes, excluded_attributes }.into(),
+            projection: AttributesQuery { attributes, excluded_attributes }.try_into()?,
         })
     }
 }

@@ -44,6 +44,8 @@ async fn import_lines(
     let (mut answer, mut batch) = (Imported::default(), Vec::with_capacity(BATCH));
     let mut seen = Sha256::new();
     while let Some(line) = lines.next().await? {
+        // Invalid lines wait for no command, and would occupy the thread.
+        tokio::task::coop::consume_budget().await;
         see(&mut seen, &line);
         match read(&line) {
             Ok(Some((user, problems))) => {

@@ -369,6 +369,7 @@ fn permissions_text<'a>(permissions: impl Iterator<Item = &'a Permission>) -> St
 
 /// Parses a field with permissions.
 fn permissions(text: &str) -> Result<Permissions, Error> {
+    validation::check([("permissions", validation::entry_count(entries(text).count()))])?;
     entries(text).map(|entry| validation::as_permission("permissions", entry)).collect()
 }
 

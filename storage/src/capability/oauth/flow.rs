@@ -120,7 +120,7 @@ impl Command for Claim {
         }
         flow.claim = Some(self.claim);
         found.set_payload(&flow)?;
-        Ok(found.consume(context, self.state)?)
+        found.consume(context, self.state)
     }
 }
 

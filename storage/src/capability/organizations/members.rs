@@ -207,9 +207,12 @@ impl Member {
         let id = self.organization;
         // The counts of a deleted organization may already be gone.
         let mut counts = context.get::<MemberCounts>(id)?.unwrap_or_default();
+        let holds = |member: Option<&Self>, role| {
+            member.is_some_and(|member| member.roles().any(|held| held == role))
+        };
         if let Some(before) = before {
             counts.total = counts.total.saturating_sub(1);
-            for role in before.roles() {
+            for role in before.roles().filter(|role| !holds(after, *role)) {
                 let count = counts.by_role.entry(role).or_default();
                 *count = count.saturating_sub(1);
                 context.delete::<RoleHolder>((id, (role, self.user)));
@@ -217,7 +220,7 @@ impl Member {
         }
         if let Some(after) = after {
             counts.total += 1;
-            for role in after.roles() {
+            for role in after.roles().filter(|role| !holds(before, *role)) {
                 *counts.by_role.entry(role).or_default() += 1;
                 context.put::<RoleHolder>((id, (role, self.user)), &RoleHolder(self.user))?;
             }

@@ -41,6 +41,9 @@ impl Record for Removal {
             let keys = context.first_keys(&range, left)?;
             left -= keys.len();
             for key in keys {
+                if !context.has_room() {
+                    return Ok(());
+                }
                 if let Some(value) = context.records().get(&key)? {
                     record_type.remove(context, &key, &value)?;
                 }

@@ -71,13 +71,17 @@ impl Record for DeletedRole {
         let deleted = RoleId::Custom(self.id);
         let holders = (self.organization, deleted);
         let holders = context.view().first::<RoleHolder>(holders, CHANGED_AT_ONCE)?;
-        if holders.len() < CHANGED_AT_ONCE {
-            context.delete_key(key.to_vec());
-        }
+        let is_last_step = holders.len() < CHANGED_AT_ONCE;
         for (_, RoleHolder(user)) in holders {
+            if !context.has_room() {
+                return Ok(());
+            }
             if let Some(member) = context.get::<Member>((self.organization, user))? {
                 member.without(deleted).replace(context, &member)?;
             }
+        }
+        if is_last_step {
+            context.delete_key(key.to_vec());
         }
         Ok(())
     }

@@ -5,9 +5,10 @@
 
 mod accounts;
 mod authority;
+mod dry_run;
+mod group_members;
 mod groups;
 mod index;
-mod rehearsal;
 mod requests;
 mod roles;
 mod status;
@@ -17,9 +18,12 @@ mod write;
 
 use serde::{Deserialize, Serialize};
 
-pub use groups::{GroupData, GroupId, GroupMember, GroupUpdate, ScimGroup, UserGroup};
+pub use dry_run::DryRun;
+pub use group_members::{
+    ContinueGroup, FormerGroups, GroupMember, GroupUpdate, PendingMembers, UserGroup,
+};
+pub use groups::{GroupData, GroupId, ScimGroup};
 pub use index::{IndexEntry, IndexedAttribute, IndexedValues};
-pub use rehearsal::Rehearsal;
 pub use requests::{DirectoryRequest, DirectoryRequests, RecordRequest};
 pub(crate) use tokens::revoke_tokens;
 pub use tokens::{CurrentScimToken, IssueToken, IssuedToken, RevokeToken, ScimToken};
@@ -41,6 +45,7 @@ use crate::state_machine::ApplyContext;
 pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Write>(),
+        CommandType::of::<ContinueGroup>(),
         CommandType::of::<IssueToken>(),
         CommandType::of::<RevokeToken>(),
         CommandType::of::<RecordRequest>(),
@@ -54,6 +59,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<GroupMember>(),
         RecordType::of::<UserGroup>(),
         RecordType::of::<GroupUpdate>(),
+        RecordType::of::<PendingMembers>(),
+        RecordType::of::<FormerGroups>(),
         RecordType::of::<DirectoryRequests>(),
     ],
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED],

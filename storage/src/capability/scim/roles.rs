@@ -3,7 +3,7 @@
 //! Decision: the role of a group is determined when the directory writes the group, and is part of its record. A check of
 //! permissions then reads the member alone.
 
-use super::{Scope, groups};
+use super::Scope;
 use crate::capability::organizations::Member;
 use crate::capability::roles::{self, Role, RoleId, SystemRole};
 use crate::command::ApplyError;
@@ -19,7 +19,8 @@ pub(super) fn of_group(
     name: &str,
 ) -> Result<Option<RoleId>, ApplyError> {
     let Scope::Organization(organization) = scope else { return Ok(None) };
-    let is_same = |other: &str| other.trim().to_lowercase() == name.trim().to_lowercase();
+    let name = name.trim().to_lowercase();
+    let is_same = |other: &str| other.trim().to_lowercase() == name;
     let connections = context.view().connections_of(organization)?;
     let enabled = connections.iter().filter(|connection| connection.is_enabled);
     let mut mappings = enabled.flat_map(|connection| &connection.role_mapping);
@@ -66,7 +67,13 @@ pub(super) fn update(
 ) -> Result<(), ApplyError> {
     let Scope::Organization(organization) = scope else { return Ok(()) };
     let Some(before) = context.get::<Member>((organization, user))? else { return Ok(()) };
-    let assigned = groups::roles_of(context, scope, user)?;
+    let (mut assigned, mut reads) = (Vec::new(), 2);
+    for group in context.view().scim_groups_of(scope, user)? {
+        let group = group?;
+        reads += group.read_cost();
+        assigned.extend(group.role.filter(|role| !assigned.contains(role)));
+    }
+    context.reads += reads;
     let mut member = before.clone();
     member.further_roles.retain(|role| assigned.contains(role) || !withdrawn.contains(role));
     let system = assigned.iter().filter_map(|role| match role {

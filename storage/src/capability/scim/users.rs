@@ -2,10 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::groups::{self, UserGroup};
 use super::index::{self, IndexedValues};
 use super::status::set_active;
-use super::{ScimGroup, Scope, accounts, authority};
+use super::{Scope, accounts, authority, group_members};
 use crate::capability::organizations::Member;
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::users::{Delete, EndSessions, Status, UPDATED, User};
@@ -112,17 +111,6 @@ impl View<'_> {
         let Some(account) = self.get::<User>(user)? else { return Ok(None) };
         let record = self.get::<ScimUser>((scope, user))?;
         Ok(Some(DirectoryUser { account, member, record }))
-    }
-
-    /// The groups of a user, in the order of their creation.
-    pub fn scim_groups_of(
-        &self,
-        scope: Scope,
-        user: UserId,
-    ) -> Result<Vec<ScimGroup>, StorageError> {
-        let ids = self.list::<UserGroup>((scope, user))?;
-        let groups = ids.into_iter().map(|UserGroup(id)| self.get::<ScimGroup>((scope, id)));
-        groups.filter_map(Result::transpose).collect()
     }
 }
 
@@ -259,10 +247,7 @@ pub(crate) fn remove_user(
     scope: Scope,
     user: UserId,
 ) -> Result<(), ApplyError> {
-    for UserGroup(group) in context.list::<UserGroup>((scope, user))? {
-        groups::remove_member(context, scope, group, user);
-        groups::add_version(context, scope, group)?;
-    }
+    group_members::leave_all(context, scope, user)?;
     if let Some(record) = context.get::<ScimUser>((scope, user))? {
         index::replace(
             context,

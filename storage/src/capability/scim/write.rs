@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::group_members::{self, Pace};
 use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, users};
 use crate::command::{ApplyError, Command, Reply};
 use crate::ids::UserId;
@@ -58,6 +59,8 @@ pub enum Change {
 }
 
 /// Changes users and groups in the scope of the request: all of them, or none.
+///
+/// The members of a single group may follow in steps. Several changes must fit into one entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Write {
     /// The changes, in order.
@@ -79,14 +82,31 @@ impl Command for Write {
     type Reply = ResourceIds;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceIds, ApplyError> {
-        let ids = self.changes.into_iter().map(|change| change.apply(context));
+        let pace = Pace::of(self.changes.len());
+        let ids = self.changes.into_iter().map(|change| change.apply(context, pace));
         ids.collect::<Result<_, _>>().map(ResourceIds)
     }
 }
 
 impl Change {
     /// Applies the change, and returns the id of the resource.
-    pub(super) fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<[u8; 16], ApplyError> {
+    pub(super) fn apply(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        pace: Pace,
+    ) -> Result<[u8; 16], ApplyError> {
+        let id = self.change_resource(context, pace)?;
+        if pace == Pace::Atomic {
+            context.require_atomic_size()?;
+        }
+        Ok(id)
+    }
+
+    fn change_resource(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        pace: Pace,
+    ) -> Result<[u8; 16], ApplyError> {
         let scope = Scope::from(context.organization_id());
         match self {
             Self::CreateUser { id, data, may_register } => {
@@ -103,7 +123,7 @@ impl Change {
             Self::SaveGroup { id, expected, data, added, removed } => {
                 let changes_members = !added.is_empty() || !removed.is_empty();
                 groups::save(context, scope, id, expected, data, changes_members)?;
-                groups::change_members(context, scope, id, added, removed)?;
+                group_members::change(context, scope, id, added, removed, pace)?;
                 Ok(*id.as_bytes())
             }
             Self::DeleteGroup { id, expected } => {

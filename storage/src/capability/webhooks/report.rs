@@ -36,16 +36,22 @@ pub struct ReportDeliveries {
 
 impl Command for ReportDeliveries {
     const NAME: &'static str = "webhooks.report_deliveries";
-    type Reply = ();
+    /// The number of reports that fitted into the entry. The others must be proposed again.
+    type Reply = u32;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
+        let mut recorded = 0;
         for report in self.reports {
+            if !context.has_room() {
+                break;
+            }
+            recorded += 1;
             context.tenant = report.tenant;
             if let Some(webhook) = context.get::<Webhook>(report.webhook)? {
                 record(context, webhook, report)?;
             }
         }
-        Ok(())
+        Ok(recorded)
     }
 }
 

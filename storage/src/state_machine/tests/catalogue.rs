@@ -35,6 +35,7 @@ const SILENT: &[(&str, &str)] = &[
     ("mfa.enroll", "the second factor is not in use yet"),
     ("oauth.redeem_code", "a session that is transferred to an application continues"),
     ("organizations.resend_invitation", "the invitation stays the same"),
+    ("scim.continue_group", "the first step has the event"),
     ("scim.record_request", "requests during a set-up"),
     ("sessions.expire", "the end was known at the beginning"),
     ("sessions.refresh", "the session continues"),
@@ -62,6 +63,10 @@ pub(super) fn check_events(command: &str, before: &BTreeMap<Vec<u8>, Vec<u8>>, c
             (Some((_, kind)), _) => drop(changed.insert(kind)),
         }
     }
+    let is_of_event = |kind| audit::CAPABILITY.records.iter().any(|record| record.kind == kind);
+    let keys = changes.writes.keys().filter_map(|key| record::type_of(key));
+    let size = keys.filter(|(_, kind)| *kind == Event::KIND || !is_of_event(*kind)).count();
+    assert!(size <= crate::state_machine::MAX_CHANGES, "{command} has {size} changes");
     let is_bookkeeping = |kind: &u8| BOOKKEEPING.iter().any(|(known, _)| known == kind);
     changed.retain(|kind| !is_bookkeeping(kind));
     let is_silent = command.starts_with("test.") || SILENT.iter().any(|(name, _)| *name == command);

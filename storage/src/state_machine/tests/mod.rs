@@ -5,6 +5,7 @@ mod api_keys;
 mod catalogue;
 mod cluster;
 mod email_changes;
+mod entry_size;
 mod erasure;
 mod events;
 mod factors;

@@ -54,7 +54,7 @@ impl World {
         let report =
             DeliveryReport { tenant: TENANT, webhook: HOOK, cursor: Some(cursor), deliveries };
         let report = ReportDeliveries { reports: vec![report] };
-        assert_eq!(self.propose_for(TenantNumber::CLUSTER, report), Ok(()));
+        assert_eq!(self.propose_for(TenantNumber::CLUSTER, report), Ok(1));
     }
 
     fn cursor(&self) -> Cursor {

@@ -1,5 +1,6 @@
-//! Trial runs of changes before they are proposed.
+//! Dry runs of changes before they are proposed.
 
+use super::group_members::Pace;
 use super::{Change, Scope};
 use crate::authorization::Authorization;
 use crate::command::ApplyError;
@@ -13,22 +14,27 @@ use crate::view::View;
 /// A copy of the records to which changes are applied one after the other. Nothing is stored.
 ///
 /// A bulk request is computed with it: each operation depends on those before it, and the one that fails is known.
-pub struct Rehearsal<'r> {
+pub struct DryRun<'r> {
     transaction: Transaction<'r>,
     tenant: TenantNumber,
     now: Timestamp,
     authorization: Authorization,
+    pace: Pace,
+    /// The cost of the changes so far.
+    cost: usize,
 }
 
-impl<'r> Rehearsal<'r> {
-    /// Starts with the present records.
+impl<'r> DryRun<'r> {
+    /// Starts with the present records, for a command with this number of changes.
     pub fn new(
         records: &'r dyn Records,
         tenant: TenantNumber,
         now: Timestamp,
         authorization: Authorization,
+        changes: usize,
     ) -> Self {
-        Self { transaction: Transaction::new(records), tenant, now, authorization }
+        let pace = Pace::of(changes);
+        Self { transaction: Transaction::new(records), tenant, now, authorization, pace, cost: 0 }
     }
 
     /// The records with all changes so far.
@@ -43,9 +49,11 @@ impl<'r> Rehearsal<'r> {
 
     /// Applies a change, and returns the id of its resource.
     pub fn apply(&mut self, change: Change) -> Result<[u8; 16], ApplyError> {
-        let Self { transaction, tenant, now, authorization } = self;
+        let Self { transaction, tenant, now, authorization, pace, cost } = self;
         let mut context = ApplyContext::new(transaction, *tenant, *now, authorization);
-        let result = change.apply(&mut context);
+        context.earlier_cost = *cost;
+        let result = change.apply(&mut context, *pace);
+        *cost = context.cost();
         match &result {
             Ok(_) => self.transaction.accept(),
             Err(_) => self.transaction.discard(),

@@ -1,0 +1,186 @@
+//! Bounds of the work of one request.
+//!
+//! Invariant: each part of the work is paid from the budget before it starts. The budget counts values, not time, so that
+//! a request has the same result on every node.
+//!
+//! Decision: work starts on the runtime with a small allowance, which most requests do not exceed. The others start again
+//! on a thread for long reads, where they stop as soon as their client is gone.
+
+use std::cell::Cell;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use janua_storage::records::Records;
+use serde_json::Value;
+
+use super::ScimService;
+use super::error::{TOO_MANY, scim_error};
+use super::normalize::invalid;
+use super::path::Attributes;
+use crate::error::RequestError;
+
+/// Maximum size of a resource as JSON, without the members of a group.
+pub const MAX_RESOURCE_BYTES: usize = 65_536;
+
+/// Maximum product of the operations of a request and the values of the resources that they change.
+pub const MAX_OPERATION_VALUES: usize = 1_000_000;
+
+/// Maximum product of the terms of a filter and the resources that it reads.
+pub const MAX_COMPARISONS: usize = 500_000;
+
+/// The number of values that a request may process on the runtime.
+const MAX_VALUES_ON_RUNTIME: usize = 20_000;
+
+/// The number of bytes that cost as much as one value.
+const BYTES_PER_VALUE: usize = 16;
+
+/// Size of a JSON value.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Size {
+    values: usize,
+    /// Lower bound of its length as text.
+    pub bytes: usize,
+}
+
+impl Size {
+    /// Measures a value.
+    pub fn of(value: &Value) -> Self {
+        match value {
+            Value::String(text) => Self { values: 1, bytes: text.len() + 2 },
+            Value::Array(items) => Self::of_entries(items.iter().map(|item| (0, item))),
+            Value::Object(members) => Self::of_attributes(members),
+            _ => Self { values: 1, bytes: 1 },
+        }
+    }
+
+    /// Measures the members of an object.
+    pub fn of_attributes<'a>(members: impl IntoIterator<Item = (&'a String, &'a Value)>) -> Self {
+        Self::of_entries(members.into_iter().map(|(name, value)| (name.len() + 3, value)))
+    }
+
+    /// Measures values, each with the length of its name.
+    fn of_entries<'a>(entries: impl Iterator<Item = (usize, &'a Value)>) -> Self {
+        let mut size = Self { values: 1, bytes: 1 };
+        for (name, value) in entries {
+            let Self { values, bytes } = Self::of(value);
+            size.values += values;
+            size.bytes += name + bytes + 1;
+        }
+        size
+    }
+
+    /// The cost of one pass, in values. A long text counts as several.
+    pub fn weight(self) -> usize {
+        self.values + self.bytes / BYTES_PER_VALUE
+    }
+}
+
+/// The cost of one pass over a resource, in values.
+pub fn weight(resource: &Attributes) -> usize {
+    Size::of_attributes(resource).weight()
+}
+
+/// Creates the error of a resource that exceeds [`MAX_RESOURCE_BYTES`].
+pub fn too_large() -> RequestError {
+    invalid("body", &format!("a resource has at most {MAX_RESOURCE_BYTES} bytes as JSON"))
+}
+
+/// The work that one request has done.
+#[derive(Debug, Default)]
+pub struct Budget {
+    is_on_runtime: bool,
+    is_cancelled: Arc<AtomicBool>,
+    values: Cell<usize>,
+    operation_values: Cell<usize>,
+    comparisons: Cell<usize>,
+}
+
+impl Budget {
+    /// Counts work that is linear in the request or in its response. Ends work that must leave the runtime, or whose client
+    /// is gone.
+    pub fn count(&self, values: usize) -> Result<(), RequestError> {
+        add(&self.values, values);
+        if self.needs_thread() || self.is_cancelled.load(Ordering::Relaxed) {
+            return Err(RequestError::unavailable("the work of a request was stopped"));
+        }
+        Ok(())
+    }
+
+    /// Pays for the values that operations process.
+    pub fn spend_on_operations(&self, values: usize) -> Result<(), RequestError> {
+        if add(&self.operation_values, values) > MAX_OPERATION_VALUES {
+            let bound = format!("operations times values must be at most {MAX_OPERATION_VALUES}");
+            return Err(scim_error(TOO_MANY, "Operations", bound + "; send several requests"));
+        }
+        self.count(values)
+    }
+
+    /// Pays for comparisons of a filter.
+    pub fn spend_on_filter(&self, comparisons: usize) -> Result<(), RequestError> {
+        if add(&self.comparisons, comparisons) > MAX_COMPARISONS {
+            let bound = format!("terms times resources must be at most {MAX_COMPARISONS}");
+            return Err(scim_error(TOO_MANY, "filter", bound + "; use fewer terms"));
+        }
+        self.count(comparisons)
+    }
+
+    fn needs_thread(&self) -> bool {
+        self.is_on_runtime && self.values.get() > MAX_VALUES_ON_RUNTIME
+    }
+}
+
+fn add(counter: &Cell<usize>, amount: usize) -> usize {
+    counter.set(counter.get().saturating_add(amount));
+    counter.get()
+}
+
+/// Cancels the work of a budget when its request is dropped.
+struct CancelOnDrop(Arc<AtomicBool>);
+
+impl Drop for CancelOnDrop {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+impl ScimService {
+    /// Runs work that reads the records of the shard. It may run twice.
+    pub(super) async fn run<T: Send + 'static>(
+        &self,
+        work: impl Fn(&dyn Records, &Budget) -> Result<T, RequestError> + Send + 'static,
+    ) -> Result<T, RequestError> {
+        let records = self.tenant.0.shard.read().await?;
+        {
+            let budget = Budget { is_on_runtime: true, ..Budget::default() };
+            let result = work(&records, &budget);
+            if !budget.needs_thread() {
+                return result;
+            }
+        }
+        let budget = Budget::default();
+        let _cancel = CancelOnDrop(budget.is_cancelled.clone());
+        let read = move || work(&records, &budget);
+        self.tenant.scan(self.party(), read).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn work_stops_when_its_request_is_dropped() {
+        let budget = Budget::default();
+        let request = CancelOnDrop(budget.is_cancelled.clone());
+        assert_eq!(budget.count(10 * MAX_VALUES_ON_RUNTIME), Ok(()));
+        drop(request);
+        assert!(budget.count(1).is_err());
+    }
+
+    #[test]
+    fn large_work_leaves_the_runtime_before_it_starts() {
+        let budget = Budget { is_on_runtime: true, ..Budget::default() };
+        assert_eq!(budget.spend_on_filter(MAX_VALUES_ON_RUNTIME), Ok(()));
+        assert!(budget.spend_on_operations(1).is_err() && budget.needs_thread());
+    }
+}
