@@ -272,6 +272,7 @@ impl Node {
             tenant,
             proposed: self.clock.now(),
             seed: self.clock.random(),
+            mail_channel: self.mail.channel(),
             origin: context.origin(),
             authorization: context.authorization.clone(),
             idempotency_keys: Vec::new(),

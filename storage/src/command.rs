@@ -12,6 +12,7 @@ use crate::error::StorageError;
 use crate::event::Origin;
 use crate::idempotency::IdempotencyKey;
 use crate::ids::{TenantNumber, UserId};
+use crate::outbox::Channel;
 use crate::permission::Permission;
 use crate::seal::Sealed;
 use crate::state_machine::ApplyContext;
@@ -107,6 +108,8 @@ pub struct Proposal {
     pub proposed: Timestamp,
     /// Randomness for the ids and salts of events.
     pub seed: [u8; 32],
+    /// The way of mails at the proposer, for those that `apply` writes itself.
+    pub mail_channel: Channel,
     /// Address and program of the client, for events.
     pub origin: Origin,
     /// The party that acts, and the permission that it needs.

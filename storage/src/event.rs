@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::capability::audit::Visibility;
 use crate::capability::organizations::OrganizationId;
 pub use crate::event_type::EventType;
 use crate::ids::{EventId, UserId};
@@ -80,6 +81,8 @@ pub struct Event {
     pub user: Option<UserId>,
     /// The organization to which it belongs.
     pub organization: Option<OrganizationId>,
+    /// The organizations that may read it. The chain does not cover them.
+    pub audience: Vec<(OrganizationId, Visibility)>,
     /// Time of the event.
     pub time: Timestamp,
     /// Address of the client.
@@ -105,17 +108,32 @@ pub struct PendingEvent {
     pub organization: Option<OrganizationId>,
     /// Further details.
     pub details: Vec<(String, Detail)>,
+    /// True if the event has the address and the user agent of the request.
+    pub has_origin: bool,
 }
 
 impl PendingEvent {
     /// Creates an event, which may refer to a user.
     pub fn new(event_type: EventType, user: impl Into<Option<UserId>>) -> Self {
-        Self { event_type, user: user.into(), organization: None, details: Vec::new() }
+        Self {
+            event_type,
+            user: user.into(),
+            organization: None,
+            details: Vec::new(),
+            has_origin: true,
+        }
     }
 
     /// Sets the organization that the event is about.
     pub fn in_organization(mut self, organization: OrganizationId) -> Self {
         self.organization = Some(organization);
+        self
+    }
+
+    /// Omits the address and the user agent of a request that has caused the event indirectly. The organization of the
+    /// event may not learn them.
+    pub fn without_origin(mut self) -> Self {
+        self.has_origin = false;
         self
     }
 

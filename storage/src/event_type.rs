@@ -98,6 +98,7 @@ impl EventType {
             name: self.audit_name.into(),
             user: self.concerns_user().then(|| UserId::new(TIME.0, 2)),
             organization: Some(capability::organizations::OrganizationId::new(TIME.0, 3)),
+            audience: Vec::new(),
             time: TIME,
             ip_address: None,
             user_agent: None,

@@ -18,6 +18,7 @@ pub mod idempotency;
 pub mod ids;
 pub mod membership;
 pub mod node_clock;
+pub mod notice;
 pub mod one_time_token;
 pub mod outbox;
 pub mod page;

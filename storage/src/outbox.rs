@@ -12,6 +12,7 @@ use crate::capability::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
 use crate::ids::{MessageId, TenantNumber, UserId};
+use crate::notice::Notice;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::record::{self, KeyPart, Record};
 use crate::seal::Sealed;
@@ -60,6 +61,15 @@ impl KeyPart for Channel {
     }
 }
 
+/// Recipient and content of a message. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Content {
+    /// Content of the proposer, encrypted with the tenant's key.
+    Sealed(Sealed),
+    /// A mail that the state machine has written.
+    Notice(Notice),
+}
+
 /// A message in the outbox.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
@@ -67,8 +77,8 @@ pub struct Message {
     pub id: MessageId,
     /// The way to its recipient.
     pub channel: Channel,
-    /// Recipient and content, encrypted with the tenant's key.
-    pub content: Sealed,
+    /// Recipient and content.
+    pub content: Content,
     /// The organization in which its cause has acted, if any.
     pub organization: Option<OrganizationId>,
     /// Time at which it was written.
@@ -215,28 +225,39 @@ impl OutgoingMessage {
         to: Subject<'_>,
     ) -> Result<(), ApplyError> {
         let Self { id, channel, content, ttl_ms } = self;
-        let ttl_ms = if channel == Channel::Stored {
-            remove_oldest_stored(context)?;
-            STORED_MS
-        } else {
-            require_space_for(context, channel)?;
-            ttl_ms
-        };
-        let (key, created) = ((channel, id), context.now);
-        let expires = Timestamp(created.0.saturating_add(ttl_ms));
-        subject_index::add::<Message>(context, to, key, expires)?;
-        let organization = context.organization_id();
-        let message = Message { id, channel, content, organization, created, expires };
-        context.put::<Message>(key, &message)?;
-        if let Some(organization) = organization {
-            let length = OrganizationLength(length_of(context, organization)? + 1);
-            context.put(organization, &length)?;
-        }
-        let Length(length) = length(context, channel)?;
-        context.put::<Length>(channel, &Length(length + 1))?;
-        context.message_added(message.address(context.tenant));
-        Ok(())
+        add(context, to, (channel, id), Content::Sealed(content), ttl_ms)
     }
+}
+
+/// Writes a message into the outbox.
+pub(crate) fn add(
+    context: &mut ApplyContext<'_, '_>,
+    to: Subject<'_>,
+    (channel, id): (Channel, MessageId),
+    content: Content,
+    ttl_ms: u64,
+) -> Result<(), ApplyError> {
+    let ttl_ms = if channel == Channel::Stored {
+        remove_oldest_stored(context)?;
+        STORED_MS
+    } else {
+        require_space_for(context, channel)?;
+        ttl_ms
+    };
+    let (key, created) = ((channel, id), context.now);
+    let expires = Timestamp(created.0.saturating_add(ttl_ms));
+    subject_index::add::<Message>(context, to, key, expires)?;
+    let organization = context.organization_id();
+    let message = Message { id, channel, content, organization, created, expires };
+    context.put::<Message>(key, &message)?;
+    if let Some(organization) = organization {
+        let length = OrganizationLength(length_of(context, organization)? + 1);
+        context.put(organization, &length)?;
+    }
+    let Length(length) = length(context, channel)?;
+    context.put::<Length>(channel, &Length(length + 1))?;
+    context.message_added(message.address(context.tenant));
+    Ok(())
 }
 
 impl TokenMail {
@@ -247,8 +268,18 @@ impl TokenMail {
         to: &str,
         payload: &P,
     ) -> Result<(), ApplyError> {
+        self.send_to(context, Subject::Address(to), payload)
+    }
+
+    /// Issues the token and writes the mail into the outbox. The mail is removed with the subject.
+    pub(crate) fn send_to<P: TokenPayload>(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        to: Subject<'_>,
+        payload: &P,
+    ) -> Result<(), ApplyError> {
         OneTimeToken::issue(context, self.token, payload, self.mail.ttl_ms)?;
-        self.mail.send(context, to)
+        self.mail.send_to(context, to)
     }
 }
 

@@ -98,6 +98,9 @@ pub enum Subject<'a> {
     /// A user, for records that grant no access. Anyone can cause any number of them, and they must
     /// not delay a change of the password.
     UserChallenge(UserId),
+    /// The owner of this normalized address, for invitations and setup links. They outlive an account that has
+    /// registered the address and never verified it.
+    Invitee(&'a str),
 }
 
 impl Subject<'_> {
@@ -110,8 +113,8 @@ impl Subject<'_> {
                 bytes[0] = 2;
                 bytes[1..].copy_from_slice(id.as_bytes());
             }
-            Self::Address(address) => {
-                bytes[0] = 1;
+            Self::Address(address) | Self::Invitee(address) => {
+                bytes[0] = if matches!(self, Self::Address(_)) { 1 } else { 3 };
                 bytes[1..].copy_from_slice(&SecretHash::of(address).0[..16]);
             }
         }
@@ -186,7 +189,7 @@ pub(crate) fn withdraw_invitations(
     address: &str,
     organization: OrganizationId,
 ) -> Result<(), ApplyError> {
-    remove(context, Subject::Address(address), |_, (kind, value)| {
+    remove(context, Subject::Invitee(address), |_, (kind, value)| {
         let is_invitation = kind == Invitation::KIND;
         Ok(is_invitation && record::decode::<Invitation>(value)?.organization == organization)
     })

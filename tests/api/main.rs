@@ -25,6 +25,7 @@ mod service;
 mod sessions;
 mod shutdown;
 mod single_sign_on;
+mod strangers;
 mod tenants;
 mod tls;
 mod users;

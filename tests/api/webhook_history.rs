@@ -18,7 +18,7 @@ async fn start() -> (Node, WebhookReceiver) {
 }
 
 async fn key_with(node: &Node, scopes: &[&str]) -> String {
-    let key = json!({ "name": "Webhooks", "scopes": scopes });
+    let key = json!({ "name": "Webhooks", "type": "secret", "scopes": scopes });
     answer(node.server(Method::POST, "/api-keys").json(&key)).await.expect_ok(201).text_of("key")
 }
 

@@ -64,7 +64,7 @@ async fn every_node_serves_a_stream_also_without_a_replica() {
     let mut streams = Vec::new();
     for node in cluster.nodes() {
         // The replicas may not have this key yet.
-        let key = json!({ "name": "Streams", "scopes": ["audit:read"] });
+        let key = json!({ "name": "Streams", "type": "secret", "scopes": ["audit:read"] });
         let key = answer(cluster.node(1).server(Method::POST, "/api-keys").json(&key)).await;
         let request = node.api.request(Method::GET, "/events/stream?after=0&types=user.created");
         let request = request.header("X-API-Key", key.expect_ok(201).text_of("key"));

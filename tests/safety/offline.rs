@@ -21,7 +21,7 @@ async fn offline_commands_send_no_webhook_and_no_text_message() {
     sms.will_answer(&[NO_RESPONSE; 10]);
     answer(node.server(Method::POST, "/webhooks").json(&body)).await.expect_ok(201);
     let alice = node.register("alice").await.session;
-    alice.patch("/users/me", json!({ "phoneNumber": "+14155550123" })).await.expect_ok(200);
+    alice.put("/users/me", json!({ "phoneNumber": "+14155550123" })).await.expect_ok(200);
     alice.post("/users/me/verify-phone/send", json!({})).await.expect_ok(200);
     tokio::join!(webhook.call(0), sms.call(0));
     let backup = Backup::of(&node, node.folder()).await;

@@ -57,6 +57,16 @@ impl Response {
         self.body["error"]["code"].as_str().unwrap_or_default()
     }
 
+    /// Asserts the status of a SCIM response, and its media type.
+    #[track_caller]
+    pub fn expect_status(self, status: u16) -> Self {
+        assert_eq!(self.status, status, "{}", self.text);
+        if !self.text.is_empty() {
+            assert_eq!(self.header("content-type"), "application/scim+json", "{}", self.text);
+        }
+        self
+    }
+
     /// Asserts a successful response with this status.
     #[track_caller]
     pub fn expect_ok(self, status: u16) -> Self {

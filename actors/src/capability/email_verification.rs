@@ -83,13 +83,14 @@ impl TenantRef {
         token: &Secret,
         caller: &Caller,
     ) -> Result<Confirmation, RequestError> {
-        self.confirm_for(context, token, Some(caller.user())).await
+        self.confirm_for(&context.by(caller), token, Some(caller.user())).await
     }
 
     /// Verifies the address that a token was sent to, for any client with the token.
     ///
     /// A session of that account proves that account and mailbox have the same owner. So does the
     /// browser in which the account was registered. A session of another account proves nothing.
+    /// A new address needs a session of the account.
     pub async fn confirm_email(
         &self,
         context: &Context,
@@ -98,7 +99,7 @@ impl TenantRef {
     ) -> Result<Confirmation, RequestError> {
         let own = match holder {
             TokenHolder::Session(caller) if self.was_sent_to(token, caller).await? => {
-                Some(caller.user())
+                return self.confirm_own_email(context, token, caller).await;
             }
             TokenHolder::Registration => self.user_of(token).await?,
             TokenHolder::Nothing | TokenHolder::Session(_) => None,

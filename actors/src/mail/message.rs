@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use janua_storage::outbox::{Channel, OutgoingMessage, TokenMail};
+use janua_storage::outbox::{OutgoingMessage, TokenMail};
 use janua_storage::pkce::Challenge;
 use janua_storage::secret::{Purpose, Secret};
 use serde::{Deserialize, Serialize};
@@ -36,6 +36,10 @@ pub(crate) enum MailKind {
     SetupLink,
     /// Invitation to an organization.
     Invitation,
+    /// List of the things in organizations that a proof of the address has ended.
+    AttachmentsEnded,
+    /// Notice to an owner that a SCIM token has ended with the authority of its author.
+    ScimTokenEnded,
 }
 
 /// Content of a mail in the outbox. It is rendered when it is sent, in the tenant's
@@ -107,9 +111,7 @@ impl TenantRef {
         message: &MailContent,
         ttl: Duration,
     ) -> Result<OutgoingMessage, RequestError> {
-        let has_server = self.0.node.mail.relay.is_some();
-        let channel = if has_server { Channel::Mail } else { Channel::Stored };
-        self.outgoing_message(channel, message, ttl).await
+        self.outgoing_message(self.0.node.mail.channel(), message, ttl).await
     }
 
     /// Creates a token, and the mail that sends it to `to` in a link.

@@ -5,6 +5,7 @@
 
 mod limits;
 mod message;
+mod notices;
 mod relay;
 mod render;
 mod replies;
@@ -20,6 +21,7 @@ pub(crate) use render::Rendered;
 pub use stored::StoredMail;
 
 use janua_storage::ids::TenantId;
+use janua_storage::outbox::Channel;
 use parking_lot::RwLock;
 
 use crate::directory::Directory;
@@ -44,6 +46,13 @@ impl Default for Options {
         let link_base_url = "http://localhost:3000".into();
         let default_tenant = Some(TenantId::default_tenant());
         Self { relay: None, link_base_url, default_tenant, logs_links: true }
+    }
+}
+
+impl Options {
+    /// Returns the way of new mails. Without a mail server, they are stored.
+    pub(crate) fn channel(&self) -> Channel {
+        if self.relay.is_some() { Channel::Mail } else { Channel::Stored }
     }
 }
 

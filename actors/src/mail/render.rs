@@ -47,6 +47,7 @@ struct Html<'a> {
     texts: &'a Texts,
     organization: Option<&'a str>,
     message: Option<&'a str>,
+    list: &'a [String],
     link: &'a str,
     validity: Option<&'a str>,
 }
@@ -59,12 +60,22 @@ struct Text<'a> {
     texts: &'a Texts,
     organization: Option<&'a str>,
     message: Option<&'a str>,
+    list: &'a [String],
     link: &'a str,
     validity: Option<&'a str>,
 }
 
 /// Renders a message.
 pub fn render(message: MailContent, settings: &Mail) -> Result<Rendered, RequestError> {
+    render_with_list(message, &[], settings)
+}
+
+/// Renders a message with a list behind its introduction.
+pub(super) fn render_with_list(
+    message: MailContent,
+    list: &[String],
+    settings: &Mail,
+) -> Result<Rendered, RequestError> {
     let language = Language::of(&settings.locale);
     let texts = language.texts(message.kind);
     let brand = on_one_line(or(&settings.brand, BRAND));
@@ -79,8 +90,8 @@ pub fn render(message: MailContent, settings: &Mail) -> Result<Rendered, Request
     let organization = organization.filter(|name| is_harmless(name));
     let words = invitation.and_then(|invitation| invitation.message.as_deref());
     let words = words.filter(|words| is_harmless(words));
-    let text =
-        Text { brand, greeting, texts, organization, message: words, link, validity }.render();
+    let text = Text { brand, greeting, texts, organization, message: words, list, link, validity }
+        .render();
     let html = Html {
         language: language.tag(),
         subject: &subject,
@@ -89,6 +100,7 @@ pub fn render(message: MailContent, settings: &Mail) -> Result<Rendered, Request
         texts,
         organization,
         message: words,
+        list,
         link,
         validity,
     }
@@ -125,7 +137,7 @@ fn is_plainly_a_name(name: &str) -> bool {
 ///
 /// Decision: anyone who registers can found an organization and invite strangers. A text is omitted if a mail program
 /// could turn a part of it into a link or a telephone number.
-fn is_harmless(text: &str) -> bool {
+pub(super) fn is_harmless(text: &str) -> bool {
     let is_plain = |character: char| {
         character.is_alphanumeric() || character == '\n' || " -'’\"&,;!?()".contains(character)
     };

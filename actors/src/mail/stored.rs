@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 use janua_storage::codec;
 use janua_storage::ids::{MessageId, ShardId, TenantId, TenantNumber};
-use janua_storage::outbox::{Channel, Message};
+use janua_storage::outbox::{Channel, Content, Message};
 use janua_storage::page::{Cursor, Page, PageRequest};
 use janua_storage::timestamp::Timestamp;
 use janua_storage::view::View;
@@ -173,6 +173,9 @@ impl TenantRef {
     /// Renders a mail of the outbox.
     pub(crate) async fn rendered(&self, mail: &Message) -> Result<Rendered, RequestError> {
         let cached = self.cached().await?;
+        if let Content::Notice(notice) = &mail.content {
+            return self.render_notice(notice, &cached.settings.mail);
+        }
         let content: MailContent = outbox::open(&cached.key, mail)?;
         render(content, &cached.settings.mail)
     }

@@ -138,6 +138,18 @@ const fn english(kind: MailKind) -> Texts {
             button: "View the invitation",
             otherwise: "If you do not know the sender, ignore this mail: nothing happens unless you accept.",
         },
+        MailKind::AttachmentsEnded => Texts {
+            subject: "Check your organizations on ",
+            lead: "Somebody else may have used your account before you proved this address. Access that the account gave to others has therefore ended:",
+            button: "View your organizations",
+            otherwise: "If you set these up yourself, create or enable them again. If you do not know an organization, delete or leave it.",
+        },
+        MailKind::ScimTokenEnded => Texts {
+            subject: "A SCIM token has ended on ",
+            lead: "The member who issued a SCIM token of your organization no longer has the permission for it. A directory with this token can no longer add or deactivate users.",
+            button: "View your organizations",
+            otherwise: "Issue a new token and enter it in your directory.",
+        },
     }
 }
 
@@ -196,6 +208,18 @@ const fn spanish(kind: MailKind) -> Texts {
             lead: "Un miembro te ha invitado a unirte a una organización.",
             button: "Ver la invitación",
             otherwise: "Si no conoces a quien la envía, ignora este mensaje: no pasa nada si no la aceptas.",
+        },
+        MailKind::AttachmentsEnded => Texts {
+            subject: "Revisa tus organizaciones en ",
+            lead: "Puede que otra persona haya usado tu cuenta antes de que demostraras que esta dirección es tuya. Por eso ha terminado el acceso que la cuenta dio a otros:",
+            button: "Ver tus organizaciones",
+            otherwise: "Si lo configuraste tú, vuelve a crearlo o activarlo. Si no conoces una organización, elimínala o sal de ella.",
+        },
+        MailKind::ScimTokenEnded => Texts {
+            subject: "Un token de SCIM ha dejado de funcionar en ",
+            lead: "El miembro que emitió un token de SCIM de tu organización ya no tiene permiso para ello. Un directorio con este token ya no puede añadir ni desactivar usuarios.",
+            button: "Ver tus organizaciones",
+            otherwise: "Emite un token nuevo e introdúcelo en tu directorio.",
         },
     }
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use janua_storage::ids::MessageId;
-use janua_storage::outbox::{Channel, Message, OutgoingMessage};
+use janua_storage::outbox::{Channel, Content, Message, OutgoingMessage};
 use janua_storage::seal::Key;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -33,9 +33,10 @@ impl TenantRef {
 
 /// Opens the content of a message.
 pub(crate) fn open<T: DeserializeOwned>(key: &Key, message: &Message) -> Result<T, RequestError> {
-    let text = Zeroizing::new(key.open(&associated_data(message.id), &message.content)?);
-    serde_json::from_slice(&text)
-        .map_err(|_| RequestError::unavailable("a message of the outbox that cannot be read"))
+    let unreadable = || RequestError::unavailable("a message of the outbox that cannot be read");
+    let Content::Sealed(sealed) = &message.content else { return Err(unreadable()) };
+    let text = Zeroizing::new(key.open(&associated_data(message.id), sealed)?);
+    serde_json::from_slice(&text).map_err(|_| unreadable())
 }
 
 /// Returns the context under which a message is encrypted.

@@ -118,8 +118,7 @@ async fn prove_event(
 ) -> Result<Data<EventProof>, Error> {
     let id: EventId = query.event.parse().map_err(|_| Error::not_found())?;
     let proof = call.tenant()?.prove_event(id).await?;
-    let organization = call.authorization.organization;
-    if organization.is_some() && proof.event.organization != organization {
+    if !proof.event.is_visible_to(call.authorization.organization) {
         return Err(Error::not_found());
     }
     Ok(Data(EventProof {

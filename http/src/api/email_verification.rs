@@ -26,10 +26,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         post("/auth/verify-email", Access::Public, Limit::Authentication, confirm_unsigned)
             .describes(
                 "Verify an address with a mailed token, without a login; an access token of the \
-                 account proves that the same person has both",
+                 account proves that the same person has both, and is required for a new address",
             )
             .tenant_from_body()
-            .errors(&[Code::TokenUsed]),
+            .errors(&[Code::AuthenticationRequired, Code::TokenUsed]),
         post("/auth/verify-email/send", Access::Public, Limit::Authentication, send_link)
             .describes("Send a verification mail to an unverified address, without a login"),
     ]

@@ -21,6 +21,8 @@ pub enum Cookie {
     Setup,
     /// Token of an invitation, while the visitor signs in.
     Invitation,
+    /// Token that confirms a new address, while the visitor signs in.
+    NewAddress,
 }
 
 impl Cookie {
@@ -31,6 +33,7 @@ impl Cookie {
             Self::SecondFactor => "janua-second-factor",
             Self::Setup => "janua-setup",
             Self::Invitation => "janua-invitation",
+            Self::NewAddress => "janua-new-address",
         }
     }
 

@@ -140,6 +140,8 @@ pub async fn render(
     let providers = providers(page).await?;
     // A change of the account requires a recent login.
     let is_repeated = page.frame.flow.return_page.is_some();
+    let is_first =
+        page.frame.flow.return_page.as_deref().is_none_or(|path| path == super::verify::PATH);
     let signed_in = match page.frame.flow.redirect {
         Some(_) if !is_repeated => page.session(call).await?,
         _ => None,
@@ -148,7 +150,7 @@ pub async fn render(
         fill(page.frame.t.sign_in_continue, "email", &caller.active.user.profile.email)
     });
     let (frame, t) = (&page.frame, page.frame.t);
-    let lead = if is_repeated { t.sign_in_again.into() } else { frame.branded(t.sign_in_lead) };
+    let lead = if is_first { frame.branded(t.sign_in_lead) } else { t.sign_in_again.into() };
     page.show(status, &SignIn { page: frame, lead, email, signed_in, providers })
 }
 

@@ -1,21 +1,35 @@
 //! Hosted page that verifies an e-mail address. The link in the mail opens it.
+//!
+//! A new address needs a session of the account. A cookie keeps its token while the visitor signs in.
 
 use http::StatusCode;
 use janua_actors::capability::email_verification::TokenHolder;
+use janua_actors::error::RequestError;
 use janua_storage::capability::email_verification::Confirmation;
+use janua_storage::command::Rejection;
 use janua_storage::secret::{Purpose, Secret};
 
+use super::cookies::Cookie;
 use super::form::Form;
-use super::hosted_flow::parameter;
+use super::hosted_flow::{HostedFlow, parameter};
 use super::mailed::{Confirm, TokenForm, incomplete};
+use super::notice::{Link, Notice};
 use super::page::Page;
+use super::texts::fill;
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, get, post};
 use crate::error::{Code, Error};
 use crate::input::Empty;
 use crate::output::Raw;
 
-const PATH: &str = "/ui/verify";
+/// Path of the page.
+pub const PATH: &str = "/ui/verify";
+
+/// Value of the parameter `change` in the link that confirms a new address.
+const NEW: &str = "new";
+
+/// Lifetime of the cookie with the token, in seconds.
+const COOKIE_TTL: u64 = 3600;
 
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -24,15 +38,24 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Hosted page: confirm an address, with the token of the mailed link"),
         super::page(post(PATH, Access::Public, Limit::Authentication, verify))
             .describes("Hosted page: the address is confirmed")
-            .errors(&[Code::InsufficientPermissions, Code::TokenUsed]),
+            .errors(&[
+                Code::AuthenticationRequired,
+                Code::InsufficientPermissions,
+                Code::TokenUsed,
+            ]),
     ]
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let token = parameter(&call.query, "token").unwrap_or_default();
+    let given = parameter(&call.query, "token");
+    let kept = Cookie::NewAddress.of(&call.app, &call.headers).filter(|_| given.is_none());
+    let change = if kept.is_some() { Some(NEW.into()) } else { parameter(&call.query, "change") };
+    let (token, change) = (given.or(kept).unwrap_or_default(), change.unwrap_or_default());
     let page = Page::of_token(&call, &Secret::given(&token), Purpose::EmailToken).await?;
     let registered = parameter(&call.query, "registered").unwrap_or_default();
-    let change = parameter(&call.query, "change").unwrap_or_default();
+    if change == NEW && !token.is_empty() && page.session(&call).await?.is_none() {
+        return ask_for_login(&page, &call, StatusCode::OK, &token, None);
+    }
     let form = TokenForm { token, registered, change, ..TokenForm::default() };
     render(&page, StatusCode::OK, &form)
 }
@@ -49,13 +72,45 @@ async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
     let token = Secret::given(&form.token);
     match page.owner.confirm_email(&call.context(), &token, holder).await {
         Ok(Confirmation::Verified) => page.go_to("/ui/done/verified").map(Raw),
-        Ok(Confirmation::Changed) => page.go_to("/ui/done/address-changed").map(Raw),
+        Ok(Confirmation::Changed) => {
+            let mut response = page.go_to("/ui/done/address-changed")?;
+            Cookie::NewAddress.clear(&call.app, &mut response);
+            Ok(Raw(response))
+        }
         Ok(Confirmation::Restored) => page.go_to("/ui/done/address-restored").map(Raw),
+        Err(RequestError::Rejected(Rejection::AuthenticationRequired, _)) => {
+            let current = session.as_ref().map(|caller| caller.active.user.profile.email.as_str());
+            ask_for_login(&page, &call, StatusCode::UNAUTHORIZED, &form.token, current)
+        }
         Err(error) => {
             let status = page.add_error(error.into())?;
             render(&page, status, &form)
         }
     }
+}
+
+/// Leads to the login page, which returns to this one. `current` is the address of another account that is signed in.
+fn ask_for_login(
+    page: &Page,
+    call: &Call,
+    status: StatusCode,
+    token: &str,
+    current: Option<&str>,
+) -> Result<Raw, Error> {
+    let (frame, t) = (&page.frame, page.frame.t);
+    let flow = HostedFlow { return_page: Some(PATH.into()), ..frame.flow.clone() };
+    let link = Link { address: flow.to("/ui/sign-in"), label: t.sign_in.into() };
+    let lead = match current {
+        Some(current) => fill(t.change_other_account, "email", current),
+        None => t.change_sign_in.into(),
+    };
+    let notice = Notice::new(frame, t.change_title, [lead.as_str(), t.change_not_you]).with(link);
+    let Raw(mut response) = page.show(status, &notice)?;
+    // The query is untrusted, and a cookie has attributes.
+    if token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte)) {
+        Cookie::NewAddress.set(&call.app, &mut response, token, COOKIE_TTL);
+    }
+    Ok(Raw(response))
 }
 
 fn render(page: &Page, status: StatusCode, form: &TokenForm) -> Result<Raw, Error> {
@@ -65,7 +120,7 @@ fn render(page: &Page, status: StatusCode, form: &TokenForm) -> Result<Raw, Erro
     }
     let t = page.frame.t;
     let (title, lead, submit) = match change.as_str() {
-        "new" => (t.change_title, t.change_lead, t.change_submit),
+        NEW => (t.change_title, t.change_lead, t.change_submit),
         "undo" => (t.undo_title, t.undo_lead, t.undo_submit),
         _ => (t.verify_title, t.verify_lead, t.verify_submit),
     };

@@ -14,6 +14,7 @@ use janua_storage::capability::organizations::{Create, Organization, Organizatio
 use janua_storage::command::{EncodedCommand, Proposal};
 use janua_storage::event::Origin;
 use janua_storage::ids::TenantNumber;
+use janua_storage::outbox::Channel;
 use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
@@ -58,6 +59,7 @@ impl TestServer {
             tenant: TenantNumber::DEFAULT,
             proposed: Timestamp(0),
             seed: [number as u8; 32],
+            mail_channel: Channel::Mail,
             origin: Origin::default(),
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),
@@ -193,7 +195,8 @@ async fn a_member_sees_only_events_of_the_selected_organization() {
     let organizations = values(&found, "organizationId");
     assert_eq!(organizations, BTreeSet::from([first.clone()]));
     let types = values(&found, "eventType");
-    assert!(types.contains("user.login") && types.contains("organization.created"), "{types:?}");
+    assert!(types.contains("organization.created"), "{types:?}");
+    assert!(!types.contains("user.login"), "the owner is a guest: {types:?}");
     server.find_as(&token(&john), Some(&second)).await.expect_error(404, "organization_not_found");
     send(&server.app, bearing(Request::get("/audit/export"), &token(&john)), "")
         .await

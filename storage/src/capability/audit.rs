@@ -1,6 +1,7 @@
 //! The audit log: every event of a tenant, each with a hash over all events before it. Personal values enter the chain
 //! as digests, so that they can be erased and the chain still verifies.
 
+mod audience;
 mod canonical;
 mod export;
 mod head;
@@ -17,6 +18,8 @@ use std::ops::ControlFlow;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+pub(crate) use audience::Relations;
+pub use audience::Visibility;
 pub use export::{ExportProblem, ExportVerifier, hash_text, to_line};
 pub use head::{AuditKey, HeadLine, SignedHead};
 pub use payload::{API_VERSION, to_json, to_webhook};
@@ -29,7 +32,6 @@ use self::canonical::Form;
 use self::index::{AddressEntry, ListBounds, ListEntry};
 use self::retention::Retention;
 use self::tree::Node;
-use super::organizations::OrganizationId;
 use super::{Capability, RecordType};
 use crate::effect::Topic;
 use crate::error::StorageError;
@@ -143,13 +145,17 @@ fn link(
     let place = [&context.tenant.0.to_be_bytes()[..], &sequence.to_be_bytes()].concat();
     let random = seal::mac(seed, &place);
     let (salt, id) = random.split_at(16);
-    let kept = |value: &Option<String>| value.clone().map(Personal::Kept);
+    let kept =
+        |value: &Option<String>| value.clone().filter(|_| pending.has_origin).map(Personal::Kept);
+    let audience = audience::of(context, pending)?;
+    let own = audience.iter().find(|(_, visibility)| *visibility != Visibility::Guest);
     let mut event = Event {
         id: EventId::new(context.now.0, u128::from_be_bytes(first_16_bytes(id))),
         sequence,
         name: pending.event_type.audit_name.into(),
         user: pending.user,
-        organization: organization_of(context, pending)?,
+        organization: own.map(|(organization, _)| *organization),
+        audience,
         time: context.now,
         ip_address: kept(&origin.ip_address),
         user_agent: kept(&origin.user_agent),
@@ -163,18 +169,6 @@ fn link(
     }
     event.hash = chain_hash(&head.hash, &event);
     Ok(event)
-}
-
-/// The organization of an event: the one that it is about, else the one in which the party acts, else the only one of
-/// the user.
-fn organization_of(
-    context: &ApplyContext<'_, '_>,
-    pending: &PendingEvent,
-) -> Result<Option<OrganizationId>, StorageError> {
-    let selected = pending.organization.or(context.organization_id());
-    let (None, Some(user)) = (selected, pending.user) else { return Ok(selected) };
-    let ids = context.view().organization_ids(user)?;
-    Ok(ids.first().copied().filter(|_| ids.len() == 1))
 }
 
 fn first_16_bytes(bytes: &[u8]) -> [u8; 16] {

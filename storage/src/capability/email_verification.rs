@@ -5,6 +5,7 @@ mod ownership;
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use change::end_undo_links;
 pub use change::{EarlierEmail, RequestChange};
 pub(crate) use ownership::{claim, remove_access, verify};
 
@@ -95,7 +96,7 @@ pub struct Request {
 }
 
 /// Verifies an address by a mailed token. The token may also complete or undo a change of the
-/// address.
+/// address. Only a session of the account completes a change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Confirm {
     /// Hash of the token.
@@ -200,6 +201,11 @@ impl Command for Confirm {
         if !is_current && !is_new {
             return Err(Rejection::InvalidToken.into());
         }
+        // Invariant: nobody can push an account onto the reader of another address.
+        let session_user = context.user_session().ok().map(|(id, _)| id);
+        if !is_current && session_user != Some(verification.user) {
+            return Err(Rejection::AuthenticationRequired.into());
+        }
         token.consume(context, self.token)?;
         let confirmation = if is_current {
             verify(context, &mut user);
@@ -208,7 +214,7 @@ impl Command for Confirm {
         } else {
             let undo = self.undo.ok_or(Rejection::Stale)?;
             change::complete(context, &mut user, verification.email, undo)?;
-            user.owner_proven = self.user.is_some();
+            user.owner_proven = true;
             Confirmation::Changed
         };
         user.save(context)?;
@@ -226,7 +232,7 @@ impl Confirm {
         subject_index::remove_tokens(context, Subject::User(earlier.user), |_, other| {
             Ok(other.is::<EarlierEmail>() && other.used.is_none() && other.expires > expires)
         })?;
-        change::undo(context, &mut user, earlier.email)?;
+        change::undo(context, &mut user, earlier)?;
         user.save(context)?;
         Ok(Confirmation::Restored)
     }

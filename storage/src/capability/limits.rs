@@ -40,6 +40,8 @@ pub enum Bucket {
     WebhookDelivery,
     /// Invitations that one organization or one user sends.
     SentInvitations,
+    /// Mails about SCIM tokens that have ended.
+    Notice,
 }
 
 impl Bucket {
@@ -53,6 +55,7 @@ impl Bucket {
             | Self::Registration
             | Self::Invitation => "email_verification",
             Self::MagicLink => "magic_link",
+            Self::Notice => "notice",
             Self::WebhookDelivery => "webhook_delivery",
             Self::SentInvitations => "invitations",
         }

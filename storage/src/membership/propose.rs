@@ -17,6 +17,7 @@ use crate::engine::link::Control;
 use crate::error::StorageError;
 use crate::event::Origin;
 use crate::ids::{ShardId, TenantNumber};
+use crate::outbox::Channel;
 
 /// Time limit for a proposal, including changes of the leader.
 const DEADLINE: Duration = Duration::from_secs(8);
@@ -102,6 +103,7 @@ impl Inner {
             tenant: TenantNumber::CLUSTER,
             proposed,
             seed,
+            mail_channel: Channel::Mail,
             origin: Origin::default(),
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),

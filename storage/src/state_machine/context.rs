@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::ops::ControlFlow;
 
 use crate::authorization::{Authorization, Principal};
-use crate::capability::audit;
+use crate::capability::audit::{self, Relations};
 use crate::capability::organizations::access::SessionRequest;
 use crate::capability::organizations::{Organization, OrganizationId};
 use crate::capability::sessions::Session;
@@ -15,7 +15,7 @@ use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::expiry;
 use crate::ids::{SessionId, TenantNumber, UserId};
-use crate::outbox::MessageAddress;
+use crate::outbox::{Channel, MessageAddress};
 use crate::record::{self, KeyPart, Record};
 use crate::records::Records;
 use crate::timestamp::Timestamp;
@@ -33,6 +33,10 @@ pub struct ApplyContext<'c, 't> {
     pub(crate) principal: Principal,
     /// IP address of the client.
     pub(crate) address: Option<IpAddr>,
+    /// The way of the mails that the command writes itself.
+    pub(crate) mail_channel: Channel,
+    /// The organizations of the users whom the command has deleted. They receive its events.
+    pub(crate) deleted_users: Vec<(UserId, Relations)>,
     /// The organization in which the party acts.
     organization: Option<OrganizationId>,
     /// Events of the command, each with its tenant.
@@ -57,6 +61,8 @@ impl<'c, 't> ApplyContext<'c, 't> {
             now,
             principal,
             address: None,
+            mail_channel: Channel::Mail,
+            deleted_users: Vec::new(),
             organization,
             events: Vec::new(),
             reads: 0,

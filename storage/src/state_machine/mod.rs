@@ -30,9 +30,18 @@ pub fn apply(
 ) -> Result<Outcome, StorageError> {
     let now = advance_time(transaction, &proposal)?;
     let Proposal {
-        tenant, seed, origin, authorization, idempotency_keys, secrets, command, ..
+        tenant,
+        seed,
+        mail_channel,
+        origin,
+        authorization,
+        idempotency_keys,
+        secrets,
+        command,
+        ..
     } = proposal;
     let mut context = ApplyContext::new(transaction, tenant, now, &authorization);
+    context.mail_channel = mail_channel;
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
     }

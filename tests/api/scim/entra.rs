@@ -4,7 +4,7 @@ use janua_tests::Node;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Directory, ENTERPRISE, GROUP, ScimResponse, USER, id_of};
+use super::{Directory, ENTERPRISE, GROUP, USER, id_of};
 
 /// A user with the attributes of the standard mapping.
 fn employee(number: usize) -> Value {

@@ -6,7 +6,7 @@ use janua_tests::users::PASSWORD;
 use reqwest::Method;
 use serde_json::json;
 
-use super::{Acme, Directory, ScimResponse, new_user};
+use super::{Acme, Directory, new_user};
 
 #[tokio::test]
 async fn a_directory_neither_blocks_nor_reveals_a_foreign_address() {

@@ -110,22 +110,6 @@ impl Directory {
     }
 }
 
-trait ScimResponse {
-    /// Asserts the status and the media type.
-    fn expect_status(self, status: u16) -> Self;
-}
-
-impl ScimResponse for Response {
-    #[track_caller]
-    fn expect_status(self, status: u16) -> Self {
-        assert_eq!(self.status, status, "{}", self.text);
-        if !self.text.is_empty() {
-            assert_eq!(self.header("content-type"), "application/scim+json", "{}", self.text);
-        }
-        self
-    }
-}
-
 /// A query string, in which every special character is escaped.
 fn query(parameters: &[(&str, &str)]) -> String {
     let escape = |text: &str| {

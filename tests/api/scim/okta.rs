@@ -3,7 +3,7 @@
 use janua_tests::Node;
 use serde_json::{Value, json};
 
-use super::{Directory, GROUP, ScimResponse, USER, id_of};
+use super::{Directory, GROUP, USER, id_of};
 
 fn profile(number: usize, name: &str, is_active: bool) -> Value {
     let email = format!("{name}@okta.example");

@@ -5,7 +5,7 @@ use janua_tests::{Node, Response};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Directory, GROUP, PATCH, ScimResponse, id_of, new_user, query};
+use super::{Directory, GROUP, PATCH, id_of, new_user, query};
 
 async fn directory(node: &Node) -> Directory {
     Directory { api: node.api.clone(), token: node.keys().secret }

@@ -6,7 +6,7 @@ use janua_tests::response::has_exactly;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Acme, Directory, ScimResponse, new_user, query};
+use super::{Acme, Directory, new_user, query};
 
 #[tokio::test]
 async fn a_token_is_valid_until_it_is_replaced_or_revoked() {

@@ -4,7 +4,7 @@ use janua_tests::Node;
 use janua_tests::users::PASSWORD;
 use serde_json::{Value, json};
 
-use super::{Acme, Directory, ScimResponse, id_of, new_user};
+use super::{Acme, Directory, id_of, new_user};
 
 fn set_active(value: bool) -> Value {
     json!([{ "op": "replace", "path": "active", "value": value }])

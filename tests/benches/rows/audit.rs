@@ -12,6 +12,7 @@ use janua_storage::capability::passwords::{LockoutPolicy, RecordFailedLogin};
 use janua_storage::command::{EncodedCommand, Proposal};
 use janua_storage::event::Origin;
 use janua_storage::ids::{TenantId, TenantNumber};
+use janua_storage::outbox::Channel;
 use janua_storage::seal::Key;
 use janua_storage::state_machine;
 use janua_storage::timestamp::Timestamp;
@@ -107,6 +108,7 @@ fn export() -> String {
             tenant: TENANT,
             proposed: Timestamp(1_736_937_000_000 + u64::from(number) * 1000),
             seed: [number as u8; 32],
+            mail_channel: Channel::Mail,
             origin: Origin { ip_address: Some("192.0.2.1".into()), user_agent: Some(agent.into()) },
             authorization: Principal::Anonymous.into(),
             idempotency_keys: Vec::new(),

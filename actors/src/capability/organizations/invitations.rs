@@ -183,8 +183,8 @@ impl TenantRef {
         let payload: InvitationToken = self.unused_token(&token.hash()).await?;
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
-        let key = (payload.organization, payload.invitation);
-        let invitation = view.get::<Invitation>(key)?.ok_or(Rejection::InvalidToken)?;
+        let invitation = view.invitation(payload.organization, payload.invitation)?;
+        let invitation = invitation.ok_or(Rejection::InvalidToken)?;
         let organization = view.get::<Organization>(payload.organization)?;
         let organization = organization.ok_or(Rejection::OrganizationNotFound)?;
         let role = match (invitation.role, view.role(organization.id, invitation.role)?) {

@@ -97,6 +97,11 @@ impl TenantRef {
             Some(organization) => view.get::<Member>((organization, user))?,
             None => only_membership(&view, user, caller)?,
         };
+        // Another member sees the account as the organization does.
+        let account = match (&member, caller) {
+            (Some(member), Some(_)) if !is_own => view.account_of(member)?,
+            _ => account,
+        };
         let is_suspended = member.as_ref().is_some_and(|member| {
             member.is_suspended
                 || account.is_some_and(|account| account.status == Status::Suspended)

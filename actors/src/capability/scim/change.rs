@@ -1,6 +1,7 @@
 //! Computation of the change that one operation requests.
 
 use janua_storage::capability::scim::{Change, GroupId, ScimGroup, UserData};
+use janua_storage::capability::users::User;
 use janua_storage::command::Rejection;
 use janua_storage::ids::UserId;
 use serde_json::json;
@@ -48,7 +49,7 @@ fn change_user(
 ) -> Result<Change, RequestError> {
     let (present, stored) = match operation.id {
         Some(_) => {
-            let user = reader.view.scim_user(reader.scope, id)?.ok_or(Rejection::NotFound)?;
+            let user = reader.view.shown_scim_user(reader.scope, id)?.ok_or(Rejection::NotFound)?;
             let stored = user_attributes(&user)?;
             reader.budget.spend_on_operations(PASSES * budget::weight(&stored))?;
             require_version(operation, || resource::user_version(&stored))?;
@@ -80,6 +81,10 @@ fn change_user(
     // Only the values of the request reach the account. The stored ones may come from a party with less authority.
     let is_active = data.is_active.filter(|_| operation.action.names("active"));
     let email = data.email.filter(|_| operation.action.names(address));
+    if matches!(operation.action, Action::Patch(_)) && !operation.action.names("name") {
+        let profile = reader.view.get::<User>(id)?.ok_or(Rejection::NotFound)?.profile;
+        (data.first_name, data.last_name) = (profile.first_name, profile.last_name);
+    }
     let data = UserData { password, is_active, email, ..data };
     Ok(Change::UpdateUser { id, expected, data })
 }

@@ -114,7 +114,7 @@ impl Reader<'_> {
         with_groups: bool,
     ) -> Result<Option<Attributes>, RequestError> {
         match id {
-            ResourceId::User(id) => match self.view.scim_user(self.scope, id)? {
+            ResourceId::User(id) => match self.view.shown_scim_user(self.scope, id)? {
                 Some(user) => self.user(&user, with_groups).map(Some),
                 None => Ok(None),
             },

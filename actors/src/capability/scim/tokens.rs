@@ -63,15 +63,13 @@ impl ScimCaller {
 }
 
 impl Directory {
-    /// Finds the organization with this token; `None` if the token is unknown or has expired.
+    /// Finds the organization with this token; `None` if the token is unknown or has ended.
     pub async fn scim_caller(&self, secret: &Secret) -> Result<Option<ScimCaller>, RequestError> {
         let Some(number) = secret.tenant(Purpose::ScimToken) else { return Ok(None) };
         self.require_leadership(number)?;
         let records = self.node().shards.of(number).read().await?;
         let hash = secret.hash();
-        let found = View::new(&records, number).get::<ScimToken>(hash)?;
-        let now = self.node().clock.now();
-        let found = found.filter(|token| token.expires.is_none_or(|expires| expires > now));
+        let found = View::new(&records, number).live_scim_token(hash, self.node().clock.now())?;
         let Some(ScimToken { organization, .. }) = found else { return Ok(None) };
         let tenant = self.tenant(number).await?;
         Ok(tenant.map(|tenant| ScimCaller { tenant, organization, token: hash }))

@@ -119,6 +119,9 @@ impl TenantRef {
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
         let (id, connection_id) = (payload.organization, payload.connection);
+        if !view.has_setup_link(id, token.hash())? {
+            return Err(Rejection::InvalidToken.into());
+        }
         let organization = view.get::<Organization>(id)?.ok_or(Rejection::InvalidToken)?;
         let mut tests = view.list::<TestLogin>((id, connection_id))?;
         tests.reverse();

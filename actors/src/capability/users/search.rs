@@ -125,6 +125,7 @@ mod tests {
             },
             password: None,
             status: Status::Active,
+            suspended_by: Default::default(),
             devices: Vec::new(),
             sessions: 0,
             owner_proven: false,

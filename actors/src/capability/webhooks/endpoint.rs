@@ -217,7 +217,8 @@ impl State {
             Step::Proceed => None,
         };
         if let Some(delivery) = retried {
-            let Some(event) = tenant.0.view(records).get::<Event>(delivery.sequence)? else {
+            let event = tenant.0.view(records).get::<Event>(delivery.sequence)?;
+            let Some(event) = event.and_then(|event| event.shown_to(webhook.organization)) else {
                 // The audit log no longer contains it.
                 let ended = progress.give_up(delivery);
                 self.report(progress, vec![ended]);

@@ -195,7 +195,9 @@ impl TenantRef {
             let body = match &*delivery.event_type {
                 TEST => Some(test_event(&webhook, delivery.event)),
                 _ if shows_events => {
-                    view.get::<Event>(delivery.sequence)?.as_ref().map(audit::to_webhook)
+                    let event = view.get::<Event>(delivery.sequence)?;
+                    let shown = event.and_then(|event| event.shown_to(webhook.organization));
+                    shown.as_ref().map(audit::to_webhook)
                 }
                 _ => {
                     // The response may quote the event.

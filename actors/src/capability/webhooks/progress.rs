@@ -83,8 +83,9 @@ impl Lane {
             events.retain(|event| event.sequence <= self.last);
             let Some(last) = events.last() else { return Ok(Upcoming::Nothing) };
             self.read = last.sequence;
-            events.retain(|event| webhook.accepts(name(event), event.organization));
-            self.queue = events.into();
+            events.retain(|event| webhook.accepts(name(event), event));
+            let shown = events.into_iter().filter_map(|event| event.shown_to(webhook.organization));
+            self.queue = shown.collect();
         }
         if let Some(event) = self.queue.front() {
             return Ok(Upcoming::Event(Box::new(event.clone())));

@@ -48,6 +48,7 @@ texts! {
     password_title password_lead password_removed password_later
     verify_title verify_lead verify_submit verified_title verified_lead
     change_title change_lead change_submit changed_title changed_lead
+    change_sign_in change_other_account change_not_you
     undo_title undo_lead undo_submit undone_title undone_lead
     check_mail_title check_mail_lead
     mfa_title mfa_totp_lead mfa_totp mfa_backup_lead mfa_backup mfa_passkey_lead mfa_passkey

@@ -237,6 +237,7 @@ impl Line {
             sequence: self.sequence,
             user: self.user_id.map(|text| text.parse()).transpose().ok()?,
             organization: self.organization_id.map(|text| text.parse()).transpose().ok()?,
+            audience: Vec::new(),
             time: self.timestamp.parse().ok()?,
             ip_address: transpose(personal(self.ip_address))?,
             user_agent: transpose(personal(self.user_agent))?,

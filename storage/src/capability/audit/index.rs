@@ -1,4 +1,4 @@
-//! Indexes of events. For each user, type and organization there is a numbered list of events. A page of results and the
+//! Indexes of events. For each user, actor, type and organization there is a numbered list of events. A page of results and the
 //! number of results therefore cost the same in a short and in a long log. Addresses have a plain index for the erasure.
 //!
 //! Invariant: the entry that writes or removes an event changes its indexes.
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::capability::organizations::OrganizationId;
 use crate::effect::Topic;
 use crate::error::StorageError;
-use crate::event::{Detail, Event, Personal};
+use crate::event::{ACTOR, Detail, Event, Personal};
 use crate::ids::UserId;
 use crate::record::Record;
 use crate::secret::SecretHash;
@@ -24,8 +24,10 @@ pub(crate) enum Criterion<'a> {
     User(UserId),
     /// The audit name of the type.
     Type(&'a str),
-    /// The organization.
+    /// An organization that may read the event.
     Organization(OrganizationId),
+    /// The user who has caused an event that is not about them.
+    Actor(UserId),
 }
 
 impl Criterion<'_> {
@@ -39,6 +41,10 @@ impl Criterion<'_> {
             }
             Self::Organization(id) => {
                 bytes[0] = 2;
+                bytes[1..].copy_from_slice(id.as_bytes());
+            }
+            Self::Actor(id) => {
+                bytes[0] = 3;
                 bytes[1..].copy_from_slice(id.as_bytes());
             }
         }
@@ -89,7 +95,7 @@ pub(super) fn add(context: &mut ApplyContext<'_, '_>, event: &Event) -> Result<(
         match criterion {
             Criterion::Organization(id) => context.events_written(Topic::Organization(id)),
             Criterion::User(id) => context.events_written(Topic::User(id)),
-            Criterion::Type(_) => {}
+            Criterion::Type(_) | Criterion::Actor(_) => {}
         }
     }
     for address in addresses(event) {
@@ -130,8 +136,12 @@ pub(super) fn remove_addresses(context: &mut ApplyContext<'_, '_>, event: &Event
 
 fn criteria(event: &Event) -> impl Iterator<Item = Criterion<'_>> {
     let user = event.user.map(Criterion::User);
-    let organization = event.organization.map(Criterion::Organization);
-    [user, Some(Criterion::Type(&event.name)), organization].into_iter().flatten()
+    let actor = event.details.iter().find_map(|(name, detail)| match detail {
+        Detail::Text(actor) if name == ACTOR => actor.parse().ok().map(Criterion::Actor),
+        _ => None,
+    });
+    let single = [user, actor, Some(Criterion::Type(&event.name))].into_iter().flatten();
+    single.chain(event.readers().map(Criterion::Organization))
 }
 
 fn addresses(event: &Event) -> impl Iterator<Item = &str> {
@@ -259,27 +269,32 @@ impl View<'_> {
         failure.map_or(Ok(()), Err)
     }
 
-    /// The sequences of the first events about a user after a sequence.
+    /// The sequences of the first events that meet a criterion after a sequence.
     pub(crate) fn sequences_of(
         &self,
-        user: UserId,
+        criterion: Criterion<'_>,
         after: u64,
         most: usize,
     ) -> Result<Vec<u64>, StorageError> {
-        let list = EventList::open(*self, Criterion::User(user))?;
+        let list = EventList::open(*self, criterion)?;
         let first = list.position_after(after)?;
         let last = list.bounds.end.min(first.saturating_add(most as u64));
         (first..last).filter_map(|position| list.sequence(position).transpose()).collect()
     }
 
-    /// The sequences of the first events that contain an address.
+    /// The sequences of the first events that contain an address after a sequence.
     pub(crate) fn sequences_with_address(
         &self,
         address: &str,
+        after: u64,
         most: usize,
     ) -> Result<Vec<u64>, StorageError> {
-        let entries = self.first::<AddressEntry>(digest(address), most)?;
-        Ok(entries.into_iter().map(|(_, AddressEntry(sequence))| sequence).collect())
+        let (key, mut found) = (digest(address), Vec::new());
+        self.scan(key, Some((key, after)), |AddressEntry(sequence)| {
+            found.push(sequence);
+            if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        })?;
+        Ok(found)
     }
 }
 

@@ -22,7 +22,7 @@ pub struct EventFilter {
     pub user: Option<UserId>,
     /// The types; any if there are none.
     pub types: Vec<EventType>,
-    /// The organization.
+    /// The organization that reads the events. They have the form in which it may.
     pub organization: Option<OrganizationId>,
     /// The earliest time.
     pub from: Option<Timestamp>,
@@ -45,7 +45,7 @@ impl EventFilter {
     /// True if an event meets the conditions, apart from the time.
     pub fn matches(&self, event: &Event) -> bool {
         self.user.is_none_or(|user| event.user == Some(user))
-            && self.organization.is_none_or(|id| event.organization == Some(id))
+            && event.is_visible_to(self.organization)
             && (self.types.is_empty() || self.types.iter().any(|one| one.audit_name == event.name))
     }
 
@@ -124,7 +124,7 @@ impl View<'_> {
         let mut items = Vec::with_capacity(events.len());
         for event in events {
             let is_valid = self.is_chained(&event)?;
-            items.push((event, is_valid));
+            items.extend(event.shown_to(filter.organization).map(|event| (event, is_valid)));
         }
         Ok(Page { items, total, next })
     }
@@ -148,7 +148,7 @@ impl View<'_> {
             inspected += 1;
             batch.last = event.sequence;
             if filter.matches(&event) {
-                batch.events.push(event);
+                batch.events.extend(event.shown_to(filter.organization));
             }
             ControlFlow::Continue(())
         })?;

@@ -1,11 +1,11 @@
-//! Change of a user's address. The reader of the new address confirms it, and the reader of the old
-//! one can undo it.
+//! Change of a user's address. The reader of the new address confirms it in a session of the account, and
+//! the reader of the old one can undo it.
 
 use serde::{Deserialize, Serialize};
 
 use super::{VERIFIED, Verification, ownership};
 use crate::capability::limits::Limit;
-use crate::capability::organizations::search;
+use crate::capability::organizations::{self, search};
 use crate::capability::users::{self, EmailOwner, PendingEmail, Profile, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
@@ -13,7 +13,7 @@ use crate::ids::UserId;
 use crate::one_time_token::TokenPayload;
 use crate::outbox::{self, OutgoingMessage, TokenMail};
 use crate::state_machine::ApplyContext;
-use crate::subject_index::Subject;
+use crate::subject_index::{self, Subject};
 use crate::timestamp::Timestamp;
 
 /// Payload of the token that restores an earlier address of a user.
@@ -23,6 +23,8 @@ pub struct EarlierEmail {
     pub user: UserId,
     /// The normalized address, to which the token was sent.
     pub email: String,
+    /// Time of the change, if the account had a proven owner before it.
+    pub owned_until: Option<Timestamp>,
 }
 
 impl TokenPayload for EarlierEmail {
@@ -83,9 +85,21 @@ pub(super) fn complete(
 ) -> Result<(), ApplyError> {
     let id = user.profile.id;
     let old = user.profile.email.clone();
+    let owned_until = user.owner_proven.then_some(context.now);
     replace(context, user, email)?;
-    let payload = EarlierEmail { user: id, email: old.clone() };
-    undo.send(context, &old, &payload)
+    let payload = EarlierEmail { user: id, email: old, owned_until };
+    // Under the old address, the mail would end with any account that registers it.
+    undo.send_to(context, Subject::UserChallenge(id), &payload)
+}
+
+/// Ends the links that undo changes of a user's address. A server or a directory has decided about it since.
+pub(crate) fn end_undo_links(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+) -> Result<(), ApplyError> {
+    subject_index::remove_tokens(context, Subject::User(user), |_, token| {
+        Ok(token.is::<EarlierEmail>() && token.used.is_none())
+    })
 }
 
 /// Restores an earlier address, because its reader did not request the change. The caller saves the
@@ -96,7 +110,7 @@ pub(super) fn complete(
 pub(super) fn undo(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
-    email: String,
+    EarlierEmail { email, owned_until, .. }: EarlierEmail,
 ) -> Result<(), ApplyError> {
     if let Some(EmailOwner(other)) = context.get::<EmailOwner>(&email)?
         && other != user.profile.id
@@ -107,11 +121,13 @@ pub(super) fn undo(
         }
         users::delete(context, other)?;
     }
+    // First, so that the organizations of a stranger do not learn the address.
+    organizations::mark_earlier_memberships(context, user.profile.id, &email, owned_until)?;
     if user.profile.email != email {
         replace(context, user, email)?;
     }
     user.owner_proven = true;
-    ownership::remove_access(context, user)
+    ownership::end_access(context, user)
 }
 
 fn replace(

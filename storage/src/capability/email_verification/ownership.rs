@@ -55,8 +55,17 @@ pub(crate) fn claim(
     Ok(())
 }
 
-/// Removes every first factor, and other data that the owner must not find.
+/// Removes the access of the person who has used the account so far, and marks the memberships of that time.
 pub(crate) fn remove_access(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    organizations::mark_earlier_memberships(context, user.profile.id, &user.profile.email, None)?;
+    end_access(context, user)
+}
+
+/// Removes every first factor, the access that the account gave to others, and data that the owner must not find.
+pub(super) fn end_access(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
 ) -> Result<(), ApplyError> {
@@ -77,7 +86,7 @@ pub(crate) fn remove_access(
     user.profile.phone_verified = false;
     user.profile.pending_email = None;
     user.devices.clear();
-    organizations::mark_earlier_memberships(context, id)?;
+    organizations::withdrawal::after_proof(context, &user.profile)?;
     subject_index::revoke_access(context, user)
 }
 

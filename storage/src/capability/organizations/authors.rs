@@ -1,10 +1,56 @@
 //! Authors of invitations, setup links and SCIM tokens.
+//!
+//! Invariant: such a credential works only while its author could issue it again. Each use checks this with
+//! `View::is_backed`. `withdrawal` removes the credential, so that it stays invalid if the author returns.
 
+use serde::{Deserialize, Serialize};
+
+use super::members::OWNER;
+use super::withdrawal::Withdrawal;
+use super::{Invitation, InvitationId, Member, OrganizationId};
 use crate::authorization::Principal;
+use crate::capability::scim::ScimToken;
 use crate::capability::single_sign_on::SetupLink;
+use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Rejection};
+use crate::error::StorageError;
 use crate::ids::UserId;
+use crate::permission::Permission;
+use crate::record::Record;
 use crate::state_machine::ApplyContext;
+use crate::view::View;
+
+/// A credential that gives access to an organization in the name of its author.
+#[derive(Debug, Clone, Copy)]
+pub enum Credential<'a> {
+    /// An invitation.
+    Invitation(&'a Invitation),
+    /// A setup link.
+    SetupLink(&'a SetupLink),
+    /// The token of a directory.
+    ScimToken(&'a ScimToken),
+}
+
+impl Credential<'_> {
+    /// The organization and the author. A credential of a server has no author.
+    pub(super) fn source(self) -> (OrganizationId, Option<UserId>) {
+        match self {
+            Self::Invitation(invitation) => (invitation.organization, invitation.invited_by),
+            Self::SetupLink(link) => (link.organization, link.author),
+            Self::ScimToken(token) => (token.organization, token.author),
+        }
+    }
+}
+
+/// Entry of the index of invitations by their authors.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuthoredInvitation(pub UserId, pub InvitationId);
+
+impl Record for AuthoredInvitation {
+    const KIND: u8 = 111;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (OrganizationId, (UserId, InvitationId));
+}
 
 /// The author of everything that the principal issues: the current user, or the author of the setup link. `None` for a
 /// server.
@@ -19,5 +65,37 @@ pub(crate) fn current(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, 
         Principal::Anonymous | Principal::Directory { .. } => {
             Err(Rejection::InsufficientPermissions.into())
         }
+    }
+}
+
+impl View<'_> {
+    /// An invitation whose author still has the authority for it.
+    pub fn invitation(
+        &self,
+        organization: OrganizationId,
+        id: InvitationId,
+    ) -> Result<Option<Invitation>, StorageError> {
+        let Some(found) = self.get::<Invitation>((organization, id))? else { return Ok(None) };
+        Ok(self.is_backed(Credential::Invitation(&found))?.then_some(found))
+    }
+
+    /// True if a server has issued the credential, or if its author is an active member with the permissions for it.
+    pub fn is_backed(&self, credential: Credential<'_>) -> Result<bool, StorageError> {
+        let (organization, Some(author)) = credential.source() else { return Ok(true) };
+        let Some(member) = self.get::<Member>((organization, author))? else { return Ok(false) };
+        let is_active = !member.is_suspended
+            && self.get::<User>(author)?.is_some_and(|user| user.status == Status::Active);
+        if !is_active || Withdrawal::is_pending_for(self, organization, author)? {
+            return Ok(false);
+        }
+        let held = self.grants(&member)?;
+        Ok(match credential {
+            Credential::Invitation(Invitation { role, permissions, .. }) => {
+                held.include(&Permission::new("invites:write"))
+                    && self.missing_permission(&held, organization, [*role], permissions)?.is_none()
+            }
+            Credential::SetupLink(_) => member.role == OWNER,
+            Credential::ScimToken(_) => held.include(&Permission::new("scim:write")),
+        })
     }
 }

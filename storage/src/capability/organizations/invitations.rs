@@ -5,15 +5,17 @@
 use serde::{Deserialize, Serialize};
 
 use super::access::{self, Authentication};
+use super::authors::{self, AuthoredInvitation, Credential};
 use super::{
     INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
-    MemberCounts, Organization, OrganizationId, event, find,
+    MemberCounts, Organization, OrganizationId, event, find, withdrawal,
 };
 use crate::capability::email_verification;
 use crate::capability::roles::{self, RoleId};
 use crate::capability::sessions::{self, Method, NewSession, StartedSession};
 use crate::capability::users::{EmailOwner, NewUser, Profile};
 use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::ids::UserId;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
@@ -64,7 +66,7 @@ impl Record for Invitation {
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         context.delete::<OneTimeToken>(self.token);
-        self.end(context)
+        Ok(self.end(context)?)
     }
 }
 
@@ -89,7 +91,7 @@ impl TokenPayload for InvitationToken {
     const NAME: &'static str = "organizations.invitation";
 
     fn subject(&self) -> Option<Subject<'_>> {
-        Some(Subject::Address(&self.email))
+        Some(Subject::Invitee(&self.email))
     }
 }
 
@@ -175,16 +177,27 @@ impl Invitation {
         };
         self.token = mail.token;
         self.expires = Timestamp(context.now.0.saturating_add(mail.mail.ttl_ms));
-        mail.send(context, &self.email, &payload)?;
-        let (key, subject) = ((self.organization, self.id), Subject::Address(&self.email));
+        let (key, subject) = ((self.organization, self.id), Subject::Invitee(&self.email));
+        mail.send_to(context, subject, &payload)?;
         subject_index::add::<Self>(context, subject, key, self.expires)?;
         Ok(context.put::<Self>(key, self)?)
     }
 
     /// Removes the invitation, which is accepted or revoked. The used token remains until its expiry.
-    fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.delete::<Self>((self.organization, self.id));
-        count(context, self.organization, -1)
+        if let Some(author) = self.invited_by {
+            context.delete::<AuthoredInvitation>((self.organization, (author, self.id)));
+        }
+        count(context, self.organization, -1).map(drop)
+    }
+
+    /// Revokes the invitation, because its author has lost the authority for it.
+    pub(super) fn withdraw(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.delete::<OneTimeToken>(self.token);
+        let revoked = self.event(INVITE_REVOKED, None);
+        context.record(withdrawal::event(revoked, Credential::Invitation(self)));
+        self.end(context)
     }
 
     /// Adds the user as a member. Other invitations of the address to the organization are withdrawn.
@@ -216,23 +229,21 @@ impl Invitation {
     }
 }
 
-/// Counts an invitation that was added or has ended.
+/// Counts an invitation that was added or has ended. Returns the new number.
 fn count(
     context: &mut ApplyContext<'_, '_>,
     organization: OrganizationId,
     change: i32,
-) -> Result<(), ApplyError> {
+) -> Result<u32, StorageError> {
     let mut counts = context.get::<MemberCounts>(organization)?.unwrap_or_default();
     counts.invitations = counts.invitations.saturating_add_signed(change);
-    if change > 0 && counts.invitations > MOST_WAITING {
-        return Err(Rejection::TooMany.into());
-    }
-    Ok(context.put::<MemberCounts>(organization, &counts)?)
+    context.put::<MemberCounts>(organization, &counts)?;
+    Ok(counts.invitations)
 }
 
 fn waiting(context: &ApplyContext<'_, '_>, id: InvitationId) -> Result<Invitation, ApplyError> {
     let organization = context.organization()?.id;
-    Ok(context.get::<Invitation>((organization, id))?.ok_or(Rejection::NotFound)?)
+    Ok(context.view().invitation(organization, id)?.ok_or(Rejection::NotFound)?)
 }
 
 impl Command for Invite {
@@ -252,14 +263,24 @@ impl Command for Invite {
             &invitation.permissions,
         )?;
         if let Some(EmailOwner(user)) = context.get(&*invitation.email)?
-            && context.contains::<Member>((organization.id, user))?
+            && let Some(member) = context.get::<Member>((organization.id, user))?
+            // The organization does not learn the new address of a hidden member.
+            && let Some(account) = context.view().account_of(&member)?
+            && account.profile.email == invitation.email
         {
             return Err(Rejection::MemberAlreadyExists.into());
         }
-        count(context, organization.id, 1)?;
+        if count(context, organization.id, 1)? > MOST_WAITING {
+            return Err(Rejection::TooMany.into());
+        }
         invitation.organization = organization.id;
         invitation.created = context.now;
-        invitation.invited_by = context.user_session().ok().map(|(user, _)| user);
+        invitation.invited_by = authors::current(context)?;
+        if let Some(author) = invitation.invited_by {
+            let entry = AuthoredInvitation(author, invitation.id);
+            context
+                .put::<AuthoredInvitation>((organization.id, (author, invitation.id)), &entry)?;
+        }
         invitation.send(context, mail, limit)?;
         context.record(invitation.event(INVITE_CREATED, None));
         Ok(invitation)
@@ -299,7 +320,7 @@ fn redeem(
     hash: SecretHash,
 ) -> Result<(Invitation, Organization), ApplyError> {
     let (token, payload) = OneTimeToken::find::<InvitationToken>(context, hash)?;
-    let invitation = context.get::<Invitation>((payload.organization, payload.invitation))?;
+    let invitation = context.view().invitation(payload.organization, payload.invitation)?;
     let invitation = invitation.ok_or(Rejection::InvalidToken)?;
     let organization = find(context, payload.organization)?;
     token.consume(context, hash)?;

@@ -137,23 +137,10 @@ impl Command for Leave {
     }
 }
 
-/// Ends the memberships in which the current user cannot act, before the account is deleted. An organization without
-/// other members is deleted with the account.
-pub(crate) fn leave_inaccessible(context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-    let (user, _) = context.user_session()?;
-    for (organization, member) in context.view().organizations_of(user)? {
-        let has_others = context.view().member_counts(organization.id)?.total > 1;
-        if has_others && is_locked_out(context, &organization, &member)? {
-            member.end_regardless(context)?;
-        }
-    }
-    Ok(())
-}
-
 /// True if the rules of an organization reject the current session.
 ///
 /// Invariant: no user is trapped. A last owner who can neither appoint another one nor change the rules can leave.
-fn is_locked_out(
+pub(super) fn is_locked_out(
     context: &ApplyContext<'_, '_>,
     organization: &Organization,
     member: &Member,

@@ -1,16 +1,17 @@
 //! Members of organizations, with their roles and direct permissions.
 //!
-//! Invariant: an organization has an owner, unless a server has created it without one, or its rules have locked out
-//! the last owner, who has then left.
+//! Invariant: an organization has an owner, with three exceptions: a server has created it without one, its rules have
+//! locked out the last owner, or the account of the last owner has given way to the owner of its address.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::lifecycle::{self, MOST_PER_USER};
+use super::earlier_memberships::{self, Admission};
+use super::lifecycle::MOST_PER_USER;
 use super::{
     MEMBER_ADDED, MEMBER_REMOVED, Organization, OrganizationId, ROLE_CHANGED, event, search,
-    suspensions,
+    withdrawal,
 };
 use crate::capability::roles::{Role, RoleId, SystemRole};
 use crate::capability::scim::{self, Scope};
@@ -18,6 +19,7 @@ use crate::capability::users::{Profile, User};
 use crate::capability::{oauth, sessions};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::error::StorageError;
+use crate::event::PendingEvent;
 use crate::ids::UserId;
 use crate::permission::Permissions;
 use crate::record::Record;
@@ -42,8 +44,8 @@ pub struct Member {
     pub permissions: Permissions,
     /// True if the directory of the organization has suspended the member.
     pub is_suspended: bool,
-    /// True if the user joined before the owner of the address had signed in. A stranger may have caused it.
-    pub precedes_owner: bool,
+    /// Origin of the membership.
+    pub admission: Admission,
     /// Time at which the user joined.
     pub joined: Timestamp,
 }
@@ -124,7 +126,7 @@ impl Member {
             further_roles: Vec::new(),
             permissions: Permissions::default(),
             is_suspended: false,
-            precedes_owner: false,
+            admission: Admission::Ordinary,
             joined,
         }
     }
@@ -157,12 +159,13 @@ impl Member {
             return Err(Rejection::MemberAlreadyExists.into());
         }
         let mut ids = context.view().organization_ids(self.user)?;
-        if ids.len() >= MOST_PER_USER {
-            return Err(Rejection::TooMany.into());
-        }
+        require_room(&context.view(), self.user, ids.len())?;
         ids.insert(self.organization);
         context.put::<Memberships>(self.user, &Memberships(ids))?;
         search::add(context, self.organization, profile)?;
+        if context.principal.is_server() {
+            self.admission = Admission::ByServer;
+        }
         self.resume_suspension(context)?;
         self.save(context, None)?;
         let added = event(MEMBER_ADDED, self.user, self.organization);
@@ -170,18 +173,20 @@ impl Member {
         Ok(())
     }
 
-    /// Writes the record, the index of its roles and their counts.
+    /// Writes the record, the index of its roles and their counts. Ends the credentials that the member can no longer
+    /// issue.
     pub(crate) fn save(
         &self,
         context: &mut ApplyContext<'_, '_>,
         before: Option<&Self>,
     ) -> Result<(), StorageError> {
         context.put::<Self>((self.organization, self.user), self)?;
-        self.count(context, before, Some(self))
+        self.count(context, before, Some(self))?;
+        before.map_or(Ok(()), |before| withdrawal::after_member_change(context, before, Some(self)))
     }
 
     /// Removes the record with its entries of the indexes and the user's data in the directory.
-    fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    pub(super) fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         scim::remove_user(context, Scope::Organization(self.organization), self.user)?;
         context.delete::<Self>((self.organization, self.user));
         let mut ids = context.view().organization_ids(self.user)?;
@@ -191,10 +196,9 @@ impl Member {
         } else {
             context.put::<Memberships>(self.user, &Memberships(ids))?;
         }
-        if let Some(user) = context.get::<User>(self.user)? {
-            search::remove(context, self.organization, &user.profile)?;
-        }
-        Ok(self.count(context, Some(self), None)?)
+        earlier_memberships::forget_account(context, self)?;
+        self.count(context, Some(self), None)?;
+        Ok(withdrawal::after_member_change(context, self, None)?)
     }
 
     /// Updates the index of roles and the counts.
@@ -250,7 +254,10 @@ impl Member {
     }
 
     /// Rejects the removal of the last owner.
-    fn require_other_owner(&self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    pub(super) fn require_other_owner(
+        &self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<(), ApplyError> {
         let counts = context.get::<MemberCounts>(self.organization)?.unwrap_or_default();
         let is_last = self.role == OWNER && counts.with_role(OWNER) <= 1;
         if is_last { Err(Rejection::LastOwner.into()) } else { Ok(()) }
@@ -267,15 +274,29 @@ impl Member {
         &self,
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<(), ApplyError> {
+        let has_origin = !context.view().is_hidden(self)?;
         self.delete(context)?;
         self.retain_suspension(context)?;
-        context.record(event(MEMBER_REMOVED, self.user, self.organization));
+        let removed = event(MEMBER_REMOVED, self.user, self.organization);
+        context.record(PendingEvent { has_origin, ..removed });
         if let Some(user) = context.get::<User>(self.user)? {
             oauth::unlink_former_organizations(context, &user.profile)?;
             sessions::end_restricted(context, user, self.organization)?;
         }
         Ok(())
     }
+}
+
+/// Rejects another membership of a user who has `present` ones. Those from before a proof of the address have a maximum
+/// of their own, which only repeated proofs can reach.
+fn require_room(view: &View<'_>, user: UserId, present: usize) -> Result<(), ApplyError> {
+    if present < MOST_PER_USER {
+        return Ok(());
+    }
+    let memberships = view.organizations_of(user)?;
+    let counted = memberships.iter().filter(|(_, member)| member.admission.is_counted()).count();
+    let has_room = counted < MOST_PER_USER && present < 2 * MOST_PER_USER;
+    if has_room { Ok(()) } else { Err(Rejection::TooMany.into()) }
 }
 
 /// Reads a member who exists.
@@ -325,50 +346,15 @@ impl Member {
     }
 }
 
-/// Ends the memberships of a user whose account ends. An organization without other members is deleted.
-pub(super) fn erase_user(
-    context: &mut ApplyContext<'_, '_>,
-    user: &User,
-) -> Result<(), ApplyError> {
-    for id in context.view().organization_ids(user.profile.id)? {
-        let Some(member) = context.get::<Member>((id, user.profile.id))? else { continue };
-        let counts = context.get::<MemberCounts>(id)?.unwrap_or_default();
-        let organization = context.get::<Organization>(id)?;
-        match organization {
-            Some(organization) if counts.total <= 1 => {
-                member.delete(context)?;
-                lifecycle::delete(context, &organization)?;
-            }
-            Some(_) => member.end(context)?,
-            None => member.delete(context)?,
-        }
-    }
-    Ok(suspensions::erase(context, user.profile.id)?)
-}
-
 /// The membership with which a session acts if a request names no organization: the selected one, else the only one.
+/// A hidden membership does not count.
 pub fn select(
     memberships: &[(Organization, Member)],
     selected: Option<OrganizationId>,
 ) -> Option<&(Organization, Member)> {
-    let is_selected = |(one, _): &&(Organization, Member)| Some(one.id) == selected;
-    match memberships {
-        [only] => Some(only),
-        several => several.iter().find(is_selected),
-    }
-}
-
-/// Marks the memberships of an account whose owner has just proven the address.
-pub(crate) fn mark_earlier_memberships(
-    context: &mut ApplyContext<'_, '_>,
-    user: UserId,
-) -> Result<(), StorageError> {
-    for organization in context.view().organization_ids(user)? {
-        if let Some(member) = context.get::<Member>((organization, user))? {
-            Member { precedes_owner: true, ..member.clone() }.save(context, Some(&member))?;
-        }
-    }
-    Ok(())
+    let mut known = memberships.iter().filter(|(_, member)| member.admission != Admission::Hidden);
+    let chosen = known.clone().find(|(organization, _)| Some(organization.id) == selected);
+    chosen.or_else(|| known.next().filter(|_| known.next().is_none()))
 }
 
 impl View<'_> {
@@ -389,9 +375,12 @@ impl View<'_> {
     ) -> Result<Vec<(Organization, Member)>, StorageError> {
         let mut found = Vec::new();
         for id in self.organization_ids(user)? {
-            if let (Some(organization), Some(member)) = (self.get(id)?, self.get((id, user))?) {
-                found.push((organization, member));
+            let (organization, member) = (self.get(id)?, self.get::<Member>((id, user))?);
+            let (Some(organization), Some(mut member)) = (organization, member) else { continue };
+            if member.admission == Admission::Hidden && !self.is_hidden(&member)? {
+                member.admission = Admission::BeforeProof;
             }
+            found.push((organization, member));
         }
         Ok(found)
     }

@@ -2,6 +2,8 @@
 
 pub mod access;
 pub(crate) mod authors;
+mod departure;
+mod earlier_memberships;
 mod invitation_limits;
 mod invitations;
 mod lifecycle;
@@ -11,19 +13,23 @@ mod removal;
 pub(crate) mod search;
 pub(crate) mod suspensions;
 mod timeouts;
+pub(crate) mod withdrawal;
 
 use serde::{Deserialize, Serialize};
 
+pub use authors::Credential;
+pub(crate) use departure::require_other_owners;
+pub use earlier_memberships::{Admission, FrozenAccount};
+pub(crate) use earlier_memberships::{mark_earlier_memberships, reveal_membership};
 pub use invitation_limits::InvitationLimits;
 pub use invitations::{
     AcceptInvitation, AcceptedInvitation, Invitation, InvitationToken, Invite,
     RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
-pub(crate) use member_changes::leave_inaccessible;
 pub use member_changes::{AddMember, Leave, RemoveMember, SetRole, Transfer};
 pub use members::{Member, MemberCounts, Memberships, select};
-pub(crate) use members::{RoleHolder, mark_earlier_memberships, member};
+pub(crate) use members::{RoleHolder, member};
 pub use removal::Removal;
 pub use search::{ListFilter, SearchEntry};
 pub use timeouts::Timeouts;
@@ -63,10 +69,14 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<Memberships>(),
         RecordType::of::<RoleHolder>(),
         RecordType::of::<SearchEntry>(),
+        RecordType::of::<FrozenAccount>(),
         RecordType::of::<Invitation>(),
+        RecordType::of::<authors::AuthoredInvitation>(),
+        RecordType::of::<withdrawal::Withdrawal>(),
         // Behind the records that it counts: the removal of an organization follows this order.
         RecordType::of::<MemberCounts>(),
         RecordType::of::<Removal>(),
+        RecordType::of::<departure::Departure>(),
         RecordType::of::<suspensions::RetainedSuspension>(),
     ],
     tokens: &[TokenType::of::<InvitationToken>()],
@@ -81,12 +91,19 @@ pub const CAPABILITY: Capability = Capability {
         INVITE_ACCEPTED,
         INVITE_REVOKED,
     ],
-    erase_user: Some(members::erase_user),
+    erase_user: Some(departure::erase_user),
 };
 
 const ROLE: DetailType = DetailType::text("role", "The main role of the member", "member");
 const INVITE_ID: DetailType =
     DetailType::text("inviteId", "Id of the invitation", "inv_01jhmvcca0000000000000000v");
+
+/// Detail of an event about a credential that has ended with the authority of its author.
+pub(crate) const AUTHOR_ID: DetailType = DetailType::text(
+    "authorId",
+    "Id of the author, if the credential has ended because the author lost the authority for it",
+    "usr_01jhmvcca0000000000000000a",
+);
 
 /// An organization was created.
 pub const CREATED: EventType =
@@ -134,7 +151,7 @@ pub const INVITE_ACCEPTED: EventType =
 pub const INVITE_REVOKED: EventType =
     EventType::new("organization.invite_revoked", "Invitation revoked")
         .about("inviteId")
-        .with(&[INVITE_ID, EMAIL]);
+        .with(&[INVITE_ID, EMAIL, AUTHOR_ID]);
 
 ids! {
     /// An organization of a tenant.

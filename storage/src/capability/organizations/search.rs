@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use serde::{Deserialize, Serialize};
 
 use super::members::RoleHolder;
-use super::{Member, OrganizationId};
+use super::{FrozenAccount, Member, OrganizationId};
 use crate::capability::roles::RoleId;
 use crate::capability::users::{Profile, User};
 use crate::error::StorageError;
@@ -108,7 +108,8 @@ pub(super) fn remove(
     Ok(())
 }
 
-/// Updates the indexes of all organizations of a user whose name or address has changed.
+/// Updates the indexes of all organizations of a user whose name or address has changed. That of a hidden
+/// membership keeps the frozen account.
 pub(crate) fn update(
     context: &mut ApplyContext<'_, '_>,
     before: &Profile,
@@ -118,6 +119,9 @@ pub(crate) fn update(
         return Ok(());
     }
     for organization in context.view().organization_ids(after.id)? {
+        if context.contains::<FrozenAccount>((organization, after.id))? {
+            continue;
+        }
         remove(context, organization, before)?;
         add(context, organization, after)?;
     }
@@ -168,8 +172,8 @@ impl View<'_> {
             }
         };
         users.try_filter_map(|user| {
-            let found = (self.get((organization, user))?, self.get(user)?);
-            Ok(found.0.zip(found.1))
+            let Some(member) = self.get::<Member>((organization, user))? else { return Ok(None) };
+            Ok(self.account_of(&member)?.map(|account| (member, account)))
         })
     }
 }

@@ -85,6 +85,34 @@ impl View<'_> {
         }
         Ok(Grants(grants))
     }
+
+    /// The first permission of these roles and permissions that `held` does not include.
+    pub(crate) fn missing_permission(
+        &self,
+        held: &Grants,
+        organization: OrganizationId,
+        roles: impl IntoIterator<Item = RoleId>,
+        permissions: &Permissions,
+    ) -> Result<Option<Permission>, StorageError> {
+        let first_of = |all: &Permissions| all.iter().find(|one| !held.include(one)).cloned();
+        for role in roles {
+            let missing = match role {
+                RoleId::System(role) => {
+                    let mut all =
+                        CATALOGUE.into_iter().map(Permission::new).chain([Permission::ALL]);
+                    all.find(|permission| role.includes(permission) && !held.include(permission))
+                }
+                // A role that was deleted grants nothing.
+                RoleId::Custom(id) => self
+                    .get::<Role>((organization, id))?
+                    .and_then(|role| first_of(&role.permissions)),
+            };
+            if missing.is_some() {
+                return Ok(missing);
+            }
+        }
+        Ok(first_of(permissions))
+    }
 }
 
 /// Rejects a change that grants or removes roles and permissions which the principal does not hold.
@@ -95,22 +123,10 @@ pub(crate) fn require_grantable(
     permissions: &Permissions,
 ) -> Result<(), ApplyError> {
     let held = held(context, organization)?;
-    for role in roles {
-        match role {
-            RoleId::System(role) => {
-                let all = CATALOGUE.into_iter().map(Permission::new).chain([Permission::ALL]);
-                let granted = all.filter(|permission| role.includes(permission));
-                require(&held, granted)?;
-            }
-            // A role that was deleted grants nothing.
-            RoleId::Custom(id) => {
-                if let Some(role) = context.get::<Role>((organization, id))? {
-                    require(&held, role.permissions.iter().cloned())?;
-                }
-            }
-        }
+    match context.view().missing_permission(&held, organization, roles, permissions)? {
+        Some(missing) => Err(Rejection::MissingPermission(missing).into()),
+        None => Ok(()),
     }
-    require(&held, permissions.iter().cloned())
 }
 
 /// True if the principal holds all of these roles and permissions, and may therefore assign them.
@@ -124,13 +140,6 @@ pub(crate) fn can_grant(
         Ok(()) => Ok(true),
         Err(ApplyError::Storage(error)) => Err(error.into()),
         Err(_) => Ok(false),
-    }
-}
-
-fn require(held: &Grants, mut granted: impl Iterator<Item = Permission>) -> Result<(), ApplyError> {
-    match granted.find(|permission| !held.include(permission)) {
-        Some(missing) => Err(Rejection::MissingPermission(missing).into()),
-        None => Ok(()),
     }
 }
 

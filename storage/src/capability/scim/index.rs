@@ -101,7 +101,9 @@ pub(super) fn require_unique_name(
             continue;
         }
         if let Some(EmailOwner(owner)) = context.get::<EmailOwner>(value)?
-            && view.scim_user(scope, owner)?.is_some_and(|owner| owner.record.is_none())
+            && let Some(shown) = view.shown_scim_user(scope, owner)?
+            && shown.record.is_none()
+            && shown.account.profile.email == *value
         {
             holders.push(*owner.as_bytes());
         }

@@ -25,14 +25,14 @@ pub use group_members::{
 pub use groups::{GroupData, GroupId, ScimGroup};
 pub use index::{IndexEntry, IndexedAttribute, IndexedValues};
 pub use requests::{DirectoryRequest, DirectoryRequests, RecordRequest};
-pub(crate) use tokens::revoke_tokens;
 pub use tokens::{CurrentScimToken, IssueToken, IssuedToken, RevokeToken, ScimToken};
+pub(crate) use tokens::{revoke_tokens, withdraw_token};
 pub(crate) use users::remove_user;
 pub use users::{DirectoryUser, ScimUser, UserData};
 pub use write::{Change, ResourceIds, Write};
 
 use super::{Capability, CommandType, RecordType};
-use crate::capability::organizations::OrganizationId;
+use crate::capability::organizations::{AUTHOR_ID, OrganizationId};
 use crate::capability::users::User;
 use crate::command::ApplyError;
 use crate::event::{EventType, PendingEvent};
@@ -63,7 +63,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<FormerGroups>(),
         RecordType::of::<DirectoryRequests>(),
     ],
-    events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED],
+    events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED, TOKEN_REVOKED],
     erase_user: Some(erase_user),
     ..Capability::EMPTY
 };
@@ -86,6 +86,14 @@ pub const GROUP_DELETED: EventType =
     EventType::new("group.deleted", "Group of a directory deleted")
         .about("groupId")
         .with(&[GROUP_ID]);
+
+/// A token has ended with the authority of its author.
+pub const TOKEN_REVOKED: EventType = EventType::new(
+    "organization.scim_token_revoked",
+    "SCIM token ended with its author's authority",
+)
+.about("organizationId")
+.with(&[AUTHOR_ID]);
 
 /// The users and groups to which a directory has access.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

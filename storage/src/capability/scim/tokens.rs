@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::TOKEN_REVOKED;
 use crate::authorization::Principal;
 use crate::capability::api_keys;
-use crate::capability::organizations::{self, Member, OrganizationId};
+use crate::capability::organizations::{self, Credential, Member, OrganizationId, withdrawal};
 use crate::capability::roles::Grants;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
@@ -14,6 +15,7 @@ use crate::record::Record;
 use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
+use crate::view::View;
 
 /// A token of a directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,13 +94,53 @@ impl ScimToken {
         organization: Option<OrganizationId>,
         token: SecretHash,
     ) -> Result<(), ApplyError> {
-        let token = context.get::<Self>(token)?;
-        let is_live = token.is_some_and(|token| {
-            Some(token.organization) == organization
-                && token.expires.is_none_or(|expires| expires > context.now)
-        });
+        let token = context.view().live_scim_token(token, context.now)?;
+        let is_live = token.is_some_and(|token| Some(token.organization) == organization);
         if is_live { Ok(()) } else { Err(Rejection::InvalidToken.into()) }
     }
+}
+
+impl View<'_> {
+    /// A token that has not expired, and whose author still has the authority for it.
+    pub fn live_scim_token(
+        &self,
+        hash: SecretHash,
+        now: Timestamp,
+    ) -> Result<Option<ScimToken>, StorageError> {
+        let Some(token) = self.get::<ScimToken>(hash)? else { return Ok(None) };
+        let is_live = token.expires.is_none_or(|expires| expires > now)
+            && self.is_backed(Credential::ScimToken(&token))?;
+        Ok(is_live.then_some(token))
+    }
+
+    /// The tokens of an organization, with their hashes.
+    pub(crate) fn scim_tokens(
+        &self,
+        organization: OrganizationId,
+    ) -> Result<Vec<(SecretHash, ScimToken)>, StorageError> {
+        let mut tokens = Vec::new();
+        if let Some(present) = self.get::<CurrentScimToken>(organization)? {
+            for hash in present.replaced.into_iter().chain([present.current]) {
+                tokens.extend(self.get::<ScimToken>(hash)?.map(|token| (hash, token)));
+            }
+        }
+        Ok(tokens)
+    }
+}
+
+/// Revokes a token, because its author has lost the authority for it. The token of another author remains.
+pub(crate) fn withdraw_token(
+    context: &mut ApplyContext<'_, '_>,
+    hash: SecretHash,
+    token: &ScimToken,
+) -> Result<(), StorageError> {
+    context.delete::<ScimToken>(hash);
+    if context.view().scim_tokens(token.organization)?.is_empty() {
+        context.delete::<CurrentScimToken>(token.organization);
+    }
+    let revoked = organizations::event(TOKEN_REVOKED, None, token.organization);
+    context.record(withdrawal::event(revoked, Credential::ScimToken(token)));
+    Ok(())
 }
 
 /// Issues a token for the organization of the request. It replaces the present one.

@@ -112,6 +112,21 @@ impl View<'_> {
         let record = self.get::<ScimUser>((scope, user))?;
         Ok(Some(DirectoryUser { account, member, record }))
     }
+
+    /// A user of a scope, with the account as the organization may see it.
+    pub fn shown_scim_user(
+        &self,
+        scope: Scope,
+        user: UserId,
+    ) -> Result<Option<DirectoryUser>, StorageError> {
+        let Some(user) = self.scim_user(scope, user)? else { return Ok(None) };
+        match &user.member {
+            Some(member) if self.is_hidden(member)? => {
+                Ok(self.account_of(member)?.map(|account| DirectoryUser { account, ..user }))
+            }
+            _ => Ok(Some(user)),
+        }
+    }
 }
 
 /// Creates a user: an account with a membership, or the membership of an existing account. Returns the user's id.

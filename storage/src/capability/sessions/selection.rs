@@ -3,10 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::{AccessGrant, Claims};
+use crate::capability::organizations;
 use crate::command::{ApplyError, Command};
 use crate::state_machine::ApplyContext;
 
-/// Selects the organization of the request for the session that acts, and issues an access token for it.
+/// Selects the organization of the request for the session that acts, and issues an access token for it. A hidden
+/// membership becomes visible.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SelectOrganization {
     /// The access token.
@@ -20,6 +22,7 @@ impl Command for SelectOrganization {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Claims, ApplyError> {
         let organization = context.organization()?.id;
         let mut session = context.session()?;
+        organizations::reveal_membership(context, organization, session.user)?;
         if session.organization != Some(organization) {
             session.organization = Some(organization);
             session.save(context)?;

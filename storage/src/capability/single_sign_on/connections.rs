@@ -33,6 +33,8 @@ pub struct Connection {
     pub id: ConnectionId,
     /// The organization.
     pub organization: OrganizationId,
+    /// The member who has chosen the issuer; `None` if a server did.
+    pub author: Option<UserId>,
     /// The issuer (OpenID Connect Discovery §3); empty if it is not known yet.
     pub issuer: String,
     /// The client id at the provider; empty if it is not known yet.
@@ -125,6 +127,7 @@ impl Connection {
         Self {
             id,
             organization,
+            author: None,
             issuer: String::new(),
             client_id: String::new(),
             client_secret: None,
@@ -139,6 +142,17 @@ impl Connection {
     /// True if users can be sent to the provider.
     pub fn is_complete(&self) -> bool {
         !self.issuer.is_empty() && !self.client_id.is_empty()
+    }
+
+    /// Disables the connection, because a stranger may have chosen its issuer.
+    pub(crate) fn disable(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        self.is_enabled = false;
+        let updated = organizations::event(CONNECTION_UPDATED, None, self.organization);
+        context.record(updated.without_origin().with("connectionId", self.id.to_string().as_str()));
+        context.put::<Self>((self.organization, self.id), &self)
     }
 
     fn delete(&self, context: &mut ApplyContext<'_, '_>) {
@@ -245,7 +259,9 @@ impl Command for CreateConnection {
         if context.list::<Connection>(organization)?.len() >= MOST_CONNECTIONS {
             return Err(Rejection::TooMany.into());
         }
-        let connection = Connection { organization, created: context.now, ..self.connection };
+        let author = organizations::authors::current(context)?;
+        let connection =
+            Connection { organization, author, created: context.now, ..self.connection };
         connection.require_roles(context, None)?;
         connection.save(context)?;
         connection.record(context, CONNECTION_CREATED);
@@ -261,10 +277,11 @@ impl Command for UpdateConnection {
         require_authority(context, SetupChange::Connection)?;
         let before = find(context, self.id)?;
         let mut connection = self.changes.merge_into(before.clone());
-        if matches!(context.principal, Principal::SetupLink(_))
-            && connection.issuer != before.issuer
-        {
-            connection.drop_privileged_roles(context)?;
+        if connection.issuer != before.issuer {
+            connection.author = organizations::authors::current(context)?;
+            if let Principal::SetupLink(_) = context.principal {
+                connection.drop_privileged_roles(context)?;
+            }
         }
         if connection == before {
             return Ok(before);

@@ -20,6 +20,7 @@ pub(crate) use setup_links::{SETUP_PERMISSIONS, require_setup_link};
 pub use test_logins::{RecordTestLogin, TestLogin, TestResult};
 
 use super::{Capability, CommandType, RecordType, TokenType};
+use crate::capability::organizations::AUTHOR_ID;
 use crate::event::EventType;
 use crate::event_type::DetailType;
 
@@ -53,6 +54,7 @@ pub const CAPABILITY: Capability = Capability {
         DOMAIN_VERIFIED,
         DOMAIN_REMOVED,
         SETUP_LINK_CREATED,
+        SETUP_LINK_REVOKED,
         SETUP_COMPLETED,
     ],
     ..Capability::EMPTY
@@ -91,6 +93,13 @@ pub const DOMAIN_REMOVED: EventType =
 pub const SETUP_LINK_CREATED: EventType =
     EventType::new("organization.setup_link_created", "Set-up link created")
         .about("organizationId");
+/// A setup link has ended with the authority of its author.
+pub const SETUP_LINK_REVOKED: EventType = EventType::new(
+    "organization.setup_link_revoked",
+    "Setup link ended with its author's authority",
+)
+.about("organizationId")
+.with(&[AUTHOR_ID]);
 /// The set-up by a link was completed.
 pub const SETUP_COMPLETED: EventType =
     EventType::new("organization.setup_completed", "Set-up by a link completed")

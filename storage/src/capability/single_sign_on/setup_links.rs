@@ -5,12 +5,16 @@ use serde::{Deserialize, Serialize};
 
 use super::authority::{SetupChange, require_authority};
 use super::{
-    CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, TestLogin, TestResult,
+    CONNECTION_UPDATED, Connection, SETUP_COMPLETED, SETUP_LINK_CREATED, SETUP_LINK_REVOKED,
+    TestLogin, TestResult,
 };
 use crate::authorization::{Authorization, Principal};
-use crate::capability::organizations::{self, ConnectionId, InvitationLimits, OrganizationId};
+use crate::capability::organizations::{
+    self, ConnectionId, Credential, InvitationLimits, OrganizationId, withdrawal,
+};
 use crate::capability::{api_keys, roles};
 use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::error::StorageError;
 use crate::ids::UserId;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::OutgoingMessage;
@@ -20,6 +24,7 @@ use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 use crate::timestamp::Timestamp;
+use crate::view::View;
 
 /// The most links of an organization that can be used at the same time.
 const MOST_LINKS: usize = 20;
@@ -81,7 +86,7 @@ impl TokenPayload for SetupToken {
     const NAME: &'static str = "single_sign_on.setup";
 
     fn subject(&self) -> Option<Subject<'_>> {
-        self.email.as_deref().map(Subject::Address)
+        self.email.as_deref().map(Subject::Invitee)
     }
 }
 
@@ -116,6 +121,9 @@ pub(crate) fn require_setup_link(
     authorization: &Authorization,
 ) -> Result<(), ApplyError> {
     let (_, payload) = OneTimeToken::find::<SetupToken>(context, token)?;
+    if !context.view().has_setup_link(payload.organization, token)? {
+        return Err(Rejection::InvalidToken.into());
+    }
     let is_allowed = authorization.organization == Some(payload.organization)
         && authorization.permission.is_some();
     if is_allowed { Ok(()) } else { Err(Rejection::InsufficientPermissions.into()) }
@@ -129,7 +137,26 @@ fn require_no_link(context: &ApplyContext<'_, '_>) -> Result<(), Rejection> {
     }
 }
 
+impl View<'_> {
+    /// True if a link exists, and its author still has the authority for it.
+    pub fn has_setup_link(
+        &self,
+        organization: OrganizationId,
+        token: SecretHash,
+    ) -> Result<bool, StorageError> {
+        let link = self.get::<SetupLink>((organization, token))?;
+        link.map_or(Ok(false), |link| self.is_backed(Credential::SetupLink(&link)))
+    }
+}
+
 impl SetupLink {
+    /// Revokes the link, because its author has lost the authority for it.
+    pub(crate) fn withdraw(&self, context: &mut ApplyContext<'_, '_>) {
+        self.revoke(context);
+        let revoked = organizations::event(SETUP_LINK_REVOKED, None, self.organization);
+        context.record(withdrawal::event(revoked, Credential::SetupLink(self)));
+    }
+
     fn revoke(&self, context: &mut ApplyContext<'_, '_>) {
         context.delete::<OneTimeToken>(self.token);
         context.delete::<Self>((self.organization, self.token));
@@ -161,7 +188,7 @@ impl Command for CreateSetupLink {
         context.put::<SetupLink>((organization, self.token), &link)?;
         if let Some((email, mail)) = self.mail {
             self.limit.take(context, organization, &email)?;
-            mail.send(context, &email)?;
+            mail.send_to(context, Subject::Invitee(&email))?;
         }
         context.record(organizations::event(SETUP_LINK_CREATED, None, organization));
         Ok(link)

@@ -6,17 +6,17 @@ use super::erasure;
 use super::{
     Changes, EmailOwner, NewUser, Profile, Status, SuspendedBy, UPDATED, User, reactivate, suspend,
 };
-use crate::capability::organizations::{search, suspensions};
+use crate::capability::organizations::{self, search, suspensions};
 use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::{self, Lockout};
 use crate::capability::sessions::{self, EndReason};
-use crate::capability::{mfa, oauth, phones};
+use crate::capability::{email_verification, mfa, oauth, phones};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
 use crate::event::PendingEvent;
 use crate::ids::UserId;
 use crate::state_machine::ApplyContext;
-use crate::subject_index::{self, Subject};
+use crate::subject_index;
 use crate::timestamp::Timestamp;
 use crate::view::View;
 
@@ -203,6 +203,7 @@ impl Command for UpdateAccount {
         }
         if let Some(email) = self.email.filter(|email| *email != user.profile.email) {
             change_email(context, &mut user, email)?;
+            email_verification::end_undo_links(context, self.user)?;
             fields.push("email");
         }
         search::update(context, &before, &user.profile)?;
@@ -242,8 +243,7 @@ pub(crate) fn change_email(
         return Err(Rejection::EmailAlreadyExists.into());
     }
     context.delete::<EmailOwner>(&user.profile.email);
-    // Tokens and mails for the old address are useless.
-    subject_index::erase(context, Subject::Address(&user.profile.email))?;
+    erasure::give_up_address(context, &user.profile)?;
     subject_index::revoke_access(context, user)?;
     context.put::<EmailOwner>(&email, &EmailOwner(user.profile.id))?;
     user.profile.email = email;
@@ -307,6 +307,7 @@ impl Command for Delete {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
+        organizations::require_other_owners(context, self.user)?;
         erasure::delete(context, user)
     }
 }

@@ -1,14 +1,20 @@
 //! Erasure of a user's data. Most of it is removed in the entry that ends the account. The audit log and many
 //! recorded outcomes follow in steps of limited size, on whichever node leads.
+//!
+//! Invariant: an account that never verified an address removes no invitation of that address, and erases no event of
+//! one. Anyone can register an address and delete the account.
 
 use serde::{Deserialize, Serialize};
 
-use super::{DELETED, EmailOwner, User};
+use super::{DELETED, EmailOwner, Profile, User};
+use crate::capability::audit::Relations;
+use crate::capability::audit::index::Criterion;
+use crate::capability::organizations::{INVITE_CREATED, INVITE_REVOKED};
 use crate::capability::sessions::{self, EndReason};
 use crate::capability::{self, audit, passwords};
 use crate::command::ApplyError;
 use crate::error::StorageError;
-use crate::event::PendingEvent;
+use crate::event::{Event, PendingEvent};
 use crate::idempotency;
 use crate::ids::UserId;
 use crate::record::Record;
@@ -25,13 +31,13 @@ const ERASED_AT_ONCE: usize = 100;
 pub struct Erasure {
     /// The deleted user.
     pub user: UserId,
-    /// The user's address: failed logins may be recorded only under it.
-    pub email: String,
     /// Time of the deletion.
     pub since: Timestamp,
     /// Sequence of the last event about the user that was erased.
     pub after: u64,
-    /// Sequence of the last event whose address is theirs; later ones are about another user.
+    /// Sequence of the last erased event that the user has caused about others.
+    pub after_caused: u64,
+    /// Sequence of the last event of the deletion. An address in a later one is that of another person.
     pub last: u64,
 }
 
@@ -55,27 +61,104 @@ impl Record for Erasure {
     }
 }
 
+/// An address that an account has given up. Invitations and failed logins are recorded only under it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FormerAddress {
+    email: String,
+    was_verified: bool,
+    /// Sequence of the last event while the account had the address.
+    held_until: u64,
+    /// Sequence of the last event that the erasure has read.
+    after: u64,
+}
+
+impl Record for FormerAddress {
+    const KIND: u8 = 113;
+    type Key<'a> = (UserId, &'a str);
+}
+
+impl FormerAddress {
+    /// True if an event with the address concerns the deleted user. Other accounts may have had the address too.
+    fn concerns(&self, user: UserId, event: &Event) -> bool {
+        let is_invitation =
+            [INVITE_CREATED, INVITE_REVOKED].iter().any(|one| one.audit_name == event.name);
+        event.user.is_none_or(|subject| subject == user) && (self.was_verified || !is_invitation)
+    }
+}
+
 impl Erasure {
     /// Erases personal data from the next events. Returns true if there may be more.
     fn erase_events(&mut self, context: &mut ApplyContext<'_, '_>) -> Result<bool, StorageError> {
-        let mut by_address = context.view().sequences_with_address(&self.email, ERASED_AT_ONCE)?;
-        by_address.retain(|sequence| *sequence <= self.last);
-        for sequence in &by_address {
-            audit::erase(context, *sequence)?;
+        let mut left = ERASED_AT_ONCE;
+        for (_, address) in context.view().first::<FormerAddress>(self.user, ERASED_AT_ONCE)? {
+            left -= self.erase_address(context, address, left)?.max(1);
+            if left == 0 {
+                return Ok(true);
+            }
         }
-        let most = ERASED_AT_ONCE - by_address.len();
-        let by_user = context.view().sequences_of(self.user, self.after, most)?;
-        for sequence in &by_user {
-            audit::erase(context, *sequence)?;
-            self.after = *sequence;
+        for (criterion, after) in [
+            (Criterion::User(self.user), &mut self.after),
+            (Criterion::Actor(self.user), &mut self.after_caused),
+        ] {
+            for sequence in context.view().sequences_of(criterion, *after, left)? {
+                audit::erase(context, sequence)?;
+                *after = sequence;
+                left -= 1;
+            }
         }
-        Ok(by_user.len() == most)
+        Ok(left == 0)
     }
+
+    /// Reads at most `max` events with an address, and erases those of the user. Returns the number that it has read.
+    fn erase_address(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        mut address: FormerAddress,
+        max: usize,
+    ) -> Result<usize, StorageError> {
+        let has_other_owner = context.contains::<EmailOwner>(&address.email)?;
+        let last = if has_other_owner { address.held_until } else { self.last };
+        let mut sequences =
+            context.view().sequences_with_address(&address.email, address.after, max)?;
+        sequences.retain(|sequence| *sequence <= last);
+        for sequence in &sequences {
+            let event = context.get::<Event>(*sequence)?;
+            if event.is_some_and(|event| address.concerns(self.user, &event)) {
+                audit::erase(context, *sequence)?;
+            }
+            address.after = *sequence;
+        }
+        if sequences.len() < max {
+            context.delete::<FormerAddress>((self.user, &address.email));
+        } else {
+            context.put::<FormerAddress>((self.user, &address.email), &address)?;
+        }
+        Ok(sequences.len())
+    }
+}
+
+/// Removes the tokens and mails for the address of a profile, and keeps the address for the erasure.
+pub(super) fn give_up_address(
+    context: &mut ApplyContext<'_, '_>,
+    profile: &Profile,
+) -> Result<(), ApplyError> {
+    let Profile { id, email, email_verified, .. } = profile;
+    subject_index::erase(context, Subject::Address(email))?;
+    if *email_verified {
+        subject_index::erase(context, Subject::Invitee(email))?;
+    }
+    let known = context.get::<FormerAddress>((*id, email))?;
+    let was_verified = *email_verified || known.is_some_and(|known| known.was_verified);
+    let held_until = context.last_sequence()?;
+    let address = FormerAddress { email: email.clone(), was_verified, held_until, after: 0 };
+    Ok(context.put::<FormerAddress>((*id, email), &address)?)
 }
 
 /// Deletes an account and starts the erasure.
 pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Result<(), ApplyError> {
     let id = user.profile.id;
+    let relations = Relations::of(context, id)?;
+    context.deleted_users.push((id, relations));
     sessions::end_all(context, &mut user, None, EndReason::AccountDeleted)?;
     for erase in capability::ALL.iter().filter_map(|capability| capability.erase_user) {
         erase(context, &user)?;
@@ -83,14 +166,13 @@ pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Resu
     context.delete::<EmailOwner>(&user.profile.email);
     passwords::unlock(context, &user)?;
     subject_index::erase(context, Subject::User(id))?;
-    subject_index::erase(context, Subject::Address(&user.profile.email))?;
+    give_up_address(context, &user.profile)?;
     // The first recorded outcomes, which are nearly always all of them.
     idempotency::erase(context, id)?;
     context.delete::<User>(id);
     context.record(PendingEvent::new(DELETED, id));
     // Last: it counts the events of this command.
     let last = context.last_sequence()?;
-    let (email, since) = (user.profile.email, context.now);
-    let erasure = Erasure { user: id, email, since, after: 0, last };
+    let erasure = Erasure { user: id, since: context.now, after: 0, after_caused: 0, last };
     Ok(context.put::<Erasure>(id, &erasure)?)
 }

@@ -13,8 +13,8 @@ pub(crate) use administration::change_email;
 pub use administration::{
     Action, Create, Delete, EndSessions, Import, ImportedUser, Manage, ManagedUser, UpdateAccount,
 };
-pub use erasure::Erasure;
 pub(crate) use erasure::delete;
+pub use erasure::{Erasure, FormerAddress};
 pub use registration::{NewUser, RegisteredUser, Registration};
 pub use suspension::SuspendedBy;
 pub(crate) use suspension::{reactivate, suspend};
@@ -51,6 +51,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<User>(),
         RecordType::of::<EmailOwner>(),
         RecordType::of::<Erasure>(),
+        RecordType::of::<FormerAddress>(),
     ],
     events: &[CREATED, UPDATED, DELETED, SUSPENDED, REACTIVATED],
     ..Capability::EMPTY
@@ -343,7 +344,7 @@ impl Command for DeleteOwnAccount {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = confirmed_user(context, self.verified)?;
-        organizations::leave_inaccessible(context)?;
+        organizations::require_other_owners(context, user.profile.id)?;
         erasure::delete(context, user)
     }
 }

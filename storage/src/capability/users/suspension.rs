@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{REACTIVATED, SUSPENDED, Status, User};
-use crate::capability::organizations::OrganizationId;
+use crate::capability::organizations::{OrganizationId, withdrawal};
 use crate::capability::sessions::{self, EndReason};
 use crate::command::ApplyError;
 use crate::event::PendingEvent;
@@ -35,7 +35,7 @@ pub(crate) fn suspend(
         context.record(PendingEvent::new(SUSPENDED, user.profile.id));
     }
     sessions::end_all(context, user, None, EndReason::Suspended)?;
-    Ok(())
+    Ok(withdrawal::after_suspension(context, user.profile.id)?)
 }
 
 /// Ends the suspensions that this author may end. The caller saves the user.

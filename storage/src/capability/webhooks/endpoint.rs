@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 
 use super::delivery::{self, Cursor};
 use super::history::allows_history;
-use super::{CREATED, DELETED, Ordering, UPDATED, WebhookId};
+use super::{CREATED, DELETED, DISABLED, Ordering, UPDATED, WebhookId};
 use crate::capability::organizations::{self, OrganizationId};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
-use crate::event::PendingEvent;
+use crate::event::{Event, PendingEvent};
 use crate::event_type::EventType;
 use crate::ids::UserId;
 use crate::page::{Page, PageRequest};
@@ -27,6 +27,8 @@ pub struct Webhook {
     pub id: WebhookId,
     /// The organization whose events it receives; `None` for all events of the tenant.
     pub organization: Option<OrganizationId>,
+    /// The member who has chosen the URL; `None` if a server did.
+    pub author: Option<UserId>,
     /// The URL of the endpoint.
     pub url: String,
     /// Names of events, `resource.*` or `*`.
@@ -157,10 +159,10 @@ pub struct Delete {
 }
 
 impl Webhook {
-    /// True if the webhook receives events of this type that concern the organization.
-    pub fn accepts(&self, name: &str, organization: Option<OrganizationId>) -> bool {
-        let is_of_owner = self.organization.is_none() || self.organization == organization;
-        is_of_owner && self.events.iter().any(|pattern| matches(pattern, name))
+    /// True if the webhook receives an event. `name` is that of its type in webhooks.
+    pub fn accepts(&self, name: &str, event: &Event) -> bool {
+        event.is_visible_to(self.organization)
+            && self.events.iter().any(|pattern| matches(pattern, name))
     }
 
     /// True if a request that has selected this organization may manage the webhook. Without an organization, it is a
@@ -192,6 +194,19 @@ impl Webhook {
             None => PendingEvent::new(event_type, None),
         };
         context.record(event.with("webhookId", self.id.to_string().as_str()));
+    }
+
+    /// Switches the webhook off, because a stranger may have chosen its URL.
+    pub(crate) fn disable(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        (self.is_active, self.disabled) = (false, Some(context.now));
+        delivery::give_up_all(context, self.id)?;
+        let disabled = PendingEvent::new(DISABLED, None).without_origin();
+        let disabled = PendingEvent { organization: self.organization, ..disabled };
+        context.record(disabled.with("webhookId", self.id.to_string().as_str()));
+        self.save(context)
     }
 
     /// Starts with the next event. Earlier ones are available through a replay.
@@ -232,6 +247,7 @@ impl Command for Create {
         let webhook = Webhook {
             id: self.id,
             organization,
+            author: organizations::authors::current(context)?,
             url: self.url,
             events: self.events,
             description: self.description,
@@ -261,7 +277,9 @@ impl Command for Update {
         if (url.is_some() || events.is_some()) && !allows_history(context)? {
             delivery::end_replay(context, webhook.id)?;
         }
-        webhook.url = url.unwrap_or(webhook.url);
+        if let Some(url) = url.filter(|url| *url != webhook.url) {
+            (webhook.url, webhook.author) = (url, organizations::authors::current(context)?);
+        }
         webhook.events = events.unwrap_or(webhook.events);
         webhook.description = description.unwrap_or(webhook.description);
         webhook.ordering = ordering.unwrap_or(webhook.ordering);
@@ -316,13 +334,17 @@ impl View<'_> {
         &self,
         organization: Option<OrganizationId>,
     ) -> Result<Vec<WebhookId>, StorageError> {
-        let mut active = Vec::new();
-        for WebhookOwner(id) in self.list(owner_key(organization))? {
-            if self.get::<Webhook>(id)?.is_some_and(|webhook| webhook.is_active) {
-                active.push(id);
-            }
-        }
-        Ok(active)
+        let active = self.webhooks_of(organization)?.into_iter().filter(|one| one.is_active);
+        Ok(active.map(|webhook| webhook.id).collect())
+    }
+
+    /// The webhooks of an organization, or of the tenant itself.
+    pub(crate) fn webhooks_of(
+        &self,
+        organization: Option<OrganizationId>,
+    ) -> Result<Vec<Webhook>, StorageError> {
+        let ids = self.list::<WebhookOwner>(owner_key(organization))?.into_iter();
+        ids.filter_map(|WebhookOwner(id)| self.get::<Webhook>(id).transpose()).collect()
     }
 
     /// One page of the webhooks of an organization, or of all webhooks of the tenant, oldest first.

@@ -62,9 +62,9 @@ pub const UPDATED: EventType =
 /// A webhook was deleted.
 pub const DELETED: EventType =
     EventType::new("webhook.deleted", "Webhook deleted").about("webhookId").with(&[WEBHOOK_ID]);
-/// A webhook was switched off, because all deliveries had failed for days.
+/// A webhook was switched off: all deliveries had failed for days, or a stranger may have created it.
 pub const DISABLED: EventType =
-    EventType::new("webhook.disabled", "Webhook switched off after five days of failed deliveries")
+    EventType::new("webhook.disabled", "Webhook switched off by the server")
         .about("webhookId")
         .with(&[WEBHOOK_ID]);
 

@@ -17,6 +17,7 @@ use crate::command::EncodedCommand;
 use crate::event::Origin;
 use crate::expiry::RemoveExpired;
 use crate::ids::{TenantNumber, UserId};
+use crate::outbox::Channel;
 use crate::records::Records;
 use crate::timestamp::Timestamp;
 
@@ -66,6 +67,7 @@ fn proposal(number: u64) -> Proposal {
         tenant: TenantNumber(1),
         proposed: Timestamp(number),
         seed: [0; 32],
+        mail_channel: Channel::Mail,
         origin: Origin::default(),
         authorization: Principal::System.into(),
         idempotency_keys: Vec::new(),

@@ -26,6 +26,7 @@ const BOOKKEEPING: &[(u8, &str)] = &[
     (92, "position of a webhook in the event log"),
     (93, "failed delivery"),
     (94, "last deliveries"),
+    (113, "former address, for the erasure"),
     (130, "number of messages of an organization"),
 ];
 

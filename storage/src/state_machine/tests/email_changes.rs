@@ -24,7 +24,7 @@ fn changed() -> World {
     world.register_verified();
     world.propose_as(acting(1), request_change(10)).expect("a request");
     let confirm = Confirm { undo: Some(mail(20)), ..confirm_as(None, 10) };
-    assert_eq!(world.propose(confirm), Ok(Confirmation::Changed));
+    assert_eq!(world.propose_as(acting(1), confirm), Ok(Confirmation::Changed));
     world
 }
 
@@ -35,12 +35,39 @@ fn a_new_address_replaces_the_old_one_when_it_is_confirmed() {
     let requested = world.propose_as(acting(1), request_change(10)).expect("a request");
     assert_eq!(requested.email, email(1));
     assert_eq!(requested.pending_email(world.now), Some(&*email(2)));
-    assert_eq!(world.propose(confirm_as(None, 10)), Err(Rejection::Stale), "it notifies nobody");
+    assert_eq!(
+        world.propose_as(acting(1), confirm_as(None, 10)),
+        Err(Rejection::Stale),
+        "it notifies nobody"
+    );
     let world = changed();
     let user = world.view().user_by_email(&email(2)).expect("no fault").expect("an account");
     assert!(user.profile.email_verified && user.profile.pending_email.is_none());
     assert!(world.view().user_by_email(&email(1)).is_ok_and(|user| user.is_none()));
     assert_eq!(user.sessions, 1, "sessions remain");
+}
+
+#[test]
+fn a_new_address_is_confirmed_only_in_a_session_of_the_account() {
+    let mut world = World::new();
+    world.register_verified();
+    world.register(3).expect("an account");
+    world.propose_as(acting(1), request_change(10)).expect("a request");
+    let confirm = |user| Confirm { undo: Some(mail(20)), ..confirm_as(user, 10) };
+    for (principal, user) in
+        [(Principal::Anonymous, None), (Principal::Anonymous, Some(user(1))), (acting(3), None)]
+    {
+        let confirmed = world.propose_as(principal, confirm(user));
+        assert_eq!(confirmed, Err(Rejection::AuthenticationRequired));
+    }
+    assert_eq!(world.propose_as(acting(1), confirm(None)), Ok(Confirmation::Changed));
+}
+
+#[test]
+fn a_change_of_the_address_by_a_server_ends_the_undo_links() {
+    let mut world = changed();
+    world.must(update_account(|update| update.email = Some(email(3))));
+    assert_eq!(world.propose(confirm_as(None, 20)), Err(Rejection::InvalidToken));
 }
 
 #[test]
@@ -108,7 +135,7 @@ fn an_undone_change_ends_the_links_to_later_addresses() {
         let third = RequestChange { email: email(3), ..request_change(30) };
         world.propose_as(acting(1), third).expect("a request");
         let confirm = Confirm { undo: Some(mail(40)), ..confirm_as(None, 30) };
-        assert_eq!(world.propose(confirm), Ok(Confirmation::Changed));
+        assert_eq!(world.propose_as(acting(1), confirm), Ok(Confirmation::Changed));
         assert_eq!(links.map(|link| world.propose(confirm_as(None, link))), expected);
         assert_eq!(world.known_user().profile.id, user(1), "the first address wins");
     }

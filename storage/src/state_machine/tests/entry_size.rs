@@ -185,7 +185,6 @@ fn an_organization_whose_members_have_many_roles_is_removed_in_steps() {
 }
 
 #[test]
-#[ignore]
 fn an_account_with_many_organizations_and_roles_can_be_deleted() {
     let mut world = World::with_employees(0);
     (2..=100).for_each(|number| world.add_organization(number));

@@ -48,6 +48,7 @@ use crate::expiry::{self, RemoveExpired};
 use crate::idempotency::IdempotencyKey;
 use crate::ids::{DeviceId, SessionId, TenantNumber, UserId};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
+use crate::outbox::Channel;
 use crate::record::{self, KeyPart, Record};
 use crate::records::Records;
 use crate::seal::{Key, Sealed};
@@ -85,12 +86,18 @@ fn decode_reply<R: Reply>(outcome: Outcome) -> Result<R, Rejection> {
 struct World {
     records: BTreeMap<Vec<u8>, Vec<u8>>,
     now: Timestamp,
+    origin: Origin,
     idempotency_keys: Vec<IdempotencyKey>,
 }
 
 impl World {
     fn new() -> Self {
-        Self { records: BTreeMap::new(), now: START, idempotency_keys: Vec::new() }
+        Self {
+            records: BTreeMap::new(),
+            now: START,
+            origin: Origin::default(),
+            idempotency_keys: Vec::new(),
+        }
     }
 
     fn pass(&mut self, time: Duration) {
@@ -120,7 +127,8 @@ impl World {
             tenant,
             proposed: self.now,
             seed: [self.records.len() as u8; 32],
-            origin: Origin::default(),
+            mail_channel: Channel::Mail,
+            origin: self.origin.clone(),
             authorization,
             idempotency_keys: self.idempotency_keys.clone(),
             secrets: (!self.idempotency_keys.is_empty()).then(|| sealed(b"secrets")),

@@ -5,6 +5,7 @@ mod guests;
 mod invitations;
 mod lists;
 mod rules;
+mod strangers;
 
 use super::fixtures::{mail, secret};
 use super::*;

@@ -67,6 +67,7 @@ impl World {
             tenant: TENANT,
             proposed: self.now,
             seed: [0; 32],
+            mail_channel: Channel::Mail,
             origin: Origin::default(),
             authorization: request.principal.into(),
             idempotency_keys: Vec::new(),

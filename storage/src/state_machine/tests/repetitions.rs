@@ -1,7 +1,7 @@
 //! Requests that are sent again: they receive the recorded outcome and change nothing.
 
 use super::*;
-use crate::capability::users::{Changes, DeleteOwnAccount, Erasure, Update};
+use crate::capability::users::{Changes, DeleteOwnAccount, Erasure, FormerAddress, Update};
 use crate::idempotency::{OutcomeOfUser, RecordedOutcome, Retention};
 
 /// The key of a client.
@@ -19,7 +19,8 @@ impl World {
 
     /// True if a record contains this text, apart from the audit log and the erasures.
     fn contains(&self, text: &str) -> bool {
-        let excluded = [record::range::<Event>(TENANT, ()), record::range::<Erasure>(TENANT, ())];
+        let excluded =
+            [record::range::<Event>(TENANT, ()), record::range::<FormerAddress>(TENANT, ())];
         let mut records = self.records.iter();
         records.any(|(key, value)| {
             !excluded.iter().any(|range| key.starts_with(range))

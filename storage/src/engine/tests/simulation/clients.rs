@@ -19,6 +19,7 @@ use crate::error::StorageError;
 use crate::event::Origin;
 use crate::idempotency::{IdempotencyKey, Retention};
 use crate::ids::{TenantNumber, UserId};
+use crate::outbox::Channel;
 use crate::timestamp::Timestamp;
 use crate::view::View;
 
@@ -68,6 +69,7 @@ fn proposal(proposed: Timestamp, value: u64, command: EncodedCommand) -> Proposa
         tenant: TENANT,
         proposed,
         seed: [7; 32],
+        mail_channel: Channel::Mail,
         origin: Origin::default(),
         authorization: Principal::Operator.into(),
         idempotency_keys: vec![IdempotencyKey {

@@ -63,6 +63,9 @@ fn a_revoked_or_expired_invitation_is_invalid() {
 fn invitations_of_a_deleted_account_end() {
     let mut world = World::with_organization(&[]);
     world.register(2).expect("a session");
+    world.must(crate::state_machine::tests::fixtures::update_account(|update| {
+        (update.user, update.email_verified) = (user(2), Some(true));
+    }));
     world.act(acting(1), invite(2, MEMBER, 50)).expect("an invitation");
     assert_eq!(world.propose_as(acting(2), DeleteOwnAccount { verified: Some(1) }), Ok(()));
     assert_eq!((world.count::<Invitation>(), world.member_counts().invitations), (0, 0));

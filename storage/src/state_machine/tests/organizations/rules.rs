@@ -111,6 +111,7 @@ fn single_sign_on_replaces_other_logins() {
 
     let id = ConnectionId::new(1, 1);
     let connection = |is_enabled| Connection {
+        author: None,
         id,
         organization: org(1),
         issuer: "https://idp.example".into(),

@@ -1,0 +1,116 @@
+//! Mails that the state machine writes itself, because only `apply` finds their cause.
+//!
+//! Decision: they contain no secret and are not encrypted, because `apply` has no key.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use crate::capability::limits::{Bucket, Limit};
+use crate::capability::organizations::{ConnectionId, Organization, OrganizationId};
+use crate::capability::webhooks::WebhookId;
+use crate::command::ApplyError;
+use crate::error::StorageError;
+use crate::ids::MessageId;
+use crate::outbox::{self, Content};
+use crate::state_machine::ApplyContext;
+use crate::subject_index::Subject;
+
+/// Time for which a notice is worth sending, in milliseconds.
+const TTL_MS: u64 = 7 * 24 * 3_600_000;
+
+/// The most items that one notice lists.
+const MAX_ITEMS: usize = 50;
+
+/// Limit of the notices about SCIM tokens for one address. Members can cause any number of them.
+const SCIM_NOTICES: Limit =
+    Limit { bucket: Bucket::Notice, count: 20, window: Duration::from_secs(3600) };
+
+/// Cause of a notice. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NoticeKind {
+    /// A proof of the address has ended things that the account had set up in organizations.
+    AttachmentsEnded,
+    /// The SCIM token of an organization has ended with the authority of its author.
+    ScimTokenEnded,
+}
+
+/// A thing that has ended or was disabled. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Item {
+    /// The invitation of an address.
+    Invitation(String),
+    /// A setup link.
+    SetupLink,
+    /// The token of a directory.
+    ScimToken,
+    /// A webhook.
+    Webhook(WebhookId),
+    /// A connection to an identity provider.
+    Connection(ConnectionId),
+}
+
+/// The items of one organization.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Section {
+    /// The organization.
+    pub organization: OrganizationId,
+    /// Display name of the organization.
+    pub name: String,
+    /// The items.
+    pub items: Vec<Item>,
+}
+
+/// A mail with a list of things that have ended.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Notice {
+    /// The cause.
+    pub kind: NoticeKind,
+    /// Normalized address of the recipient.
+    pub to: String,
+    /// The list.
+    pub sections: Vec<Section>,
+    /// True if the list is incomplete.
+    pub has_more: bool,
+}
+
+impl Notice {
+    pub(crate) fn new(kind: NoticeKind, to: &str) -> Self {
+        Self { kind, to: to.into(), sections: Vec::new(), has_more: false }
+    }
+
+    /// True if there is nothing to report.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.sections.is_empty() && !self.has_more
+    }
+
+    /// Adds items to the list.
+    pub(crate) fn list(&mut self, organization: &Organization, mut items: Vec<Item>) {
+        let listed: usize = self.sections.iter().map(|section| section.items.len()).sum();
+        self.has_more |= listed + items.len() > MAX_ITEMS;
+        items.truncate(MAX_ITEMS - listed);
+        if !items.is_empty() {
+            let name = organization.name.clone();
+            self.sections.push(Section { organization: organization.id, name, items });
+        }
+    }
+
+    /// Writes the mail into the outbox. A full outbox drops it, and does not reject its cause.
+    pub(crate) fn send(self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        match self.try_send(context) {
+            Err(ApplyError::Storage(error)) => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    fn try_send(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        if self.kind == NoticeKind::ScimTokenEnded {
+            SCIM_NOTICES.take(context, &self.to)?;
+        }
+        // Each cause has an event, and each notice adds changes. The id is therefore unique.
+        let position = (u128::from(context.last_sequence()?) << 16) | context.cost() as u128;
+        let id = MessageId::new(context.now.0, (position << 32) | u128::from(context.tenant.0));
+        let (to, channel) = (self.to.clone(), context.mail_channel);
+        outbox::add(context, Subject::Address(&to), (channel, id), Content::Notice(self), TTL_MS)
+    }
+}

@@ -1,0 +1,126 @@
+//! Organizations as strangers: the credentials of their members, the events that they read, and proofs of addresses.
+
+mod audiences;
+mod authors;
+mod erasure;
+mod first_proof;
+
+use super::*;
+use crate::capability::audit::EventFilter;
+use crate::capability::email_verification;
+use crate::capability::organizations::InvitationLimits;
+use crate::capability::scim::{IssueToken, ScimToken};
+use crate::capability::single_sign_on::{CreateSetupLink, DomainOwner, SetupLink};
+use crate::capability::users::{self, Action, Manage};
+use crate::notice::{Item, Notice, NoticeKind};
+use crate::outbox::{Content, Message};
+use crate::state_machine::tests::fixtures::{notice, update_account};
+
+const SCIM: SecretHash = SecretHash([201; 32]);
+const LINK: SecretHash = SecretHash([202; 32]);
+
+impl World {
+    /// Later requests come from this IP address.
+    fn move_to(&mut self, address: &str) {
+        let user_agent = Some(format!("agent at {address}"));
+        self.origin = Origin { ip_address: Some(address.into()), user_agent };
+    }
+
+    /// Organization 1 verifies the domain of all users, or removes it.
+    fn set_domain(&mut self, is_verified: bool) {
+        self.change(|context| {
+            context.delete::<DomainOwner>("example.com");
+            if is_verified {
+                context.put::<DomainOwner>("example.com", &DomainOwner(org(1)))?;
+            }
+            Ok(())
+        });
+    }
+
+    /// A member issues an invitation of user 9, a setup link and a SCIM token.
+    fn issue_credentials(&mut self, by: u8) {
+        self.act(acting(by), invite(9, ADMIN, 50)).expect("an invitation");
+        let limit = InvitationLimits::default();
+        let connection = crate::capability::organizations::ConnectionId::new(1, 1);
+        let link = CreateSetupLink { token: LINK, connection, ttl_ms: WEEK_MS, mail: None, limit };
+        self.act(acting(by), link).expect("a link");
+        self.act(acting(by), IssueToken { token: SCIM, grace_ms: 0 }).expect("a token");
+    }
+
+    /// The numbers of invitations, setup links and SCIM tokens.
+    fn credentials(&self) -> [usize; 3] {
+        [self.count::<Invitation>(), self.count::<SetupLink>(), self.count::<ScimToken>()]
+    }
+
+    /// The reader of a user's address signs in by a mail.
+    fn prove_address(&mut self, number: u8) {
+        use crate::capability::magic_links::{MagicLink, MagicLinkId, Redeem};
+        use crate::capability::oauth::NextStep;
+        let User { profile, .. } = self.user(number);
+        let (token, generation) = (secret(number, 99), self.user(number).generation());
+        let id = MagicLinkId::new(1, 1);
+        let link = MagicLink {
+            id,
+            email: profile.email,
+            generation,
+            redirect_url: None,
+            may_sign_up: false,
+        };
+        self.issue(token, &link);
+        let next = NextStep::LogIn(new_login(100 + number, temporary(100 + number)));
+        let redeem =
+            Redeem { token, new_user: user(200), may_sign_up: false, notice: notice(), next };
+        self.propose_as(Principal::Anonymous, redeem).expect("a login");
+    }
+
+    fn set_name(&mut self, principal: Principal, name: &str) {
+        let changes = ProfileChanges {
+            first_name: Some(Some(name.into())),
+            metadata: Some(format!("{{\"name\":\"{name}\"}}")),
+            ..ProfileChanges::default()
+        };
+        self.propose_as(principal, UpdateProfile { changes }).expect("a profile");
+    }
+
+    fn notices(&self) -> Vec<Notice> {
+        let contents = self.list::<Message>(()).into_iter().map(|message| message.content);
+        let notice = |content| match content {
+            Content::Notice(notice) => Some(notice),
+            Content::Sealed(_) => None,
+        };
+        contents.filter_map(notice).collect()
+    }
+
+    /// The events that an organization reads of an action. Its audit log and its stream agree.
+    fn seen_by(&mut self, number: u8, action: impl FnOnce(&mut Self)) -> Vec<Event> {
+        let after = self.view().audit_head().expect("a head").sequence;
+        action(self);
+        let filter = EventFilter { organization: Some(org(number)), ..EventFilter::default() };
+        let streamed = self.view().next_events(&filter, after, 1000).expect("events").events;
+        let found = self.view().find_events(&filter, &PageRequest::all()).expect("events").items;
+        assert!(found.iter().all(|(_, is_valid)| *is_valid));
+        let found = found.into_iter().rev().map(|(event, _)| event);
+        assert_eq!(found.filter(|event| event.sequence > after).collect::<Vec<_>>(), streamed);
+        streamed
+    }
+
+    /// Takes all steps that are due.
+    fn finish_steps(&mut self) {
+        while expiry::earliest(&self.records).expect("no fault").is_some_and(|at| at <= self.now) {
+            self.remove_expired();
+        }
+    }
+}
+
+/// A user in the session of `prove_address`.
+fn proven(number: u8) -> Principal {
+    Principal::User { user: user(number), session: session(100 + number) }
+}
+
+fn names(events: &[Event]) -> Vec<&str> {
+    events.iter().map(|event| event.name.as_str()).collect()
+}
+
+fn has_origin(event: &Event) -> bool {
+    event.ip_address.is_some() || event.user_agent.is_some()
+}

@@ -1,0 +1,180 @@
+//! Strangers and former members keep no access through the things that they have attached to an account or an
+//! organization.
+
+use janua_tests::node::answer;
+use janua_tests::visitor::Visitor;
+use janua_tests::{Node, Response, Session, User, WebhookReceiver, wait};
+use reqwest::Method;
+use serde_json::json;
+
+/// Invites an address in a session, and returns the mailed token.
+async fn invite(node: &Node, by: &User, organization: &str, email: &str, role: &str) -> String {
+    let path = format!("/organizations/{organization}/invites");
+    by.session.post(&path, json!({ "email": email, "role": role })).await.expect_ok(201);
+    node.mail_to(email).await.token()
+}
+
+async fn accept(user: &User, token: &str) -> Response {
+    user.session.post("/organizations/invites/accept", json!({ "token": token })).await
+}
+
+async fn issue_scim_token(by: &User, organization: &str) -> String {
+    let path = format!("/organizations/{organization}/scim/token");
+    by.session.post(&path, json!({})).await.expect_ok(201).text_of("token")
+}
+
+async fn scim_users(node: &Node, token: &str) -> Response {
+    answer(node.api.request(Method::GET, "/scim/v2/Users").bearer_auth(token)).await
+}
+
+async fn log_in_by_mail(node: &Node, email: &str) -> Session {
+    node.api.post("/auth/magic-link/send", json!({ "email": email })).await.expect_ok(200);
+    let body = json!({ "token": node.mail_to(email).await.token() });
+    Session::of(
+        &node.api,
+        node.api.post("/auth/magic-link/verify", body).await.expect_ok(200).data(),
+    )
+}
+
+async fn audit_log(reader: &User) -> Response {
+    reader.session.post("/audit/events", json!({ "limit": 100 })).await.expect_ok(200)
+}
+
+/// Requests another address, and returns the path of the mailed page.
+async fn request_address(node: &Node, user: &User, email: &str) -> String {
+    user.session.put("/users/me", json!({ "email": email })).await.expect_ok(200);
+    let link = node.mail_to(email).await.link;
+    link[link.find("/ui/").expect("a page")..].to_owned()
+}
+
+#[tokio::test]
+async fn a_removed_administrator_does_not_return_by_an_earlier_credential() {
+    let node = Node::start().await;
+    let (alice, mallory) = (node.register("alice").await, node.register("mallory").await);
+    let id = alice.session.creates_organization("Acme").await;
+    node.adds_member(&id, &mallory, "owner").await;
+    let double = node.register("double").await;
+    let invitation = invite(&node, &mallory, &id, &double.email, "admin").await;
+    let scim = issue_scim_token(&mallory, &id).await;
+    let link = mallory.session.post(&format!("/organizations/{id}/setup-links"), json!({})).await;
+    let link = link.expect_ok(201).text_of("url");
+    let page = &link[link.find("/ui/").expect("a page")..];
+    assert!(Visitor::open(&node, page).await.page.text.contains("Acme"));
+    scim_users(&node, &scim).await.expect_status(200);
+
+    alice
+        .session
+        .delete(&format!("/organizations/{id}/members/{}", mallory.id))
+        .await
+        .expect_ok(200);
+    accept(&double, &invitation).await.expect_error(401, "invalid_token");
+    scim_users(&node, &scim).await.expect_status(401);
+    assert!(!Visitor::open(&node, page).await.page.text.contains("Acme"));
+    let mail = node.mail_to(&alice.email).await;
+    assert_eq!(mail.subject, "A SCIM token has ended on Janua");
+    assert!(mail.text.contains("\n\n- Acme: SCIM token revoked\n\n"), "{}", mail.text);
+    assert!(audit_log(&alice).await.text.contains("organization.scim_token_revoked"));
+}
+
+#[tokio::test]
+async fn the_organization_of_a_stranger_learns_nothing_about_the_owner_of_an_address() {
+    let node = Node::start().await;
+    let (stranger, mallory) = (node.register("alice").await, node.register("mallory").await);
+    let id = stranger.session.creates_organization("Trap").await;
+    let joined = invite(&node, &stranger, &id, &mallory.email, "owner").await;
+    accept(&mallory, &joined).await.expect_ok(200);
+    let waiting = invite(&node, &stranger, &id, "double@example.com", "admin").await;
+    let scim = issue_scim_token(&mallory, &id).await;
+
+    let alice = log_in_by_mail(&node, &stranger.email).await;
+    let mails = node.mails_to(&stranger.email).await;
+    let listed = "- Trap: invitation of double@example.com revoked";
+    assert!(mails.iter().any(|mail| mail.text.contains(listed)), "{mails:?}");
+    node.api
+        .get(&format!("/organizations/invites/{waiting}"))
+        .await
+        .expect_error(401, "invalid_token");
+    let before = audit_log(&mallory).await.data().clone();
+    alice.put("/users/me", json!({ "firstName": "Secret" })).await.expect_ok(200);
+    log_in_by_mail(&node, &stranger.email).await;
+    assert_eq!(audit_log(&mallory).await.data(), &before);
+    let members = format!("/organizations/{id}/members");
+    assert!(!mallory.session.get(&members).await.expect_ok(200).text.contains("Secret"));
+    assert!(!scim_users(&node, &scim).await.expect_status(200).text.contains("Secret"));
+    alice.get("/roles").await.expect_error(400, "validation_error");
+
+    alice.post(&format!("/organizations/{id}/switch"), json!({})).await.expect_ok(200);
+    assert!(mallory.session.get(&members).await.text.contains("Secret"));
+    assert!(scim_users(&node, &scim).await.text.contains("Secret"));
+}
+
+#[tokio::test]
+async fn the_webhook_of_an_organization_receives_only_listed_changes_of_a_guest() {
+    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let receiver = WebhookReceiver::start().await;
+    let (mallory, alice) = (node.register("mallory").await, node.register("alice").await);
+    let id = mallory.session.creates_organization("Acme").await;
+    node.adds_member(&id, &alice, "member").await;
+    let webhook = json!({ "url": receiver.url(), "events": ["user.*", "auth.*", "session.*"] });
+    let webhook = mallory.session.post("/webhooks", webhook).await.expect_ok(201).text_of("id");
+    alice.log_in().await;
+    alice.session.put("/users/me", json!({ "phoneNumber": "+14155550123" })).await.expect_ok(200);
+    let changes = json!({ "lastName": "Jones", "metadata": { "theme": "dark" } });
+    alice.session.put("/users/me", changes).await.expect_ok(200);
+    let first = receiver.call(0).await.body;
+    assert_eq!((&first["type"], &first["organizationId"]), (&json!("user.updated"), &json!(id)));
+    assert_eq!(first["data"]["object"], json!({ "id": alice.id, "fields": "lastName" }));
+    let deliveries = wait::until("the delivery is listed", async || {
+        let listed = mallory.session.get(&format!("/webhooks/{webhook}/deliveries")).await;
+        listed.text.contains("lastName").then_some(listed.text)
+    });
+    assert!(!deliveries.await.contains("metadata"));
+}
+
+#[tokio::test]
+async fn a_stranger_cannot_push_an_account_onto_the_reader_of_an_address() {
+    let node = Node::start().await;
+    let (mallory, other) = (node.register("mallory").await, node.register("other").await);
+    let page = request_address(&node, &mallory, "alice@example.com").await;
+    let body = json!({ "token": janua_tests::mails::token_in(&page) });
+    let anonymous = node.api.post("/auth/verify-email", body.clone()).await;
+    anonymous.expect_error(401, "authentication_required");
+    let foreign = other.session.post("/auth/verify-email", body.clone()).await;
+    foreign.expect_error(401, "authentication_required");
+    mallory.session.post("/auth/verify-email", body).await.expect_ok(200);
+    assert_eq!(mallory.session.me().await.data()["email"], "alice@example.com");
+}
+
+#[tokio::test]
+async fn the_page_for_a_new_address_asks_for_a_login_first() {
+    let node = Node::start().await;
+    let (alice, other) = (node.register("alice").await, node.register("other").await);
+    let page = request_address(&node, &alice, "new@example.com").await;
+    let mut visitor = Visitor::open(&node, &page).await;
+    visitor.expect_text("Sign in with your current address first");
+    for user in [&other, &alice] {
+        visitor.go_to(&visitor.link("/ui/sign-in")).await;
+        visitor
+            .submit("/ui/sign-in", &[("email", &user.email), ("password", &user.password)])
+            .await;
+        visitor.expect_text("Use this address");
+        visitor.submit("/ui/verify", &[]).await;
+    }
+    assert_eq!(alice.session.me().await.data()["email"], "new@example.com");
+    assert_eq!(visitor.cookie("janua-new-address"), None);
+}
+
+#[tokio::test]
+async fn an_undo_link_does_not_take_back_an_account_that_a_directory_has_given_to_another_person() {
+    let node = Node::start().await;
+    let mallory = node.register("mallory").await;
+    let page = request_address(&node, &mallory, "second@example.com").await;
+    let body = json!({ "token": janua_tests::mails::token_in(&page) });
+    mallory.session.post("/auth/verify-email", body).await.expect_ok(200);
+    let undo = json!({ "token": node.mail_to(&mallory.email).await.token() });
+    let schemas = ["urn:ietf:params:scim:schemas:core:2.0:User"];
+    let user = json!({ "schemas": schemas, "userName": "ceo@corp.example" });
+    let request = node.server(Method::PUT, &format!("/scim/v2/Users/{}", mallory.id));
+    answer(request.json(&user)).await.expect_status(200);
+    node.api.post("/auth/verify-email", undo).await.expect_error(401, "invalid_token");
+}
