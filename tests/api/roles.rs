@@ -171,15 +171,21 @@ async fn a_check_names_the_source_or_the_reason() {
 }
 
 #[tokio::test]
-async fn a_setup_link_requires_the_permission_for_scim_tokens() {
-    let team = Team::new("viewer").await;
-    let (alice, bob) = (&team.alice.session, &team.bob.session);
-    let role = format!("/organizations/{}/members/{}/role", team.organization, team.bob.id);
+async fn a_setup_link_requires_an_owner_or_a_key_whose_scopes_cover_its_effects() {
+    let team = Team::new("admin").await;
     let links = format!("/organizations/{}/setup-links", team.organization);
-    alice.post(&role, json!({ "permissions": ["settings:write"] })).await.expect_ok(200);
-    let refused = bob.post(&links, json!({})).await.expect_error(403, "insufficient_permissions");
-    assert!(refused.text.contains("scim:write"), "the message names it: {}", refused.text);
-    let both = json!({ "permissions": ["settings:write", "scim:write"] });
-    alice.post(&role, both).await.expect_ok(200);
-    bob.post(&links, json!({})).await.expect_ok(201);
+    team.bob.session.post(&links, json!({})).await.expect_error(403, "insufficient_permissions");
+    team.alice.session.post(&links, json!({})).await.expect_ok(201);
+    for (scopes, missing) in [
+        (json!(["settings:write", "users:write"]), "scim:write"),
+        (json!(["settings:write", "scim:write"]), "users:write"),
+    ] {
+        let key = json!({ "name": "Key", "type": "secret", "scopes": scopes });
+        let key =
+            answer(team.node.server(Method::POST, "/api-keys").json(&key)).await.text_of("key");
+        let refused =
+            answer(team.node.api.request(Method::POST, &links).header("X-API-Key", key)).await;
+        let refused = refused.expect_error(403, "insufficient_permissions");
+        assert!(refused.text.contains(missing), "the message names it: {}", refused.text);
+    }
 }

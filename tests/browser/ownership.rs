@@ -173,6 +173,8 @@ async fn a_changed_address_is_confirmed_and_restored_on_pages() {
     alice.session.put("/users/me", json!({ "email": "new@example.com" })).await.expect_ok(200);
     let link = link_to(&node, "/ui/verify", "new@example.com").await;
     let mut reader = Visitor::open(&node, &link).await;
+    reader.go_to(&reader.link("/ui/sign-in")).await;
+    reader.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
     reader.submit("/ui/verify", &[]).await;
     reader.expect_heading("Your e-mail address is changed");
     alice.session.expect_active().await;

@@ -62,7 +62,11 @@ async fn each_system_role_reaches_what_its_permissions_cover() {
     for (endpoint, permission) in endpoints() {
         assert!(CATALOGUE.contains(&permission.as_str()), "{permission} is in no catalogue");
         for (role, user) in &members {
-            if role.includes(permission) {
+            // Whoever changes single sign-on can sign in as an owner.
+            if *role == SystemRole::Admin && permission.as_str() == "settings:write" {
+                let answer = send(&node, &endpoint, &organization, user).await;
+                assert!(matches!(answer.status, 400 | 403 | 404), "{}", answer.text);
+            } else if role.includes(permission) {
                 // The request may delete the organization.
                 let organization = match permission.as_str() {
                     "organizations:delete" => &user.session.creates_organization("Other").await,

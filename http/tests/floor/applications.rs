@@ -317,6 +317,9 @@ async fn a_removed_member_reads_no_user_through_a_repeated_request() {
     let admin = json!({ "userId": bob["user"]["id"], "role": "admin" });
     let add = bearing(Request::post(members.as_str()), &server.operator);
     assert_eq!(server.send(add, &admin).await.status, 201);
+    let verify = bearing(Request::post(members.replace("members", "domains")), &server.operator);
+    let domain = json!({ "domain": "example.com", "verified": true });
+    assert_eq!(server.send(verify, &domain).await.status, 201);
     let schema = "urn:ietf:params:scim:schemas:core:2.0:User";
     let user = json!({ "schemas": [schema], "userName": "carol@example.com" });
     let provision = || {

@@ -305,7 +305,9 @@ async fn pages_of_the_audit_log_repeat_no_event_while_others_arrive() {
 async fn an_event_stream_ends_with_its_session() {
     let server = TestServer::new().await;
     let john = server.register("john@example.com").await;
-    server.organization(1, &john).await;
+    let domains = format!("/organizations/{}/domains", server.organization(1, &john).await);
+    let verify = Request::post(domains).header("x-api-key", &server.secret);
+    server.send(verify, &json!({ "domain": "example.com", "verified": true })).await;
     let authorization = format!("Bearer {}", token(&john));
     let mut stream = server.open("/events/stream", &[("authorization", &authorization)]).await;
     server.log_in("john@example.com").await;

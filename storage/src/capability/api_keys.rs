@@ -93,7 +93,7 @@ impl Record for ApiKey {
 
 /// Hash of the current secret of a key, by the id of the key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CurrentSecret(SecretHash);
+pub struct CurrentSecret(pub SecretHash);
 
 impl Record for CurrentSecret {
     const KIND: u8 = 19;

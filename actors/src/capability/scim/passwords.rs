@@ -5,7 +5,6 @@ use serde_json::Value;
 
 use super::ScimService;
 use super::path::{self, Attributes};
-use super::resource::ResourceId;
 use super::schema::ResourceType;
 use super::write::{Action, Operation};
 use crate::capability::passwords::Rules;
@@ -22,14 +21,10 @@ pub async fn hash(
     let (email, names) = match &operation.id {
         Some(id) => {
             let user = id.parse().map_err(|_| Rejection::NotFound)?;
-            // The rules for passwords must not reveal anything about users of other organizations.
-            service
-                .versions(vec![ResourceId::User(user)])
-                .await?
-                .pop()
-                .flatten()
-                .ok_or(Rejection::NotFound)?;
-            let profile = tenant.user(user).await?.profile;
+            // The rules for passwords must not reveal anything that the organization cannot read.
+            let records = tenant.0.shard.read().await?;
+            let shown = tenant.0.view(&records).shown_scim_user(service.scope, user)?;
+            let profile = shown.ok_or(Rejection::NotFound)?.account.profile;
             (profile.email, [profile.first_name, profile.last_name])
         }
         None => owner(operation),

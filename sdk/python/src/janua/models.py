@@ -123,7 +123,10 @@ class DeliveryRequest(Model):
     """Request of a delivery."""
 
     body: dict[str, Any] | None = Field(...)
-    """The body, with the present state of erased personal data. Null for events that are no longer in the audit log."""
+    """
+    The body, with the present state of erased personal data. Null without `audit:read`, and for events that are no
+    longer in the audit log.
+    """
     url: str
 
 
@@ -131,7 +134,7 @@ class DeliveryResponse(Model):
     """Response to a delivery."""
 
     body: str
-    """The first 500 characters of the body."""
+    """The first 500 characters of the body; empty without `audit:read`."""
     status: int
 
 
@@ -217,6 +220,7 @@ class Event(Model):
             "group.created",
             "group.updated",
             "group.deleted",
+            "organization.scim_token_revoked",
             "auth.login",
             "auth.login_failed",
             "auth.logout",
@@ -229,9 +233,11 @@ class Event(Model):
             "organization.domain_verified",
             "organization.domain_removed",
             "organization.setup_link_created",
+            "organization.setup_link_revoked",
             "organization.setup_completed",
             "tenant.created",
             "tenant.updated",
+            "tenant.signing_keys_revoked",
             "tenant.restored",
             "user.created",
             "user.updated",
@@ -748,6 +754,10 @@ class Oauth(Model):
     trusted_audiences: list[str] = Field(..., alias="trustedAudiences")
 
 
+class Organizations1(Model):
+    creation: Literal["anyone", "servers"] | str
+
+
 class Passwords(Model):
     breach_check: bool = Field(..., alias="breachCheck")
     min_length: int = Field(..., alias="minLength")
@@ -781,6 +791,7 @@ class TenantSettings(Model):
     magic_link_signup: bool = Field(..., alias="magicLinkSignup")
     mail: Mail
     oauth: dict[str, Oauth]
+    organizations: Organizations1
     passwords: Passwords
     redirect_urls: list[str] = Field(..., alias="redirectUrls")
     registration: Literal["open", "invite", "closed"] | str

@@ -282,6 +282,7 @@ class CreateWebhookRequest(TypedDict):
             "group.created",
             "group.updated",
             "group.deleted",
+            "organization.scim_token_revoked",
             "auth.login",
             "auth.login_failed",
             "auth.logout",
@@ -294,9 +295,11 @@ class CreateWebhookRequest(TypedDict):
             "organization.domain_verified",
             "organization.domain_removed",
             "organization.setup_link_created",
+            "organization.setup_link_revoked",
             "organization.setup_completed",
             "tenant.created",
             "tenant.updated",
+            "tenant.signing_keys_revoked",
             "tenant.restored",
             "user.created",
             "user.updated",
@@ -367,6 +370,8 @@ class DomainRequest(TypedDict):
     """Request to add a domain."""
 
     domain: str
+    verified: NotRequired[bool | None]
+    """True to verify the domain without a TXT record. It needs a secret key with `users:write`."""
 
 
 class ExchangeRequest(TypedDict):
@@ -647,6 +652,10 @@ class Oauth(TypedDict):
     trusted_audiences: NotRequired[list[str] | None]
 
 
+class Organizations(TypedDict):
+    creation: NotRequired[Literal["anyone", "servers"] | str | None]
+
+
 class Passwords(TypedDict):
     breach_check: NotRequired[bool | None]
     min_length: NotRequired[int | None]
@@ -681,6 +690,7 @@ class TenantSettingsRequest(TypedDict):
     magic_link_signup: NotRequired[bool | None]
     mail: NotRequired[Mail | None]
     oauth: NotRequired[dict[str, Oauth | None] | None]
+    organizations: NotRequired[Organizations | None]
     passwords: NotRequired[Passwords | None]
     redirect_urls: NotRequired[list[str] | None]
     registration: NotRequired[Literal["open", "invite", "closed"] | str | None]
@@ -871,6 +881,7 @@ class UpdateWebhookRequest(TypedDict):
                 "group.created",
                 "group.updated",
                 "group.deleted",
+                "organization.scim_token_revoked",
                 "auth.login",
                 "auth.login_failed",
                 "auth.logout",
@@ -883,9 +894,11 @@ class UpdateWebhookRequest(TypedDict):
                 "organization.domain_verified",
                 "organization.domain_removed",
                 "organization.setup_link_created",
+                "organization.setup_link_revoked",
                 "organization.setup_completed",
                 "tenant.created",
                 "tenant.updated",
+                "tenant.signing_keys_revoked",
                 "tenant.restored",
                 "user.created",
                 "user.updated",

@@ -132,6 +132,7 @@ export interface Operations {
   'POST /admin/cluster/rebalance': { input: types.PostAdminClusterRebalanceData; output: types.PostAdminClusterRebalanceResponse };
   'POST /admin/cluster/time': { input: types.PostAdminClusterTimeData; output: types.PostAdminClusterTimeResponse };
   'POST /admin/tenants': { input: types.PostAdminTenantsData; output: types.PostAdminTenantsResponse };
+  'POST /admin/tenants/{tenantId}/signing-keys/revoke': { input: types.PostAdminTenantsTenantIdSigningKeysRevokeData; output: types.PostAdminTenantsTenantIdSigningKeysRevokeResponse };
   'POST /admin/tenants/{tenantId}/signing-keys/rotate': { input: types.PostAdminTenantsTenantIdSigningKeysRotateData; output: types.PostAdminTenantsTenantIdSigningKeysRotateResponse };
   'POST /api-keys': { input: types.PostApiKeysData; output: types.PostApiKeysResponse };
   'POST /api-keys/{keyId}/rotate': { input: types.PostApiKeysKeyIdRotateData; output: types.PostApiKeysKeyIdRotateResponse };
@@ -231,6 +232,7 @@ export type ErrorCode =
   | 'last_login_method'
   | 'last_owner'
   | 'member_already_exists'
+  | 'member_provisioned'
   | 'method_not_allowed'
   | 'mfa_required'
   | 'organization_not_found'

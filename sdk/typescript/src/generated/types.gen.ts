@@ -528,6 +528,9 @@ export type ConfigureRequest = {
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        organizations?: {
+            creation?: 'anyone' | 'servers' | null;
+        } | null;
         passwords?: {
             breachCheck?: boolean | null;
             minLength?: number | null;
@@ -739,6 +742,9 @@ export type CreateTenantRequest = {
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        organizations?: {
+            creation?: 'anyone' | 'servers' | null;
+        } | null;
         passwords?: {
             breachCheck?: boolean | null;
             minLength?: number | null;
@@ -802,7 +808,7 @@ export type CreateWebhookRequest = {
      * A note for people.
      */
     description?: string | null;
-    events: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'>;
+    events: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'>;
     /**
      * Rule for the events after a failed delivery.
      */
@@ -940,7 +946,7 @@ export type Delivery = {
      */
     response: {
         /**
-         * The first 500 characters of the body.
+         * The first 500 characters of the body; empty without `audit:read`.
          */
         body: string;
         status: number;
@@ -953,7 +959,8 @@ export type Delivery = {
  */
 export type DeliveryRequest = {
     /**
-     * The body, with the present state of erased personal data. Null for events that are no longer in the audit log.
+     * The body, with the present state of erased personal data. Null without `audit:read`, and for events that are no
+     * longer in the audit log.
      */
     body: {
         [key: string]: unknown;
@@ -966,7 +973,7 @@ export type DeliveryRequest = {
  */
 export type DeliveryResponse = {
     /**
-     * The first 500 characters of the body.
+     * The first 500 characters of the body; empty without `audit:read`.
      */
     body: string;
     status: number;
@@ -1012,7 +1019,7 @@ export type DescribedType = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
     };
     /**
      * Fields of `data.object` besides `id`.
@@ -1102,6 +1109,10 @@ export type Domain = {
  */
 export type DomainRequest = {
     domain: string;
+    /**
+     * True to verify the domain without a TXT record. It needs a secret key with `users:write`.
+     */
+    verified?: boolean | null;
 };
 
 /**
@@ -1164,7 +1175,7 @@ export type Events = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
     }>;
     /**
      * True if there are more events now.
@@ -2515,6 +2526,9 @@ export type Tenant = {
                 trustedAudiences: Array<string>;
             };
         };
+        organizations: {
+            creation: 'anyone' | 'servers';
+        };
         passwords: {
             breachCheck: boolean;
             minLength: number;
@@ -2584,6 +2598,9 @@ export type TenantWithKeys = {
                 trustEmail: boolean;
                 trustedAudiences: Array<string>;
             };
+        };
+        organizations: {
+            creation: 'anyone' | 'servers';
         };
         passwords: {
             breachCheck: boolean;
@@ -2783,7 +2800,7 @@ export type UpdateWebhookRequest = {
      * A note for people; `null` removes it.
      */
     description?: string | null;
-    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'> | null;
+    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'> | null;
     /**
      * Rule for the events after a failed delivery.
      */
@@ -2952,6 +2969,9 @@ export type ConfigureRequestWritable = {
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        organizations?: {
+            creation?: 'anyone' | 'servers' | null;
+        } | null;
         passwords?: {
             breachCheck?: boolean | null;
             minLength?: number | null;
@@ -3019,6 +3039,9 @@ export type CreateTenantRequestWritable = {
                 trustEmail?: boolean | null;
                 trustedAudiences?: Array<string> | null;
             } | null;
+        } | null;
+        organizations?: {
+            creation?: 'anyone' | 'servers' | null;
         } | null;
         passwords?: {
             breachCheck?: boolean | null;
@@ -3402,6 +3425,27 @@ export type PatchAdminTenantsTenantIdResponses = {
 };
 
 export type PatchAdminTenantsTenantIdResponse = PatchAdminTenantsTenantIdResponses[keyof PatchAdminTenantsTenantIdResponses];
+
+export type PostAdminTenantsTenantIdSigningKeysRevokeData = {
+    body?: never;
+    path: {
+        tenantId: string;
+    };
+    query?: never;
+    url: '/admin/tenants/{tenantId}/signing-keys/revoke';
+};
+
+export type PostAdminTenantsTenantIdSigningKeysRevokeResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: SigningKey;
+        success: boolean;
+    };
+};
+
+export type PostAdminTenantsTenantIdSigningKeysRevokeResponse = PostAdminTenantsTenantIdSigningKeysRevokeResponses[keyof PostAdminTenantsTenantIdSigningKeysRevokeResponses];
 
 export type PostAdminTenantsTenantIdSigningKeysRotateData = {
     body?: never;

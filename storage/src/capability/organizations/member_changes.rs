@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::members::{OWNER, RoleHolder, member};
+use super::counts::RoleHolder;
+use super::members::{OWNER, member};
 use super::{Member, Organization, OrganizationId, access, find};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::capability::scim::{ScimUser, Scope};

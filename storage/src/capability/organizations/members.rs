@@ -3,10 +3,11 @@
 //! Invariant: an organization has an owner, with three exceptions: a server has created it without one, its rules have
 //! locked out the last owner, or the account of the last owner has given way to the owner of its address.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use super::counts::{MemberCounts, RoleHolder};
 use super::earlier_memberships::{self, Admission};
 use super::lifecycle::MOST_PER_USER;
 use super::{
@@ -75,40 +76,6 @@ pub struct Memberships(BTreeSet<OrganizationId>);
 impl Record for Memberships {
     const KIND: u8 = 27;
     type Key<'a> = UserId;
-}
-
-/// Entry of the members with a role, in the order of their ids.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RoleHolder(pub UserId);
-
-impl Record for RoleHolder {
-    const KIND: u8 = 15;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (OrganizationId, (RoleId, UserId));
-}
-
-/// The number of members and invitations of an organization.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MemberCounts {
-    /// All members.
-    pub total: u32,
-    /// The members with each role.
-    pub by_role: BTreeMap<RoleId, u32>,
-    /// The invitations that were not accepted yet.
-    pub invitations: u32,
-}
-
-impl Record for MemberCounts {
-    const KIND: u8 = 29;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = OrganizationId;
-}
-
-impl MemberCounts {
-    /// The number of members with a role.
-    pub fn with_role(&self, role: RoleId) -> u32 {
-        self.by_role.get(&role).copied().unwrap_or_default()
-    }
 }
 
 impl Member {
@@ -199,38 +166,6 @@ impl Member {
         earlier_memberships::forget_account(context, self)?;
         self.count(context, Some(self), None)?;
         Ok(withdrawal::after_member_change(context, self, None)?)
-    }
-
-    /// Updates the index of roles and the counts.
-    fn count(
-        &self,
-        context: &mut ApplyContext<'_, '_>,
-        before: Option<&Self>,
-        after: Option<&Self>,
-    ) -> Result<(), StorageError> {
-        let id = self.organization;
-        // The counts of a deleted organization may already be gone.
-        let mut counts = context.get::<MemberCounts>(id)?.unwrap_or_default();
-        let holds = |member: Option<&Self>, role| {
-            member.is_some_and(|member| member.roles().any(|held| held == role))
-        };
-        if let Some(before) = before {
-            counts.total = counts.total.saturating_sub(1);
-            for role in before.roles().filter(|role| !holds(after, *role)) {
-                let count = counts.by_role.entry(role).or_default();
-                *count = count.saturating_sub(1);
-                context.delete::<RoleHolder>((id, (role, self.user)));
-            }
-        }
-        if let Some(after) = after {
-            counts.total += 1;
-            for role in after.roles().filter(|role| !holds(before, *role)) {
-                *counts.by_role.entry(role).or_default() += 1;
-                context.put::<RoleHolder>((id, (role, self.user)), &RoleHolder(self.user))?;
-            }
-        }
-        counts.by_role.retain(|_, count| *count > 0);
-        context.put::<MemberCounts>(id, &counts)
     }
 
     /// The same member without a role. A member who loses the main role gets the lowest one, so that the loss of a role

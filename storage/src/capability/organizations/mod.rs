@@ -2,6 +2,7 @@
 
 pub mod access;
 pub(crate) mod authors;
+mod counts;
 mod departure;
 mod earlier_memberships;
 mod invitation_limits;
@@ -18,6 +19,8 @@ pub(crate) mod withdrawal;
 use serde::{Deserialize, Serialize};
 
 pub use authors::Credential;
+pub use counts::MemberCounts;
+pub(crate) use counts::RoleHolder;
 pub(crate) use departure::require_other_owners;
 pub use earlier_memberships::{Admission, FrozenAccount};
 pub(crate) use earlier_memberships::{mark_earlier_memberships, reveal_membership};
@@ -28,8 +31,8 @@ pub use invitations::{
 };
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_changes::{AddMember, Leave, RemoveMember, SetRole, Transfer};
-pub use members::{Member, MemberCounts, Memberships, select};
-pub(crate) use members::{RoleHolder, member};
+pub(crate) use members::member;
+pub use members::{Member, Memberships, select};
 pub use removal::Removal;
 pub use search::{ListFilter, SearchEntry};
 pub use timeouts::Timeouts;

@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
-use super::members::RoleHolder;
+use super::counts::RoleHolder;
 use super::{FrozenAccount, Member, OrganizationId};
 use crate::capability::roles::RoleId;
 use crate::capability::users::{Profile, User};

@@ -8,7 +8,8 @@ use std::ops::ControlFlow;
 use serde::{Deserialize, Serialize};
 
 use super::authors::{AuthoredInvitation, Credential};
-use super::members::{OWNER, RoleHolder};
+use super::counts::RoleHolder;
+use super::members::OWNER;
 use super::{Invitation, InvitationId, Member, Organization, OrganizationId};
 use crate::capability::scim;
 use crate::capability::single_sign_on::SetupLink;

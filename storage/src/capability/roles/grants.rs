@@ -129,20 +129,6 @@ pub(crate) fn require_grantable(
     }
 }
 
-/// True if the principal holds all of these roles and permissions, and may therefore assign them.
-pub(crate) fn can_grant(
-    context: &ApplyContext<'_, '_>,
-    organization: OrganizationId,
-    roles: impl IntoIterator<Item = RoleId>,
-    permissions: &Permissions,
-) -> Result<bool, ApplyError> {
-    match require_grantable(context, organization, roles, permissions) {
-        Ok(()) => Ok(true),
-        Err(ApplyError::Storage(error)) => Err(error.into()),
-        Err(_) => Ok(false),
-    }
-}
-
 /// The permissions that the principal holds in an organization.
 fn held(
     context: &ApplyContext<'_, '_>,

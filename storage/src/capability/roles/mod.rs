@@ -13,7 +13,8 @@ pub use custom::{AssignRole, CreateRole, DeleteRole, DeletedRole, Role, Unassign
 pub(crate) use definitions::require_known;
 pub use definitions::{DefinePermission, PermissionDefinition};
 pub use grants::{Grants, Source};
-pub(crate) use grants::{can_grant, require_grantable};
+pub(crate) use grants::require_grantable;
+pub(crate) use system::DELETE_ORGANIZATION;
 pub use system::{CustomRoleId, RoleId, SystemRole};
 
 use super::{Capability, CommandType, RecordType};

@@ -36,7 +36,8 @@ pub enum RoleId {
     Custom(CustomRoleId),
 }
 
-const DELETE_ORGANIZATION: Permission = Permission::new("organizations:delete");
+/// The only permission that an owner has and an administrator lacks.
+pub(crate) const DELETE_ORGANIZATION: Permission = Permission::new("organizations:delete");
 
 static OF_MEMBERS: [Permission; 7] = [
     Permission::new("organizations:read"),

@@ -212,6 +212,9 @@ impl Record for GroupUpdate {
 
     fn remove(mut self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let Self { scope, group, .. } = self;
+        if !context.has_room() {
+            return Ok(context.put::<Self>((scope, group), &self)?);
+        }
         let exists = context.contains::<ScimGroup>((scope, group))?;
         let after = self.after.map(|user| (scope, (group, user)));
         let mut members = Vec::new();

@@ -5,7 +5,7 @@
 
 use super::Scope;
 use crate::capability::organizations::Member;
-use crate::capability::roles::{self, Role, RoleId, SystemRole};
+use crate::capability::roles::{self, DELETE_ORGANIZATION, Role, RoleId, SystemRole};
 use crate::command::ApplyError;
 use crate::ids::UserId;
 use crate::permission::Permissions;
@@ -38,27 +38,31 @@ pub(super) fn of_group(
     let Some(role) = role.filter(|role| *role != RoleId::System(SystemRole::Owner)) else {
         return Ok(None);
     };
-    let is_grantable = roles::can_grant(context, organization, [role], &Permissions::default())?;
-    Ok(is_grantable.then_some(role))
+    match require_grantable(context, scope, Some(role)) {
+        Err(ApplyError::Rejected(_)) => Ok(None),
+        checked => checked.map(|()| Some(role)),
+    }
 }
 
 /// Rejects a party that could not assign the role of a group itself.
+///
+/// Invariant: a group also takes roles away from its members. A member or a token therefore needs the permissions of an
+/// administrator too.
 pub(super) fn require_grantable(
     context: &ApplyContext<'_, '_>,
     scope: Scope,
     role: Option<RoleId>,
 ) -> Result<(), ApplyError> {
-    match scope {
-        Scope::Organization(organization) => {
-            roles::require_grantable(context, organization, role, &Permissions::default())
-        }
-        Scope::Tenant => Ok(()),
-    }
+    let (Scope::Organization(organization), Some(role)) = (scope, role) else { return Ok(()) };
+    let administrator =
+        (!context.principal.is_server()).then_some(RoleId::System(SystemRole::Admin));
+    let required = administrator.into_iter().chain([role]);
+    roles::require_grantable(context, organization, required, &Permissions::default())
 }
 
 /// Gives a member the roles of their groups. `withdrawn` are roles of groups that the member may have left.
 ///
-/// The highest system role of the groups becomes the main role. Owners keep theirs.
+/// The highest system role of the groups becomes the main role. Members whom an administrator could not remove keep theirs.
 pub(super) fn update(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
@@ -80,8 +84,9 @@ pub(super) fn update(
         RoleId::System(role) => Some(*role),
         RoleId::Custom(_) => None,
     });
+    let outranks_administrators = context.view().grants(&before)?.include(&DELETE_ORGANIZATION);
     match (before.role, system.max()) {
-        (RoleId::System(SystemRole::Owner), _) => {}
+        _ if before.is_owner() || outranks_administrators => {}
         (_, Some(highest)) => member.role = RoleId::System(highest),
         (role, None) if withdrawn.contains(&role) => {
             member.role = RoleId::System(SystemRole::Member);

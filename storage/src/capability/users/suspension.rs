@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{REACTIVATED, SUSPENDED, Status, User};
+use super::{REACTIVATED, SUSPENDED, Status, UPDATED, User};
 use crate::capability::organizations::{OrganizationId, withdrawal};
 use crate::capability::sessions::{self, EndReason};
 use crate::command::ApplyError;
@@ -29,10 +29,12 @@ pub(crate) fn suspend(
     user: &mut User,
     author: SuspendedBy,
 ) -> Result<(), ApplyError> {
-    user.suspended_by.insert(author);
+    let is_new_author = user.suspended_by.insert(author);
     if user.status != Status::Suspended {
         user.status = Status::Suspended;
         context.record(PendingEvent::new(SUSPENDED, user.profile.id));
+    } else if is_new_author {
+        context.record(PendingEvent::new(UPDATED, user.profile.id).with("fields", "suspension"));
     }
     sessions::end_all(context, user, None, EndReason::Suspended)?;
     Ok(withdrawal::after_suspension(context, user.profile.id)?)

@@ -27,6 +27,7 @@ const BOOKKEEPING: &[(u8, &str)] = &[
     (93, "failed delivery"),
     (94, "last deliveries"),
     (113, "former address, for the erasure"),
+    (122, "tokens and messages that a later step removes"),
     (130, "number of messages of an organization"),
 ];
 

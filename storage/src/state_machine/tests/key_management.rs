@@ -258,6 +258,7 @@ impl World {
         let scopes = scopes.iter().map(|scope| crate::permission::Permission::new(scope)).collect();
         let key = ApiKey { scopes, ..key(201, None) };
         self.change(|context| Ok(context.put::<ApiKey>(key.hash, &key)?));
+        self.change(|context| Ok(context.put::<CurrentSecret>(key.id, &CurrentSecret(key.hash))?));
         Principal::ApiKey { key: key.id, secret: key.hash }
     }
 }

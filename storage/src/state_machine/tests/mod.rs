@@ -11,6 +11,7 @@ mod events;
 mod factors;
 mod fixtures;
 mod hidden_accounts;
+mod hostile;
 mod key_management;
 mod lockouts;
 mod mails;

@@ -67,6 +67,10 @@ class Tenants(Resource):
         """Rotate the signing key; the old key stays published until its tokens expire."""
         return self._call(models.SigningKey, "POST", f"/admin/tenants/{segment(tenant_id)}/signing-keys/rotate")
 
+    def revoke_signing_keys(self, tenant_id: str) -> models.SigningKey:
+        """Replace all signing keys at once; access tokens end, refresh tokens stay valid."""
+        return self._call(models.SigningKey, "POST", f"/admin/tenants/{segment(tenant_id)}/signing-keys/revoke")
+
 
 class Cluster(Resource):
     """Nodes and shards of the cluster."""

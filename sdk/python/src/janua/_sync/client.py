@@ -1,6 +1,6 @@
 """The client."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from copy import copy
 from dataclasses import replace
 from types import TracebackType
@@ -8,6 +8,7 @@ from types import TracebackType
 import httpx
 from typing_extensions import Self, TypedDict, Unpack
 
+from .._processes import PerProcess, for_one_process, no_cookies
 from .._requests import Nodes, Options
 from .._sync_runtime import RefreshCallback
 from ..access_tokens import AccessToken
@@ -54,11 +55,16 @@ class JanuaClient:
         self,
         *,
         base_url: str | Sequence[str],
-        http_client: httpx.Client | None = None,
+        http_client: httpx.Client | Callable[[], httpx.Client] | None = None,
         **options: Unpack[ClientOptions],
     ) -> None:
-        """`base_url` can list several nodes of a cluster. If one fails, the requests continue at the next."""
-        http = http_client or httpx.Client()
+        """`base_url` can list several nodes of a cluster. If one fails, the requests continue at the next.
+
+        Each process has its own connections. For use after a `fork`, `http_client` must be a function that creates one.
+        """
+        if isinstance(http_client, httpx.Client):
+            http_client = for_one_process(http_client)
+        http = PerProcess(http_client or (lambda: httpx.Client(cookies=no_cookies())))
         self._use(Transport(http, Nodes(base_url), Options(**options)))
         self._keys = Keys(self.service)
 
@@ -118,8 +124,9 @@ class JanuaClient:
         return self._keys.verify(token, audience)
 
     def close(self) -> None:
-        """Closes the connections."""
-        self._transport.http.close()
+        """Closes the connections of this process."""
+        if http := self._transport.http.existing():
+            http.close()
 
     def __enter__(self) -> Self:
         return self

@@ -4,6 +4,7 @@ from time import monotonic
 from typing import TYPE_CHECKING
 
 from .. import access_tokens
+from .._processes import PerProcess
 from .._sync_runtime import Lock
 from ..access_tokens import AccessToken
 from ..errors import APIConnectionError, ServerError
@@ -22,7 +23,7 @@ class Keys:
 
     def __init__(self, service: Service) -> None:
         self._service = service
-        self._lock = Lock()
+        self._lock = PerProcess(Lock)
         self._keys: dict[str, PyJWK] = {}
         self._loaded = float("-inf")
 
@@ -30,7 +31,7 @@ class Keys:
         """Verifies an access token."""
         key_id = access_tokens.key_id(token)
         if self._is_outdated(key_id):
-            with self._lock:
+            with self._lock.get():
                 if self._is_outdated(key_id):
                     self._load()
         return access_tokens.verify(token, self._keys.get(key_id), audience)

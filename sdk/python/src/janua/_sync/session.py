@@ -2,6 +2,7 @@
 
 from typing import Protocol
 
+from .._processes import PerProcess
 from .._sync_runtime import Lock, RefreshCallback, completed
 from ..errors import AuthenticationError
 from ..models import SessionTokens
@@ -20,7 +21,7 @@ class Session:
         self.tokens = tokens
         self._refresh = refresh
         self._on_refresh = on_refresh
-        self._lock = Lock()
+        self._lock = PerProcess(Lock)
         self._end: AuthenticationError | None = None
 
     def renew(self, expired: str) -> str:
@@ -29,7 +30,7 @@ class Session:
         return completed(self._renew(expired))
 
     def _renew(self, expired: str) -> str:
-        with self._lock:
+        with self._lock.get():
             if self._end:
                 raise self._end
             if self.tokens.access_token == expired:

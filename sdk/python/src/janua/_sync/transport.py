@@ -5,30 +5,36 @@ from contextlib import closing
 
 import httpx
 
+from .._processes import PerProcess
 from .._requests import Nodes, Options, Request
 from .._sync_runtime import sleep
 from ..errors import APIConnectionError, AuthenticationError, JanuaError, error_of
 from .session import Session
 
+NEEDS_REFRESH = {"session_expired", "invalid_token"}
+"""Errors of an access token that has expired, or whose signing key was revoked."""
+
 
 class Transport:
     """Connection to the server with the credentials of a client."""
 
-    def __init__(self, http: httpx.Client, nodes: Nodes, options: Options, session: Session | None = None) -> None:
+    def __init__(
+        self, http: PerProcess[httpx.Client], nodes: Nodes, options: Options, session: Session | None = None
+    ) -> None:
         self.http = http
         self.nodes = nodes
         self.options = options
         self.session = session
 
     def send(self, request: Request) -> httpx.Response:
-        """Sends a request. If the access token has expired, it refreshes the session and sends the request again."""
+        """Sends a request. If the access token has ended, it refreshes the session and sends the request again."""
         if self.session is None:
             return self._send(request, self.options.token)
         token = self.session.tokens.access_token
         try:
             return self._send(request, token)
         except AuthenticationError as error:
-            if error.code != "session_expired":
+            if error.code not in NEEDS_REFRESH:
                 raise
         return self._send(request, self.session.renew(token))
 
@@ -47,10 +53,10 @@ class Transport:
             sleep(delay)
 
     def _attempt(self, node: str, request: Request, token: str | None) -> httpx.Response:
-        url = node + request.path
-        outgoing = self.http.build_request(request.method, url, **request.arguments(self.options, token))
+        http, url = self.http.get(), node + request.path
+        outgoing = http.build_request(request.method, url, **request.arguments(self.options, token))
         try:
-            response = self.http.send(outgoing, stream=request.is_stream)
+            response = http.send(outgoing, stream=request.is_stream)
             if response.is_error:
                 response.read()
         except httpx.TransportError as error:

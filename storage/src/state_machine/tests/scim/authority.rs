@@ -289,3 +289,12 @@ fn the_scopes_of_a_key_cover_the_effects_of_its_requests_and_of_its_tokens() {
     assert_eq!(world.update_as(key, 1, takeover(1)), Ok(()));
     assert_eq!(world.delete_as(key, 2), Ok(()));
 }
+
+#[test]
+fn a_group_demotes_no_member_whom_the_author_could_not_remove() {
+    let mut world = World::with_token_of(MEMBER, &["scim:read", "scim:write"]);
+    world.register(3).expect("a user");
+    world.add_to(1, 3, ADMIN);
+    world.save_group(None, "viewer", &[3], &[]);
+    assert_eq!(world.membership(3).expect("a member").role, ADMIN);
+}

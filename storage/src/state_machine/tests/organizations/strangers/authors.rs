@@ -150,6 +150,7 @@ fn many_invitations_are_invalid_at_once_and_removed_in_steps() {
         for token in 1..=3 {
             let mut invite = invite(number, MEMBER, token);
             invite.invitation.id = InvitationId::new(number.into(), token.into());
+            invite.limit.total.count = 0;
             world.act(acting(2), invite).expect("an invitation");
         }
     }
