@@ -22,7 +22,7 @@ const TTL_MS: u64 = 7 * 24 * 3_600_000;
 /// The most items that one notice lists.
 const MAX_ITEMS: usize = 50;
 
-/// Limit of the notices about SCIM tokens for one address. Members can cause any number of them.
+/// Limit of the notices about SCIM tokens from one organization to one address. Members can cause any number of them.
 const SCIM_NOTICES: Limit =
     Limit { bucket: Bucket::Notice, count: 20, window: Duration::from_secs(3600) };
 
@@ -104,8 +104,8 @@ impl Notice {
     }
 
     fn try_send(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        if self.kind == NoticeKind::ScimTokenEnded {
-            SCIM_NOTICES.take(context, &self.to)?;
+        if let (NoticeKind::ScimTokenEnded, [section]) = (self.kind, &*self.sections) {
+            SCIM_NOTICES.take(context, &format!("{} {}", section.organization, self.to))?;
         }
         // Each cause has an event, and each notice adds changes. The id is therefore unique.
         let position = (u128::from(context.last_sequence()?) << 16) | context.cost() as u128;

@@ -178,3 +178,26 @@ async fn an_undo_link_does_not_take_back_an_account_that_a_directory_has_given_t
     answer(request.json(&user)).await.expect_status(200);
     node.api.post("/auth/verify-email", undo).await.expect_error(401, "invalid_token");
 }
+
+#[tokio::test]
+async fn a_retried_request_reveals_no_former_member_and_grants_no_later_role() {
+    let node = Node::start().await;
+    let (owner, guest) = (node.register("owner").await, node.register("guest").await);
+    let id = owner.session.creates_organization("Acme").await;
+    node.adds_member(&id, &guest, "viewer").await;
+    let log_in = async || {
+        let request = node.api.request(Method::POST, "/auth/login").header("Idempotency-Key", "1");
+        let body = json!({ "email": guest.email, "password": guest.password });
+        answer(request.json(&body)).await.expect_ok(200).text_of("session.accessToken")
+    };
+    let promote = async || {
+        let path = format!("/organizations/{id}/members/{}/role", guest.id);
+        let request = owner.session.request(Method::POST, &path).header("Idempotency-Key", "2");
+        answer(request.json(&json!({ "role": "admin" }))).await
+    };
+    let token = log_in().await;
+    promote().await.expect_ok(200);
+    assert_eq!(log_in().await, token);
+    guest.session.post(&format!("/organizations/{id}/leave"), json!({})).await.expect_ok(200);
+    promote().await.expect_error(404, "resource_not_found");
+}

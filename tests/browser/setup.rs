@@ -147,3 +147,26 @@ async fn the_page_shows_requests_of_the_directory_without_a_reload() {
     browser.expect_text("GET /scim/v2/Groups → 200").await;
     assert_eq!(browser.console_errors().await, Vec::<String>::new());
 }
+
+#[tokio::test]
+async fn a_guest_links_the_connection_and_signs_in_with_it_on_the_pages() {
+    let (node, _dns, acme, issuer) = scene().await;
+    acme.connect(&issuer, json!({})).await;
+    let guest = node.register("guest").await;
+    node.adds_member(&acme.id, &guest, "member").await;
+    acme.configure(json!({ "ssoRequired": true })).await;
+    let (members, claims) = ("/ui/organization/members", json!({ "sub": "guest" }));
+    let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
+    visitor.submit("/ui/sign-in", &[("email", &guest.email), ("password", &guest.password)]).await;
+    visitor.go_to(members).await;
+    visitor.expect_text("requires single sign-on");
+    visitor.go_to(&visitor.link("/ui/identities")).await;
+    visitor.submit("/ui/link", &[]).await;
+    return_from_provider(&mut visitor, &issuer, &claims).await;
+    visitor.go_to("/ui/identities").await;
+    visitor.submit("/ui/provider", &[]).await;
+    return_from_provider(&mut visitor, &issuer, &claims).await;
+    visitor.expect_heading("Signed in to one organization");
+    visitor.go_to(&visitor.link(members)).await;
+    visitor.expect_heading("acme");
+}

@@ -309,6 +309,7 @@ mod tests {
             user: UserId::new(1, 2),
             session: SessionId::new(1, 3),
             organization: None,
+            grants: Default::default(),
             methods: vec![Method::Password],
             authenticated: NOW,
             issued: NOW,

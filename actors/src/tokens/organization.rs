@@ -1,6 +1,5 @@
 //! Claims about the organization in which a session acts.
 
-use janua_storage::capability::organizations::Member;
 use janua_storage::capability::roles::RoleId;
 use janua_storage::capability::sessions::Claims;
 use janua_storage::error::StorageError;
@@ -22,18 +21,15 @@ pub struct OrganizationClaims {
 }
 
 impl OrganizationClaims {
-    /// Reads the roles and permissions in the organization of the claims.
+    /// Expands the grants of the claims into the permissions of the tenant.
     pub fn read(view: &View<'_>, claims: &Claims) -> Result<Option<Self>, StorageError> {
         let Some(organization) = claims.organization else { return Ok(None) };
-        // The claims of a retried request are those of its first attempt.
-        let member = view.get::<Member>((organization, claims.user))?;
-        let Some(member) = member.filter(|member| !member.is_suspended) else { return Ok(None) };
-        let permissions = view.grants(&member)?.expand(&view.known_permissions()?);
+        let permissions = claims.grants.expand(&view.known_permissions()?);
         let length: usize = permissions.iter().map(|permission| permission.as_str().len()).sum();
         let permissions = permissions.iter().map(ToString::to_string).collect();
         Ok(Some(Self {
             org: Some(organization.to_string()),
-            roles: Some(member.roles().map(RoleId::name).collect()),
+            roles: Some(claims.grants.roles().map(RoleId::name).collect()),
             permissions: (length <= LONGEST).then_some(permissions),
         }))
     }

@@ -85,7 +85,14 @@ impl ErrorPage {
         } else {
             "/ui/sign-in"
         };
-        let link = Link { address: address.into(), label: t.start_again.into() };
+        let link = match error.code() {
+            // The page of linked accounts offers the connections of the user's organizations.
+            Code::SsoRequired if self.needs_session => Link {
+                address: self.sign_in.replacen("/ui/sign-in", "/ui/identities", 1),
+                label: t.continue_.into(),
+            },
+            _ => Link { address: address.into(), label: t.start_again.into() },
+        };
         let page = Notice::new(&frame, t.problem_title, [text]).with(link);
         let mut response = html(error.code().status(), self.language, None, &page)?;
         if let Some(wait) = error.retry_after() {

@@ -11,7 +11,9 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use http::header::SET_COOKIE;
-use janua_actors::capability::oauth::{FlowParams, HOSTED_PAGE, ProviderLogin, StartedFlow};
+use janua_actors::capability::oauth::{
+    FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow,
+};
 use janua_actors::error::RequestError;
 use janua_storage::capability::organizations::ConnectionId;
 use janua_storage::command::Rejection;
@@ -75,11 +77,22 @@ fn provider(page: &Page) -> Result<String, Error> {
 }
 
 /// Returns the display name of the provider.
-async fn name(page: &Page) -> Result<String, Error> {
+async fn name(page: &Page, call: &Call) -> Result<String, Error> {
     let id = provider(page)?;
-    let listed = page.owner.providers().await?.into_iter().filter(|provider| provider.enabled);
+    let listed = linkable(page, call).await?.into_iter().filter(|provider| provider.enabled);
     let name = listed.into_iter().find(|known| known.id == id).map(|known| known.name);
     name.ok_or_else(Error::not_found)
+}
+
+/// Returns the providers that the current user can link: those of the tenant, and the connections of the user's
+/// organizations.
+pub async fn linkable(page: &Page, call: &Call) -> Result<Vec<ProviderInfo>, Error> {
+    let mut providers = page.owner.providers().await?;
+    for (id, organization) in page.owner.connections_of_member(call.session()?).await? {
+        let name = format!("{organization} ({})", page.frame.t.settings_connect);
+        providers.push(ProviderInfo { id: id.to_string(), name, enabled: true, known: false });
+    }
+    Ok(providers)
 }
 
 /// Returns the parameters of the authorization request. They return the browser to this page and
@@ -193,7 +206,7 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, LINK).await?;
-    let (t, name) = (page.frame.t, name(&page).await?);
+    let (t, name) = (page.frame.t, name(&page, &call).await?);
     let email = &call.session()?.active.user.profile.email;
     let consent = Consent {
         page: &page.frame,

@@ -97,7 +97,10 @@ impl TenantRef {
     pub(crate) async fn member_info(&self, member: Member) -> Result<MemberInfo, RequestError> {
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
-        let user = view.account_of(&member)?.ok_or(Rejection::NotFound)?;
+        // The reply to a retried request has the earlier membership, which may be hidden or have ended since.
+        let present = view.get::<Member>((member.organization, member.user))?;
+        let user = view.account_of(&present.ok_or(Rejection::NotFound)?)?;
+        let user = user.ok_or(Rejection::NotFound)?;
         let known = view.known_permissions()?;
         let permissions = MembershipInfo::new(&view, &member, &known)?.permissions;
         Ok(MemberInfo { member, user, permissions })

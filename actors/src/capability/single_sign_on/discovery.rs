@@ -2,6 +2,7 @@
 
 use janua_storage::capability::organizations::ConnectionId;
 
+use crate::directory::Caller;
 use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::tenant::TenantRef;
@@ -16,6 +17,23 @@ pub struct Discovery {
 }
 
 impl TenantRef {
+    /// Lists the enabled connections of the caller's organizations, each with the name of its organization.
+    pub async fn connections_of_member(
+        &self,
+        caller: &Caller,
+    ) -> Result<Vec<(ConnectionId, String)>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let (view, mut found) = (self.0.view(&records), Vec::new());
+        for (organization, member) in view.organizations_of(caller.user())? {
+            if !member.is_suspended && !view.is_hidden(&member)? {
+                let connections = view.connections_of(organization.id)?.into_iter();
+                let enabled = connections.filter(|connection| connection.is_enabled);
+                found.extend(enabled.map(|connection| (connection.id, organization.name.clone())));
+            }
+        }
+        Ok(found)
+    }
+
     /// Finds the connection for an address. The result depends only on the domain, so that it does not reveal accounts.
     pub async fn discover_connection(
         &self,

@@ -256,7 +256,7 @@ pub struct OrganizationSettings {
     sso_required: bool,
     /// True if members need a second factor to act in the organization.
     mfa_required: bool,
-    /// Seconds without activity after which sessions of members end.
+    /// Seconds without activity after which the session of a managed member ends, and a guest must sign in again.
     session_timeout: Option<u32>,
     /// The address ranges from which members may act. Every address is allowed if there are none.
     allowed_ip_ranges: Vec<String>,

@@ -91,7 +91,7 @@ pub struct SettingsRequest {
     #[serde(deserialize_with = "validation::clearable")]
     #[garde(skip)]
     mfa_required: Option<bool>,
-    /// Seconds without activity after which sessions of members end; `null` for no limit.
+    /// Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
     #[serde(deserialize_with = "validation::nullable")]
     #[garde(custom(validation::if_set(timeout)))]
     #[schema(value_type = Option<u32>, minimum = 1, maximum = 31_536_000)]

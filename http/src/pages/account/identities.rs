@@ -4,6 +4,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_storage::capability::oauth::Identity;
+use janua_storage::capability::organizations::ConnectionId;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -40,7 +41,7 @@ struct Identities<'a> {
     page: &'a Frame,
     done: Option<&'static str>,
     identities: Vec<IdentityRow>,
-    /// Forms that link further providers.
+    /// Forms that link further providers, or sign in with the connection of an organization.
     links: Vec<Link>,
 }
 
@@ -88,7 +89,7 @@ async fn render(
     done: Option<&'static str>,
 ) -> Result<Raw, Error> {
     let (caller, t) = (call.session()?, page.frame.t);
-    let providers = page.owner.providers().await?;
+    let providers = crate::pages::provider::linkable(page, call).await?;
     let identities = caller.tenant.identities(caller).await?;
     let is_linked = |id: &str| identities.iter().any(|one| one.account.provider == id);
     let links = providers.iter().filter(|provider| provider.enabled && !is_linked(&provider.id));
@@ -96,9 +97,15 @@ async fn render(
         label: fill(t.link_title, "provider", &provider.name),
         address: page.frame.flow.with_provider(&provider.id).to("/ui/link"),
     });
-    let links = links.collect();
+    let mut links: Vec<_> = links.collect();
+    // The login page does not offer the connection of a guest, because the address does not lead to it.
+    let connections = providers.iter().filter(|one| one.id.parse::<ConnectionId>().is_ok());
+    links.extend(connections.filter(|one| is_linked(&one.id)).map(|connection| Link {
+        label: fill(t.provider_sign_in, "provider", &connection.name),
+        address: page.frame.flow.with_provider(&connection.id).to("/ui/provider"),
+    }));
     let row = |Identity { account, .. }: Identity| IdentityRow {
-        // Only the connection of an organization is not among the providers.
+        // The connection of a former organization is not among the providers.
         name: providers
             .iter()
             .find(|provider| provider.id == account.provider)

@@ -113,11 +113,17 @@ fn link(
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());
     }
-    if account.owner(context)?.is_some_and(|owner| owner != user.profile.id) {
-        return Err(Rejection::IdentityAlreadyLinked.into());
-    }
+    let id = user.profile.id;
+    let present = match account.owner(context)? {
+        Some(owner) if owner != id => return Err(Rejection::IdentityAlreadyLinked.into()),
+        Some(_) => context.get::<Identity>((id, &account.provider))?,
+        None => None,
+    };
     adopt_verification(context, &mut user, &account);
-    let identity = Identity::save(context, &user.profile, account)?;
+    let identity = match present {
+        Some(unchanged) => unchanged,
+        None => Identity::save(context, &user.profile, account)?,
+    };
     user.save(context)?;
     let linked = LinkedIdentity { profile: user.profile, identity };
     Ok(FlowOutcome::Linked(Box::new(linked)))

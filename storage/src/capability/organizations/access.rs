@@ -147,26 +147,26 @@ fn require_rules(
     }
 }
 
-/// The organization that the next access token of a session names.
+/// The membership that the next access token of a session describes.
 ///
 /// Invariant: a token grants what the server would grant. It names no organization that would reject the request. A
 /// restricted session receives no token instead: an application would take it for an ordinary one.
-pub(crate) fn organization_of_token(
+pub(crate) fn membership_of_token(
     context: &ApplyContext<'_, '_>,
     session: &Session,
-) -> Result<Option<OrganizationId>, ApplyError> {
+) -> Result<Option<Member>, ApplyError> {
     let (view, request) = (context.view(), context.request_of(session));
     if let Some(only) = restriction(&view, session.user, session.connection)? {
         return match authorize(&view, only, request, None) {
             Err(ApplyError::Rejected(Rejection::OrganizationNotFound)) => {
                 Err(Rejection::RestrictedSession.into())
             }
-            authorized => authorized.map(|_| Some(only)),
+            authorized => authorized.map(Some),
         };
     }
     match select(&view.organizations_of(session.user)?, session.organization) {
         Some((organization, member)) if meets_rules(&view, organization, member, request)? => {
-            Ok(Some(organization.id))
+            Ok(Some(member.clone()))
         }
         _ => Ok(None),
     }

@@ -15,8 +15,9 @@ use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Rejection};
 use crate::error::StorageError;
 use crate::ids::UserId;
-use crate::permission::Permission;
+use crate::permission::{Permission, Permissions};
 use crate::record::Record;
+use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -57,15 +58,26 @@ impl Record for AuthoredInvitation {
 pub(crate) fn current(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyError> {
     match context.principal {
         Principal::User { user, .. } => Ok(Some(user)),
-        Principal::SetupLink(token) => {
-            let link = context.get::<SetupLink>((context.organization()?.id, token))?;
-            Ok(link.ok_or(Rejection::InvalidToken)?.author)
-        }
+        Principal::SetupLink(token) => Ok(setup_link(context, token)?.author),
         Principal::ApiKey { .. } | Principal::Operator | Principal::System => Ok(None),
         Principal::Anonymous | Principal::Directory { .. } => {
             Err(Rejection::InsufficientPermissions.into())
         }
     }
+}
+
+/// The scopes that limit everything that the principal issues: those of the secret key from which it descends.
+pub(crate) fn scopes(context: &ApplyContext<'_, '_>) -> Result<Permissions, ApplyError> {
+    Ok(match context.principal {
+        key @ Principal::ApiKey { .. } => key.permissions(context)?,
+        Principal::SetupLink(token) => setup_link(context, token)?.scopes,
+        _ => Permissions::all(),
+    })
+}
+
+fn setup_link(context: &ApplyContext<'_, '_>, token: SecretHash) -> Result<SetupLink, ApplyError> {
+    let link = context.get::<SetupLink>((context.organization()?.id, token))?;
+    Ok(link.ok_or(Rejection::InvalidToken)?)
 }
 
 impl View<'_> {

@@ -206,7 +206,12 @@ impl Withdrawal {
         }
         if has_ended {
             ended.push(Item::ScimToken);
-            notify_owners(context, organization)?;
+            // After a proof, its own mail informs the user. Without an author, the user is the only member.
+            match (self.extent, self.author) {
+                (Extent::Everything, None) => {}
+                (Extent::Everything, informed) => notify_owners(context, organization, informed)?,
+                _ => notify_owners(context, organization, None)?,
+            }
         }
         Ok(true)
     }
@@ -296,12 +301,14 @@ impl Withdrawal {
 fn notify_owners(
     context: &mut ApplyContext<'_, '_>,
     organization: &Organization,
+    except: Option<UserId>,
 ) -> Result<(), StorageError> {
     let owners = (organization.id, OWNER);
     for (_, RoleHolder(id)) in context.view().first::<RoleHolder>(owners, MAX_NOTIFIED_OWNERS)? {
         let member = context.get::<Member>((organization.id, id))?;
         let (Some(member), Some(owner)) = (member, context.get::<User>(id)?) else { continue };
-        if !member.is_suspended && owner.status == Status::Active {
+        let is_active = !member.is_suspended && owner.status == Status::Active;
+        if is_active && except != Some(id) && !context.view().is_hidden(&member)? {
             let mut notice = Notice::new(NoticeKind::ScimTokenEnded, &owner.profile.email);
             notice.list(organization, vec![Item::ScimToken]);
             notice.send(context)?;

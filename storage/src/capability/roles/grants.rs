@@ -1,5 +1,7 @@
 //! Permissions of a principal in an organization.
 
+use serde::{Deserialize, Serialize};
+
 use super::{Role, RoleId, SystemRole};
 use crate::authorization::Principal;
 use crate::capability::organizations::{Member, OrganizationId};
@@ -11,10 +13,10 @@ use crate::state_machine::ApplyContext;
 use crate::view::View;
 
 /// The permissions that a principal holds in an organization, with their sources.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grants(Vec<Grant>);
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 enum Grant {
     System(SystemRole),
     Custom(RoleId, Permissions),
@@ -39,6 +41,15 @@ impl Grants {
     /// The permissions of one role.
     pub fn of_role(role: SystemRole) -> Self {
         Self(vec![Grant::System(role)])
+    }
+
+    /// The roles that grant permissions, the main role first.
+    pub fn roles(&self) -> impl Iterator<Item = RoleId> {
+        self.0.iter().filter_map(|grant| match grant {
+            Grant::System(role) => Some(RoleId::System(*role)),
+            Grant::Custom(id, _) => Some(*id),
+            Grant::Direct(_) => None,
+        })
     }
 
     /// The source of a permission; `None` if it is not granted.

@@ -12,8 +12,8 @@ pub(crate) use custom::require_role;
 pub use custom::{AssignRole, CreateRole, DeleteRole, DeletedRole, Role, UnassignRole, UpdateRole};
 pub(crate) use definitions::require_known;
 pub use definitions::{DefinePermission, PermissionDefinition};
-pub use grants::{Grants, Source};
 pub(crate) use grants::require_grantable;
+pub use grants::{Grants, Source};
 pub(crate) use system::DELETE_ORGANIZATION;
 pub use system::{CustomRoleId, RoleId, SystemRole};
 

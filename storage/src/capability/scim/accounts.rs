@@ -45,7 +45,9 @@ pub(super) fn create(
         password: data.password.clone(),
         ..NewUser::with_email(id, email.into())
     };
-    let user = user.create(context, "scim")?;
+    let mut user = user.create(context, "scim")?;
+    // The first login of the person then removes a password that somebody below an owner has chosen.
+    user.owner_proven &= user.password.is_none() || authority::acts_as_owner(context, scope)?;
     user.save(context)?;
     Ok(user.profile)
 }
@@ -89,9 +91,10 @@ fn remove_stranger(
 pub(super) fn update(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
-    profile: &Profile,
+    account: &User,
     data: &UserData,
 ) -> Result<bool, ApplyError> {
+    let profile = &account.profile;
     let (mut email, mut password) = (None, None);
     if authority::acts_as_owner(context, scope)? {
         email = data.email.clone().filter(|email| *email != profile.email);
@@ -103,7 +106,7 @@ pub(super) fn update(
         (email, password) = (None, None);
     }
     if let Some(new) = &email
-        && data.drops(require_new_address(context, scope, new))?
+        && data.drops(require_new_address(context, scope, account, new))?
     {
         email = None;
     }
@@ -139,9 +142,13 @@ pub(super) fn update(
 fn require_new_address(
     context: &ApplyContext<'_, '_>,
     scope: Scope,
+    account: &User,
     email: &str,
 ) -> Result<(), ApplyError> {
     require_address(context, scope, email)?;
+    if !authority::may_release_address(context, account) {
+        return Err(Rejection::AccountSuspended.into());
+    }
     if context.contains::<EmailOwner>(email)? {
         return Err(Rejection::EmailAlreadyExists.into());
     }

@@ -9,7 +9,7 @@ use super::{ScimToken, Scope};
 use crate::authorization::Principal;
 use crate::capability::organizations::{Member, OrganizationId};
 use crate::capability::roles;
-use crate::capability::users::SuspendedBy;
+use crate::capability::users::{SuspendedBy, User};
 use crate::command::{ApplyError, Rejection};
 use crate::error::StorageError;
 use crate::ids::UserId;
@@ -43,6 +43,12 @@ pub(super) fn suspender(context: &ApplyContext<'_, '_>, scope: Scope) -> Suspend
         Scope::Organization(id) if !context.principal.is_server() => SuspendedBy::Directory(id),
         _ => SuspendedBy::Server,
     }
+}
+
+/// True if the principal may delete an account or change its address. A directory would otherwise evade the suspension
+/// by a server: it could create another account with the address.
+pub(super) fn may_release_address(context: &ApplyContext<'_, '_>, account: &User) -> bool {
+    context.principal.is_server() || !account.suspended_by.contains(&SuspendedBy::Server)
 }
 
 /// True if the principal is an owner, the token of an owner, or a server.

@@ -62,7 +62,8 @@ pub(super) fn require_grantable(
 
 /// Gives a member the roles of their groups. `withdrawn` are roles of groups that the member may have left.
 ///
-/// The highest system role of the groups becomes the main role. Members whom an administrator could not remove keep theirs.
+/// The highest system role of the groups becomes the main role. A member whom an administrator could not remove receives
+/// no role from a group.
 pub(super) fn update(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
@@ -84,9 +85,10 @@ pub(super) fn update(
         RoleId::System(role) => Some(*role),
         RoleId::Custom(_) => None,
     });
-    let outranks_administrators = context.view().grants(&before)?.include(&DELETE_ORGANIZATION);
+    if before.is_owner() || context.view().grants(&before)?.include(&DELETE_ORGANIZATION) {
+        return Ok(member.replace(context, &before)?);
+    }
     match (before.role, system.max()) {
-        _ if before.is_owner() || outranks_administrators => {}
         (_, Some(highest)) => member.role = RoleId::System(highest),
         (role, None) if withdrawn.contains(&role) => {
             member.role = RoleId::System(SystemRole::Member);

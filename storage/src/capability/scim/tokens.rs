@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 use super::TOKEN_REVOKED;
-use crate::authorization::Principal;
 use crate::capability::api_keys;
 use crate::capability::organizations::{self, Credential, Member, OrganizationId, withdrawal};
 use crate::capability::roles::Grants;
@@ -25,7 +24,7 @@ pub struct ScimToken {
     /// The member who issued the token, or who created the setup link that issued it. `None` if a server did; the
     /// token then counts as an owner's.
     pub author: Option<UserId>,
-    /// The scopes of the secret key that issued the token; all scopes if none did.
+    /// The scopes of the secret key that issued the token or its setup link; all scopes if none did.
     pub scopes: Permissions,
     /// Expiry of a token that was replaced.
     pub expires: Option<Timestamp>,
@@ -190,10 +189,7 @@ impl Command for IssueToken {
                 replaced_until = Some(expires);
             }
         }
-        let scopes = match context.principal {
-            key @ Principal::ApiKey { .. } => key.permissions(context)?,
-            _ => Permissions::all(),
-        };
+        let scopes = organizations::authors::scopes(context)?;
         let author = organizations::authors::current(context)?;
         let token = ScimToken { organization, author, scopes, expires: None };
         context.put::<ScimToken>(self.token, &token)?;

@@ -187,7 +187,7 @@ pub(super) fn update(
     }
     let mut is_change = record.attributes != data.attributes;
     if authority::reaches_account(context, scope, &account.profile.email)? {
-        is_change |= accounts::update(context, scope, &account.profile, &data)?;
+        is_change |= accounts::update(context, scope, &account, &data)?;
     }
     if let Some(is_active) = data.is_active {
         is_change |= set_active(context, scope, user, is_active)?;
@@ -235,7 +235,8 @@ pub(super) fn delete(
     let DirectoryUser { account, member, .. } = find(context, scope, user, expected)?;
     let is_managed = authority::reaches_account(context, scope, &account.profile.email)?;
     let is_elsewhere = member.is_some() && context.view().organizations_of(user)?.len() > 1;
-    let deletes_account = is_managed && !is_elsewhere;
+    let deletes_account =
+        is_managed && !is_elsewhere && authority::may_release_address(context, &account);
     if let Some(member) = &member {
         if member.is_owner() {
             return Err(Rejection::OwnerNotDeletable.into());

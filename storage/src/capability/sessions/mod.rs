@@ -16,6 +16,7 @@ pub use transfer::{SessionTransfer, Transfer};
 use super::{Capability, CommandType, RecordType, TokenType};
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::organizations::{ConnectionId, OrganizationId, Timeouts};
+use crate::capability::roles::Grants;
 use crate::capability::users::{Profile, Status, User};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::error::StorageError;
@@ -195,6 +196,8 @@ pub struct Claims {
     pub session: SessionId,
     /// `org`
     pub organization: Option<OrganizationId>,
+    /// The sources of `roles` and `permissions`. A retried request receives those of its first attempt.
+    pub grants: Grants,
     /// `amr`
     pub methods: Vec<Method>,
     /// `auth_time`
@@ -372,10 +375,13 @@ impl Session {
         grant: &AccessGrant,
     ) -> Result<Claims, ApplyError> {
         let now = context.now;
+        let member = access::membership_of_token(context, self)?;
+        let grants = member.as_ref().map(|member| context.view().grants(member)).transpose()?;
         Ok(Claims {
             user: self.user,
             session: self.id,
-            organization: access::organization_of_token(context, self)?,
+            organization: member.map(|member| member.organization),
+            grants: grants.unwrap_or_default(),
             methods: self.methods.clone(),
             authenticated: self.created,
             issued: now,

@@ -43,6 +43,8 @@ pub struct SetupLink {
     pub organization: OrganizationId,
     /// The member who created the link; `None` if a server did.
     pub author: Option<UserId>,
+    /// The scopes of the secret key that created the link; all scopes if none did.
+    pub scopes: Permissions,
     /// Hash of the token in the link.
     pub token: SecretHash,
     /// Time of expiry.
@@ -184,7 +186,8 @@ impl Command for CreateSetupLink {
         let payload = SetupToken { organization, connection, email };
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;
         let author = organizations::authors::current(context)?;
-        let link = SetupLink { organization, author, token: self.token, expires };
+        let scopes = organizations::authors::scopes(context)?;
+        let link = SetupLink { organization, author, scopes, token: self.token, expires };
         context.put::<SetupLink>((organization, self.token), &link)?;
         if let Some((email, mail)) = self.mail {
             self.limit.take(context, organization, &email)?;

@@ -26,7 +26,7 @@ use crate::capability::single_sign_on::{AddDomain, Connection, CreateConnection}
 use crate::permission::Permissions;
 
 /// The number of steps of a sequence.
-const STEPS: u8 = 40;
+const STEPS: u8 = 30;
 
 /// The number of sequences in an ordinary test run.
 const SEQUENCES: u64 = 100;

@@ -284,6 +284,7 @@ fn the_scopes_of_a_key_cover_the_effects_of_its_requests_and_of_its_tokens() {
         assert_eq!(world.write_as(principal, creation(8, takeover(8))), missing("users:write"));
         assert_eq!(world.delete_as(principal, 2), missing("users:delete"));
         assert_eq!(world.update_as(principal, 2, activity(2, false)), Ok(()));
+        assert_eq!(world.update_as(principal, 2, activity(2, true)), Ok(()));
     }
     let key = world.secret_key(&["scim:write", "users:write", "users:delete"]);
     assert_eq!(world.update_as(key, 1, takeover(1)), Ok(()));
@@ -297,4 +298,24 @@ fn a_group_demotes_no_member_whom_the_author_could_not_remove() {
     world.add_to(1, 3, ADMIN);
     world.save_group(None, "viewer", &[3], &[]);
     assert_eq!(world.membership(3).expect("a member").role, ADMIN);
+}
+
+#[test]
+fn a_directory_does_not_free_the_address_of_an_account_that_a_server_has_suspended() {
+    let mut world = World::with_directory();
+    world.provision_user(2);
+    world.propose(Manage { user: user(2), action: Action::Suspend }).expect("a suspension");
+    assert_eq!(world.update_as(DIRECTORY, 2, data(9)), Err(Rejection::AccountSuspended));
+    assert_eq!(world.delete_as(DIRECTORY, 2), Ok(()));
+    assert_eq!(world.write_as(DIRECTORY, creation(8, data(2))), Ok(()));
+    assert!(world.is_suspended(2) && world.get::<User>(user(8)).is_none());
+}
+
+#[test]
+fn a_password_from_the_token_of_an_administrator_does_not_count_as_that_of_the_person() {
+    for (role, is_proven) in [(ADMIN, false), (OWNER, true)] {
+        let mut world = World::with_token_of(role, &[]);
+        assert_eq!(world.write_as(DIRECTORY, creation(8, takeover(8))), Ok(()));
+        assert_eq!(world.user(8).owner_proven, is_proven);
+    }
 }

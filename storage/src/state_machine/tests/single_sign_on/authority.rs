@@ -2,6 +2,7 @@
 
 use super::setup_links::create_link;
 use super::*;
+use crate::capability::scim::{IssueToken, ScimToken};
 use crate::capability::single_sign_on::RevokeSetupLinks;
 use crate::permission::Permissions;
 
@@ -87,4 +88,15 @@ fn a_setup_link_that_changes_the_issuer_drops_the_privileged_roles() {
         let changed = world.act_in(Principal::SetupLink(SETUP), 1, new_issuer()).expect("a change");
         assert_eq!((changed.default_role, changed.role_mapping), (after, Vec::new()));
     }
+}
+
+#[test]
+fn the_token_of_a_setup_link_has_the_scopes_of_the_key_that_created_the_link() {
+    let mut world = World::with_connections();
+    let key = world.secret_key(&["settings:write", "scim:write", "users:write"]);
+    world.act_in(key, 1, create_link()).expect("a link");
+    let issue = IssueToken { token: token(9), grace_ms: 0 };
+    world.act_in(Principal::SetupLink(SETUP), 1, issue).expect("a token");
+    let scopes = world.get::<ScimToken>(token(9)).expect("a token").scopes;
+    assert!(!scopes.covers(&Permission::new("users:delete")));
 }
