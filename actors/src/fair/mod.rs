@@ -54,6 +54,11 @@ impl Party {
     pub(crate) fn in_background(self) -> Self {
         Self { priority: Priority::Background, ..self }
     }
+
+    /// Returns whether the job has the lower priority.
+    pub(crate) fn is_in_background(self) -> bool {
+        self.priority == Priority::Background
+    }
 }
 
 impl Node {

@@ -18,11 +18,15 @@ const IDLE: Duration = Duration::from_secs(2);
 /// Reduced priority of the threads (POSIX nice), which leaves the cores to the rest of the server.
 const NICE: i32 = 10;
 
+/// Priority of preferred threads. Linux gives one of them as much of a core as five other threads.
+const PREFERRED_NICE: i32 = 3;
+
 type Work<S> = Box<dyn FnOnce(&mut S) + Send>;
 
 /// Threads that start on demand. Each keeps a state `S` between its jobs.
 pub(crate) struct Threads<S = ()> {
     name: &'static str,
+    nice: i32,
     /// The thread that has worked last is used first, so that surplus threads end.
     idle: Mutex<Vec<(ThreadId, Sender<Job<S>>)>>,
 }
@@ -35,7 +39,12 @@ struct Job<S> {
 impl<S: Default + 'static> Threads<S> {
     /// Creates the set, without a thread.
     pub fn new(name: &'static str) -> Arc<Self> {
-        Arc::new(Self { name, idle: Mutex::default() })
+        Arc::new(Self { name, nice: NICE, idle: Mutex::default() })
+    }
+
+    /// Creates a set whose threads run before those of other sets, and still after the rest of the server.
+    pub fn preferred(name: &'static str) -> Arc<Self> {
+        Arc::new(Self { name, nice: PREFERRED_NICE, idle: Mutex::default() })
     }
 
     /// Runs `work` on a thread. The slot is held until the work ends, also if its client is gone.
@@ -65,7 +74,7 @@ impl<S: Default + 'static> Threads<S> {
 
     fn work(&self, own: &Sender<Job<S>>, jobs: &Receiver<Job<S>>) {
         // If the system call is not permitted, the thread runs with normal priority.
-        let _ = rustix::process::nice(NICE);
+        let _ = rustix::process::nice(self.nice);
         let (id, mut state) = (thread::current().id(), S::default());
         loop {
             match jobs.recv_timeout(IDLE) {

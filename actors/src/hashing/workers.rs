@@ -18,7 +18,9 @@ const MAX_WAIT: Duration = Duration::from_secs(10);
 /// A pool with its threads, and an estimate for the duration of one job.
 pub(super) struct Workers {
     pool: Arc<Pool>,
-    threads: Arc<Threads<Memory>>,
+    /// Threads for jobs that a person waits for. Scans and background jobs of other tenants share their cores.
+    interactive: Arc<Threads<Memory>>,
+    background: Arc<Threads<Memory>>,
     cores: usize,
     cost_us: AtomicU64,
 }
@@ -30,7 +32,8 @@ impl Workers {
     /// must not wait for its end.
     pub fn new(name: &'static str, cores: usize, cost_us: u64) -> Arc<Self> {
         let pool = Pool::new(name, 3 * cores, max_waiting(cores, cost_us), MAX_WAIT);
-        Arc::new(Self { pool, threads: Threads::new(name), cores, cost_us: cost_us.into() })
+        let (interactive, background) = (Threads::preferred(name), Threads::new(name));
+        Arc::new(Self { pool, interactive, background, cores, cost_us: cost_us.into() })
     }
 
     /// Runs `work` when it is the party's turn.
@@ -39,7 +42,8 @@ impl Workers {
         party: Party,
         work: impl FnOnce(&mut Memory) -> T + Send + 'static,
     ) -> Result<T, RequestError> {
-        self.threads.run(self.pool.acquire(party).await?, work).await
+        let threads = if party.is_in_background() { &self.background } else { &self.interactive };
+        threads.run(self.pool.acquire(party).await?, work).await
     }
 
     /// Estimated duration of one job, in microseconds.
