@@ -451,7 +451,7 @@ class OrganizationSettings(Model):
     mfa_required: bool = Field(..., alias="mfaRequired")
     """True if members need a second factor to act in the organization."""
     session_timeout: int | None = Field(..., alias="sessionTimeout")
-    """Seconds without activity after which sessions of members end."""
+    """Seconds without activity after which the session of a managed member ends, and a guest must sign in again."""
     sso_required: bool = Field(..., alias="ssoRequired")
     """True if members sign in by single sign-on only."""
 

@@ -598,7 +598,7 @@ class SettingsRequest(TypedDict):
     allowed_ip_ranges: NotRequired[list[str] | None]
     mfa_required: NotRequired[bool | None]
     session_timeout: NotRequired[int | None]
-    """Seconds without activity after which sessions of members end; `null` for no limit."""
+    """Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit."""
     sso_required: NotRequired[bool | None]
 
 

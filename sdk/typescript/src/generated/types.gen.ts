@@ -681,7 +681,7 @@ export type CreateOrganizationRequest = {
         allowedIpRanges?: Array<string> | null;
         mfaRequired?: boolean | null;
         /**
-         * Seconds without activity after which sessions of members end; `null` for no limit.
+         * Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
          */
         sessionTimeout?: number | null;
         ssoRequired?: boolean | null;
@@ -1778,7 +1778,7 @@ export type OrganizationSettings = {
      */
     mfaRequired: boolean;
     /**
-     * Seconds without activity after which sessions of members end.
+     * Seconds without activity after which the session of a managed member ends, and a guest must sign in again.
      */
     sessionTimeout: number | null;
     /**
@@ -2369,7 +2369,7 @@ export type SettingsRequest = {
     allowedIpRanges?: Array<string> | null;
     mfaRequired?: boolean | null;
     /**
-     * Seconds without activity after which sessions of members end; `null` for no limit.
+     * Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
      */
     sessionTimeout?: number | null;
     ssoRequired?: boolean | null;
@@ -2715,7 +2715,7 @@ export type UpdateOrganizationRequest = {
         allowedIpRanges?: Array<string> | null;
         mfaRequired?: boolean | null;
         /**
-         * Seconds without activity after which sessions of members end; `null` for no limit.
+         * Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
          */
         sessionTimeout?: number | null;
         ssoRequired?: boolean | null;
