@@ -13,6 +13,7 @@ pub(super) const ACTIONS: &[Action] = &[
     ("user opens a mailed link", open_mail),
     ("user accepts an invitation", accept_invitation),
     ("user links the stranger's connection", link),
+    ("user follows the stranger's instructions", become_linked_guest),
     ("user creates an organization", create_organization),
     ("user selects an organization of the stranger", select),
     ("user leaves an organization of the stranger", leave),
@@ -62,6 +63,18 @@ fn accept_invitation(model: &mut Model) -> Option<()> {
 fn link(model: &mut Model) -> Option<()> {
     let account = provider_account(model.hostile_organization()?, "alice", model.address);
     model.send(model.own_session()?, Link { account }).map(drop)
+}
+
+/// Joins the stranger's organization and links its connection. Single steps reach this state too seldom.
+fn become_linked_guest(model: &mut Model) -> Option<()> {
+    let session = model.own_session()?;
+    model.invite(acting(EVIL), EVIL, model.address, SystemRole::Member)?;
+    let token = *model.honest.mails.last()?;
+    if model.send(session, AcceptInvitation { token }).is_some() {
+        model.consented.insert(org(EVIL));
+        model.send(session, Link { account: provider_account(EVIL, "alice", model.address) });
+    }
+    Some(())
 }
 
 fn create_organization(model: &mut Model) -> Option<()> {

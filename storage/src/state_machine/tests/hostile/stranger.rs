@@ -14,6 +14,7 @@ pub(super) const ACTIONS: &[Action] = &[
     ("stranger logs in with a password", log_in_with_password),
     ("stranger logs in by mail", log_in_by_mail),
     ("stranger logs in by a connection", log_in_by_connection),
+    ("stranger's provider logs in as the user", log_in_as_user),
     ("stranger links a connection", link),
     ("stranger requests another address", request_address),
     ("stranger opens a mailed link", open_mail),
@@ -117,6 +118,12 @@ fn log_in_by_mail(model: &mut Model) -> Option<()> {
 fn log_in_by_connection(model: &mut Model) -> Option<()> {
     let account = model.any_provider_account()?;
     let session = model.log_in_by_connection(account)?;
+    model.hostile.sessions.push(session);
+    Some(())
+}
+
+fn log_in_as_user(model: &mut Model) -> Option<()> {
+    let session = model.log_in_by_connection(provider_account(EVIL, "alice", model.address))?;
     model.hostile.sessions.push(session);
     Some(())
 }
