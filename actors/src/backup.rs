@@ -11,13 +11,13 @@ use janua_storage::view::View;
 use zeroize::Zeroizing;
 
 use crate::context::Context;
-use crate::directory::Directory;
 use crate::error::RequestError;
+use crate::runtime::Runtime;
 
 /// Context under which the authentication key of backups is encrypted.
 const AUTHENTICATION: &[u8] = b"backup authentication key";
 
-impl Directory {
+impl Runtime {
     /// The public key to which backups are encrypted, if one is set.
     pub async fn recovery_key(&self) -> Result<Option<RecoveryPublicKey>, RequestError> {
         let records = self.node().shards.of(TenantNumber::CLUSTER).read().await?;

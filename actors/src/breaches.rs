@@ -12,18 +12,18 @@ use tokio::time::timeout;
 use url::Url;
 use zeroize::Zeroizing;
 
-use crate::directory::Node;
 use crate::error::RequestError;
 use crate::fair::Party;
 use crate::hashing::Plaintext;
 use crate::outbound::NoAnswer;
+use crate::runtime::LocalNode;
 
 /// Timeout of a lookup.
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// Number of the 40 digits that are sent.
 const PREFIX_LENGTH: usize = 5;
 
-impl Node {
+impl LocalNode {
     /// True if the service lists the password as breached. False if the lookup fails.
     pub async fn is_breached(&self, party: Party, password: &Plaintext) -> bool {
         let digits = digits(password);

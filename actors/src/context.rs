@@ -7,7 +7,7 @@ use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::event::Origin;
 use janua_storage::ids::{RequestId, SessionId, UserId};
 
-use crate::directory::Caller;
+use crate::runtime::SessionCaller;
 
 /// The party that makes a request, its origin, and its identity for retries.
 #[derive(Debug, Clone)]
@@ -112,7 +112,7 @@ impl Context {
     }
 
     /// Returns the same request as an action of the caller.
-    pub(crate) fn by(&self, caller: &Caller) -> Self {
+    pub(crate) fn by(&self, caller: &SessionCaller) -> Self {
         self.in_session(caller.user(), caller.session())
     }
 

@@ -7,16 +7,16 @@ use janua_storage::engine::{self, Overrides, Shards};
 use janua_storage::seal::Key;
 
 use crate::clock::SystemClock;
-use crate::directory::{Directory, Options};
 use crate::hashing::Cost;
+use crate::runtime::{Options, Runtime};
 
 /// Starts the actors of a node that leads its only shard.
-pub async fn start_directory(folder: &Path) -> Directory {
+pub async fn start_runtime(folder: &Path) -> Runtime {
     let options = engine::Options { shards: 1, ..engine::Options::new(folder) };
     let shards = Shards::open(options, Overrides::default()).await.expect("open shards");
     let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
     let options = Options { cost, ..Options::default() };
     let clock = Arc::new(SystemClock::default());
-    let directory = Directory::start(Arc::new(shards), Key::new([1; 32]), clock, options);
-    directory.await.expect("a directory")
+    let runtime = Runtime::start(Arc::new(shards), Key::new([1; 32]), clock, options);
+    runtime.await.expect("a runtime")
 }

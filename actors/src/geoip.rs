@@ -10,8 +10,8 @@ use std::time::SystemTime;
 use maxminddb::{Reader, geoip2};
 use parking_lot::RwLock;
 
-use crate::directory::Directory;
 use crate::outbound::is_public;
+use crate::runtime::Runtime;
 
 /// Location of an IP address.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -95,7 +95,7 @@ impl GeoIp {
     }
 }
 
-impl Directory {
+impl Runtime {
     /// Finds the location of an address, if the database contains it.
     pub fn locate(&self, address: &str) -> Option<GeoLocation> {
         self.node().geoip.find(address)

@@ -7,11 +7,11 @@ use janua_storage::secret::{Purpose, Secret};
 use janua_storage::view::View;
 
 use crate::context::ClientIdempotencyKey;
-use crate::directory::Directory;
 use crate::error::RequestError;
+use crate::runtime::Runtime;
 use crate::tenant::TenantRef;
 
-impl Directory {
+impl Runtime {
     /// Returns the tenant that issued a secret of this purpose, if there is one. A tenant that has
     /// a recorded reply to `request` also counts as the issuer: that reply outlives the secret.
     ///

@@ -13,8 +13,8 @@ use janua_storage::secret::Secret;
 use sha2::{Digest, Sha256};
 
 use crate::context::{ClientIdempotencyKey, Context};
-use crate::directory::Node;
 use crate::error::RequestError;
+use crate::runtime::LocalNode;
 use crate::tenant::{LimitKey, Permit, TenantRef};
 
 /// A command that is ready to be proposed.
@@ -238,7 +238,7 @@ impl TenantRef {
     }
 }
 
-impl Node {
+impl LocalNode {
     /// Proposes a command of a background job to a shard that this node leads.
     pub async fn propose<C: Command>(
         &self,

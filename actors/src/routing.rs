@@ -21,8 +21,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 use crate::capability::api_keys::tenant_number_of;
-use crate::directory::{Directory, Node};
 use crate::error::RequestError;
+use crate::runtime::{LocalNode, Runtime};
 use crate::settings::Settings;
 use crate::tenant::{CachedTenant, TenantInner};
 
@@ -55,7 +55,7 @@ impl Default for RemoteTenants {
     }
 }
 
-impl Node {
+impl LocalNode {
     /// Cached state of a tenant that another node leads, from this node's replica.
     pub fn remote_tenant(self: &Arc<Self>, number: TenantNumber) -> Option<Arc<CachedTenant>> {
         // A replica without a leader may hold keys that are no longer valid.
@@ -86,7 +86,7 @@ impl Node {
         self.shards.get(shard)?.known_leader().max(reported)
     }
 
-    /// See [`Directory::find_leader`].
+    /// See [`Runtime::find_leader`].
     pub async fn find_leader(
         &self,
         shard: ShardId,
@@ -137,7 +137,7 @@ impl Node {
     }
 }
 
-impl Directory {
+impl Runtime {
     /// Checks that this node has to serve a tenant; the error names the shard otherwise. A node
     /// without peers serves all tenants.
     pub fn require_leadership(&self, number: TenantNumber) -> Result<(), RequestError> {

@@ -1,4 +1,4 @@
-//! Directory of tenants and sessions. Errors name the shard of a tenant that another node leads.
+//! Handle of the actors of a node. Errors name the shard of a tenant that another node leads.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -103,7 +103,7 @@ impl Default for Options {
 }
 
 /// State that all actors of a node share.
-pub(crate) struct Node {
+pub(crate) struct LocalNode {
     pub shards: ShardHandles,
     pub gateway: OnceLock<Gateway>,
     pub clock: SharedClock,
@@ -141,7 +141,7 @@ pub(crate) struct Node {
 /// Time for which a stopping node still answers other nodes.
 const FINISH: Duration = Duration::from_secs(3);
 
-impl Node {
+impl LocalNode {
     /// Notifies the actors that depend on the records that a batch has changed.
     fn apply_effects(&self, effects: &[Effect]) {
         self.cache_versions.invalidate(effects);
@@ -158,12 +158,12 @@ impl Node {
     }
 }
 
-/// Directory of tenants and sessions. Clones share the same directory.
+/// Handle of the actors of a node. Clones share the same actors.
 #[derive(Clone)]
-pub struct Directory(Arc<Inner>);
+pub struct Runtime(Arc<Inner>);
 
 struct Inner {
-    node: Arc<Node>,
+    node: Arc<LocalNode>,
     supervisor: ActorRef<SupervisorMessage>,
     tenants: DashMap<TenantNumber, TenantRef>,
     numbers: DashMap<TenantId, TenantNumber>,
@@ -171,14 +171,14 @@ struct Inner {
 
 /// An authenticated user and session, as of the current request.
 #[derive(Clone)]
-pub struct Caller {
+pub struct SessionCaller {
     /// The tenant.
     pub tenant: TenantRef,
     /// The session and its user.
     pub active: Arc<ActiveSession>,
 }
 
-impl Caller {
+impl SessionCaller {
     /// The user.
     pub fn user(&self) -> UserId {
         self.active.session.user
@@ -190,7 +190,7 @@ impl Caller {
     }
 }
 
-impl Directory {
+impl Runtime {
     /// Starts the supervisor.
     pub async fn start(
         shards: Arc<Shards>,
@@ -205,7 +205,7 @@ impl Directory {
         let upstream = Upstream::new(options.providers, outbound.clone(), clock.clone());
         let cache_versions = Arc::new(CacheVersions::new());
         let shards = ShardHandles::new(shards);
-        let node = Arc::new(Node {
+        let node = Arc::new(LocalNode {
             webhooks: Webhooks::new(options.deliveries, shards.iter().len()),
             shards,
             gateway: OnceLock::new(),
@@ -277,7 +277,7 @@ impl Directory {
         drop(self.0.supervisor.wait(None).await);
     }
 
-    pub(crate) fn node(&self) -> &Arc<Node> {
+    pub(crate) fn node(&self) -> &Arc<LocalNode> {
         &self.0.node
     }
 

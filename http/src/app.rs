@@ -10,8 +10,8 @@ use std::time::Duration;
 use http::{HeaderValue, Method};
 use janua_actors::clock::SharedClock;
 use janua_actors::context::Operation;
-use janua_actors::directory::Directory;
 use janua_actors::gateway::Gateway;
+use janua_actors::runtime::Runtime;
 use janua_storage::ids::RequestId;
 use janua_storage::membership::Membership;
 use metrics::Gauge;
@@ -64,7 +64,7 @@ pub struct App {
     pub(crate) base_path: BasePath,
     pub(crate) in_flight: Gauge,
     pub(crate) documents: OnceLock<Documents>,
-    directory: SetOnce<Directory>,
+    runtime: SetOnce<Runtime>,
     membership: OnceLock<Arc<Membership>>,
     public: Router,
     admin: Router,
@@ -96,7 +96,7 @@ impl App {
             base_path: BasePath::of(&settings.public_url),
             in_flight: metrics::gauge!("janua_http_requests_in_flight"),
             documents: OnceLock::new(),
-            directory: SetOnce::new(),
+            runtime: SetOnce::new(),
             membership: OnceLock::new(),
             public: Router::new(public)?,
             admin: Router::new(admin)?,
@@ -110,9 +110,9 @@ impl App {
 
     /// Starts to pass requests to the actors. Before this call, only endpoints of the service (such
     /// as health checks) respond; other requests wait.
-    pub fn open(self: &Arc<Self>, directory: Directory) {
-        let gateway = directory.gateway().cloned();
-        self.directory.set(directory).ok();
+    pub fn open(self: &Arc<Self>, runtime: Runtime) {
+        let gateway = runtime.gateway().cloned();
+        self.runtime.set(runtime).ok();
         if let Some(gateway) = gateway {
             gateway.serve(Arc::new(ForwardedRequestHandler::of(self)));
         }
@@ -125,7 +125,7 @@ impl App {
         (listener, method, path): (Listener, &Method, &str),
         deadline: Instant,
     ) {
-        if self.directory.get().is_some() {
+        if self.runtime.get().is_some() {
             return;
         }
         let needs_actors = match self.find(listener, method, path) {
@@ -133,8 +133,8 @@ impl App {
             Err(_) => *method == Method::OPTIONS,
         };
         if needs_actors {
-            // Without a directory, the request is then rejected with 503.
-            drop(timeout_at(deadline, self.directory.wait()).await);
+            // Without a runtime, the request is then rejected with 503.
+            drop(timeout_at(deadline, self.runtime.wait()).await);
         }
     }
 
@@ -149,10 +149,10 @@ impl App {
         self.membership.get().ok_or_else(starting)
     }
 
-    /// Returns the directory of tenants.
-    pub fn directory(&self) -> Result<&Directory, Error> {
+    /// Returns the runtime of the actors.
+    pub fn runtime(&self) -> Result<&Runtime, Error> {
         let starting = || Error::unavailable("The node is starting; try again shortly", STARTING);
-        self.directory.get().ok_or_else(starting)
+        self.runtime.get().ok_or_else(starting)
     }
 
     /// Creates a request id.
@@ -163,7 +163,7 @@ impl App {
 
     /// Creates an operation id, if the cluster has other nodes.
     pub(crate) fn operation(&self) -> Option<Operation> {
-        self.directory.get().and_then(Directory::gateway).and_then(Gateway::operation)
+        self.runtime.get().and_then(Runtime::gateway).and_then(Gateway::operation)
     }
 
     /// Returns the routes of a listener.
@@ -216,9 +216,9 @@ impl App {
     pub fn unready(&self) -> Vec<String> {
         let mut reasons = (self.services.unready)();
         reasons.extend(self.membership.get().and_then(|membership| membership.problem()));
-        match self.directory.get() {
+        match self.runtime.get() {
             None => reasons.push("the node is starting".into()),
-            Some(directory) => reasons.extend(directory.gateway().and_then(Gateway::problem)),
+            Some(runtime) => reasons.extend(runtime.gateway().and_then(Gateway::problem)),
         }
         if self.is_stopping() {
             reasons.push("the node is stopping".into());
@@ -229,7 +229,7 @@ impl App {
     /// Returns problems that the operator has to correct while this node continues to serve.
     pub fn warnings(&self) -> Vec<String> {
         let of_cluster = self.membership.get().map(|membership| membership.warnings());
-        let of_actors = self.directory.get().map(Directory::warnings);
+        let of_actors = self.runtime.get().map(Runtime::warnings);
         of_cluster.into_iter().chain(of_actors).flatten().collect()
     }
 
@@ -261,8 +261,8 @@ impl App {
     /// Ends all event streams. Their clients continue at another node.
     pub(crate) fn end_streams(&self) {
         self.streams_end.cancel();
-        if let Some(directory) = self.directory.get() {
-            directory.end_streams();
+        if let Some(runtime) = self.runtime.get() {
+            runtime.end_streams();
         }
     }
 }

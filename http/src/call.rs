@@ -7,8 +7,8 @@ use std::sync::{Arc, OnceLock};
 use http::header::USER_AGENT;
 use http::{HeaderMap, HeaderValue};
 use janua_actors::context::{ClientIdempotencyKey, Context, Operation};
-use janua_actors::directory;
 use janua_actors::error::RequestError;
+use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_storage::authorization::Authorization;
 use janua_storage::capability::organizations::OrganizationId;
@@ -91,8 +91,7 @@ impl Call {
         if self.caller.named_tenant {
             return self.tenant().cloned();
         }
-        let issuer =
-            self.app.directory()?.issuer(secret, purpose, self.idempotency.as_ref()).await?;
+        let issuer = self.app.runtime()?.issuer(secret, purpose, self.idempotency.as_ref()).await?;
         self.named.set(issuer.clone()).ok();
         issuer.ok_or_else(Error::invalid_token)
     }
@@ -110,14 +109,14 @@ impl Call {
                 Err(Error::tenant_mismatch())
             };
         }
-        let found = self.app.directory()?.tenant_by_id(&id).await?.ok_or_else(Error::not_found)?;
+        let found = self.app.runtime()?.tenant_by_id(&id).await?.ok_or_else(Error::not_found)?;
         self.named.set(Some(found.clone())).ok();
         Ok(found)
     }
 
     /// Returns the session of the access token in a request to a public endpoint, if the token is
     /// valid.
-    pub async fn optional_session(&self) -> Result<Option<directory::Caller>, Error> {
+    pub async fn optional_session(&self) -> Result<Option<SessionCaller>, Error> {
         match self.authenticate().await {
             Err(RequestError::Rejected(
                 Rejection::InvalidToken | Rejection::SessionExpired | Rejection::SessionRevoked,
@@ -129,14 +128,14 @@ impl Call {
 
     /// Returns the session of the access token in a request to a public endpoint; `None` if there is
     /// no token.
-    pub async fn authenticate(&self) -> Result<Option<directory::Caller>, RequestError> {
+    pub async fn authenticate(&self) -> Result<Option<SessionCaller>, RequestError> {
         let Some(token) = caller::access_token(&self.headers) else { return Ok(None) };
-        let directory = self.app.directory().map_err(|_| RequestError::unavailable("starting"))?;
-        directory.authenticate(token).await.map(Some)
+        let runtime = self.app.runtime().map_err(|_| RequestError::unavailable("starting"))?;
+        runtime.authenticate(token).await.map(Some)
     }
 
     /// Returns the session of the caller. It exists on every endpoint with `Access::Session`.
-    pub fn session(&self) -> Result<&directory::Caller, Error> {
+    pub fn session(&self) -> Result<&SessionCaller, Error> {
         match &self.caller.credential {
             Credential::Session(session) => Ok(session),
             _ => Err(Error::authentication_required()),

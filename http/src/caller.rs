@@ -14,8 +14,8 @@ use http::HeaderMap;
 use http::header::AUTHORIZATION;
 use janua_actors::capability::api_keys::ApiKeyCaller;
 use janua_actors::capability::scim::ScimCaller;
-use janua_actors::directory;
 use janua_actors::error::VerifiedCredentials;
+use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_storage::authorization::{Authorization, Principal};
@@ -50,7 +50,7 @@ pub enum Credential {
     /// No credential.
     Anonymous,
     /// The access token of an active session.
-    Session(directory::Caller),
+    Session(SessionCaller),
     /// The SCIM token of an organization.
     Directory(ScimCaller),
     /// The operator token.
@@ -226,7 +226,7 @@ async fn scim(
 ) -> Result<Caller, Error> {
     match claims.bearer {
         Some(token) if token.starts_with("scim_") => {
-            let caller = app.directory()?.scim_caller(&Secret::given(token)).await?;
+            let caller = app.runtime()?.scim_caller(&Secret::given(token)).await?;
             let caller = caller.ok_or_else(Error::invalid_token)?;
             let tenant = Some(caller.tenant.clone());
             require_same_tenant([Some(caller.tenant.id()), claims.tenant.as_ref(), None])?;
@@ -268,7 +268,7 @@ pub fn replica_settings(app: &App, headers: &HeaderMap) -> Option<Arc<Settings>>
     let id = claims.tenant_of_token().or(claims.tenant);
     let id = id.as_ref().or(app.settings.default_tenant.as_ref());
     let key = claims.api_key.map(Secret::given);
-    app.directory().ok()?.replica_settings(key.as_ref(), id)
+    app.runtime().ok()?.replica_settings(key.as_ref(), id)
 }
 
 /// Returns the access token of a request, unverified.
@@ -288,7 +288,7 @@ async fn operator(
 ) -> Result<Caller, Error> {
     let mut caller = Caller::without_credentials();
     if let Some(token) = claims.operator_token() {
-        if !credentials.operator && !app.directory()?.is_operator(&Secret::given(token)).await? {
+        if !credentials.operator && !app.runtime()?.is_operator(&Secret::given(token)).await? {
             return Err(Error::invalid_token());
         }
         caller.credential = Credential::Operator;
@@ -328,10 +328,10 @@ async fn session(
     if by_key.is_some() || claims.tenant.is_some() {
         require_same_tenant([by_key, claims.tenant.as_ref(), claims.tenant_of_token().as_ref()])?;
     }
-    let directory = app.directory()?;
+    let runtime = app.runtime()?;
     let session = match credentials.token {
-        Some(verified) => directory.caller_of_verified_token(verified).await?,
-        None => directory.authenticate(token).await?,
+        Some(verified) => runtime.caller_of_verified_token(verified).await?,
+        None => runtime.authenticate(token).await?,
     };
     let tenant = session.tenant.clone();
     let credential = Credential::Session(session);
@@ -363,7 +363,7 @@ async fn anonymous(app: &App, claims: &Claims<'_>, admitted: bool) -> Result<Cal
 
 async fn api_key(app: &App, claims: &Claims<'_>) -> Result<Option<ApiKeyCaller>, Error> {
     let Some(key) = claims.api_key else { return Ok(None) };
-    let found = app.directory()?.api_key(&Secret::given(key)).await?;
+    let found = app.runtime()?.api_key(&Secret::given(key)).await?;
     found.map(Some).ok_or_else(Error::invalid_token)
 }
 
@@ -374,7 +374,7 @@ async fn tenant(
 ) -> Result<Option<TenantRef>, Error> {
     let named = by_token.as_ref().or(claims.tenant.as_ref());
     let Some(id) = named.or(app.settings.default_tenant.as_ref()) else { return Ok(None) };
-    let found = app.directory()?.tenant_by_id(id).await?;
+    let found = app.runtime()?.tenant_by_id(id).await?;
     found.map(Some).ok_or_else(Error::not_found)
 }
 

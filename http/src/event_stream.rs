@@ -47,8 +47,8 @@ pub fn open(app: &App, response: &mut Response) {
     let Some(accepted) = response.headers_mut().remove(ACCEPTED) else { return };
     let request =
         URL_SAFE_NO_PAD.decode(accepted).ok().and_then(|bytes| StreamRequest::decode(&bytes).ok());
-    if let (Some(request), Ok(directory)) = (request, app.directory()) {
-        match directory.open_stream(request) {
+    if let (Some(request), Ok(runtime)) = (request, app.runtime()) {
+        match runtime.open_stream(request) {
             Ok(opened) => *response.body_mut() = Body::stream(stream::unfold((true, opened), next)),
             Err(error) => reject(response, error.into()),
         }

@@ -37,13 +37,13 @@ const LARGE_BODY: usize = 64 * 1024;
 /// Decodes the input of a request. The call is returned with it.
 pub(crate) async fn decode<I: Input>(call: Call, body: Bytes) -> Result<(Call, I), Error> {
     let app = call.app.clone();
-    let Some(directory) = app.directory().ok().filter(|_| body.len() >= LARGE_BODY) else {
+    let Some(runtime) = app.runtime().ok().filter(|_| body.len() >= LARGE_BODY) else {
         return I::decode(&call, &body).map(|input| (call, input));
     };
     let tenant = call.caller.tenant.as_ref().map_or(TenantNumber::DEFAULT, TenantRef::number);
     let authorization = call.authorization.clone();
     let decode = move || I::decode(&call, &body).map(|input| (call, input));
-    directory.decode_large_body(tenant, &authorization, decode).await?
+    runtime.decode_large_body(tenant, &authorization, decode).await?
 }
 
 /// Input of a handler, beside the call.

@@ -326,7 +326,7 @@ fn count(
             let of_a_tenant = !matches!(endpoint.access, Access::Service | Access::Operator);
             if caller.tenant.is_none() && of_a_tenant && endpoint.limit != Limit::Free {
                 // The request counts against the default tenant, whose leader keeps the counter.
-                app.directory()?.require_leadership(TenantNumber::DEFAULT)?;
+                app.runtime()?.require_leadership(TenantNumber::DEFAULT)?;
             }
             caller.rate_limit_subject(network)
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use janua_actors::capability::tenants::cluster_exists;
 use janua_actors::clock::{SharedClock, SystemClock};
-use janua_actors::directory::{self, Directory};
+use janua_actors::runtime::{self, Runtime};
 use janua_storage::cluster_key;
 use janua_storage::engine::{Options, Overrides, Shards, shards_of};
 use janua_storage::membership::node_identity::NodeIdentity;
@@ -19,7 +19,7 @@ use crate::serve::wiring;
 pub struct OfflineNode {
     shards: Arc<Shards>,
     /// The tenants in the folder.
-    pub directory: Directory,
+    pub runtime: Runtime,
 }
 
 impl OfflineNode {
@@ -40,11 +40,11 @@ impl OfflineNode {
                 return Err(failed("the log ends before the cluster was created"));
             }
             let key = cluster_key::open(folder, wrapping).map_err(failed)?;
-            let options = directory::Options { is_offline: true, ..wiring::actor_options(config)? };
-            Directory::start(shards.clone(), key, clock, options).await.map_err(failed)
+            let options = runtime::Options { is_offline: true, ..wiring::actor_options(config)? };
+            Runtime::start(shards.clone(), key, clock, options).await.map_err(failed)
         };
         match opened.await {
-            Ok(directory) => Ok(Self { shards, directory }),
+            Ok(runtime) => Ok(Self { shards, runtime }),
             Err(failure) => {
                 shards.close().await;
                 Err(failure)
@@ -54,7 +54,7 @@ impl OfflineNode {
 
     /// Writes all pending data and closes the folder.
     pub async fn close(self) {
-        self.directory.stop().await;
+        self.runtime.stop().await;
         self.shards.close().await;
     }
 }

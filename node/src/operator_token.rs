@@ -66,7 +66,7 @@ async fn reset(config: &Config) -> Result<Secret, Failure> {
         }
         _ => {
             let offline = OfflineNode::open(config, folder, &wrapping).await?;
-            let token = offline.directory.reset_operator_token().await;
+            let token = offline.runtime.reset_operator_token().await;
             offline.close().await;
             token.map_err(failed)
         }

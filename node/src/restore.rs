@@ -148,7 +148,7 @@ pub async fn reset_cluster(
     cause: Cause,
 ) -> Result<ResetReport, Failure> {
     let offline = OfflineNode::open(config, folder, wrapping).await?;
-    let report = offline.directory.reset_cluster(cause).await;
+    let report = offline.runtime.reset_cluster(cause).await;
     offline.close().await;
     report.map_err(failed)
 }

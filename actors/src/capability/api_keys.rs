@@ -15,8 +15,8 @@ use janua_storage::view::View;
 use parking_lot::Mutex;
 
 pub use self::manage::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
-use crate::directory::{Directory, Node};
 use crate::error::RequestError;
+use crate::runtime::{LocalNode, Runtime};
 use crate::tenant::TenantRef;
 
 /// Minimum interval between two recorded uses of a key.
@@ -37,7 +37,7 @@ pub struct ApiKeyCaller {
     pub key: Arc<ApiKey>,
 }
 
-impl Directory {
+impl Runtime {
     /// Finds the API key with this secret; `None` if it is unknown or has expired.
     pub async fn api_key(&self, secret: &Secret) -> Result<Option<ApiKeyCaller>, RequestError> {
         let named_elsewhere = match tenant_number_of(secret) {
@@ -141,7 +141,7 @@ impl KeyUses {
     }
 
     /// Writes the buffered uses to the records.
-    pub async fn flush(node: &Arc<Node>) {
+    pub async fn flush(node: &Arc<LocalNode>) {
         let now = node.clock.now();
         for (tenant, keys) in node.key_uses.take(now) {
             for some in keys.chunks(KEYS_PER_COMMAND) {

@@ -13,12 +13,12 @@ use janua_storage::outbox::{MailRequested, OutgoingMessage, TokenMail};
 use janua_storage::secret::Secret;
 
 use crate::context::Context;
-use crate::directory::Caller;
 use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::hashing::Plaintext;
 use crate::mail::{MailContent, MailKind, PostLoginRedirect};
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
 /// Validity of a verification token.
@@ -33,7 +33,7 @@ pub enum TokenHolder<'a> {
     /// No evidence.
     Nothing,
     /// A session, of any account.
-    Session(&'a Caller),
+    Session(&'a SessionCaller),
     /// The browser in which the account was registered.
     Registration,
 }
@@ -43,7 +43,7 @@ impl TenantRef {
     pub async fn send_verification(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
     ) -> Result<MailRequested, RequestError> {
         let context = &context.by(caller);
         let requested = self.propose_with(context, async {
@@ -81,7 +81,7 @@ impl TenantRef {
         &self,
         context: &Context,
         token: &Secret,
-        caller: &Caller,
+        caller: &SessionCaller,
     ) -> Result<Confirmation, RequestError> {
         self.confirm_for(&context.by(caller), token, Some(caller.user())).await
     }
@@ -145,7 +145,7 @@ impl TenantRef {
     pub async fn request_email_change(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         email: &EmailAddress,
         password: Option<Plaintext>,
     ) -> Result<Profile, RequestError> {
@@ -166,7 +166,11 @@ impl TenantRef {
     }
 
     /// True if a token was sent to the caller's address.
-    async fn was_sent_to(&self, token: &Secret, caller: &Caller) -> Result<bool, RequestError> {
+    async fn was_sent_to(
+        &self,
+        token: &Secret,
+        caller: &SessionCaller,
+    ) -> Result<bool, RequestError> {
         let is_ours = caller.tenant.id() == self.id();
         Ok(is_ours && self.user_of(token).await? == Some(caller.user()))
     }

@@ -10,12 +10,12 @@ pub(crate) use policy::Rules;
 
 use super::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};
-use crate::directory::Caller;
 use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::fair::Party;
 use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::tenant::{LimitKey, Permit, TenantRef};
 
 /// Credentials of a login with a password.
@@ -91,7 +91,7 @@ impl TenantRef {
     pub(crate) async fn reauthenticate(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         password: Plaintext,
     ) -> Result<VerifiedPassword, RequestError> {
         let user = &caller.active.user;
@@ -115,7 +115,7 @@ impl TenantRef {
     pub async fn change_password(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         current: Option<Plaintext>,
         new: Plaintext,
         log_out_others: bool,

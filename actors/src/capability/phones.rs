@@ -11,11 +11,11 @@ use zeroize::Zeroizing;
 
 use super::tenants::open_setting;
 use crate::context::Context;
-use crate::directory::Caller;
 use crate::error::{Detail, RequestError};
 use crate::mail::DeliveryError;
 use crate::outbox;
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::tenant::{CachedTenant, TenantRef};
 
 /// Validity of a code.
@@ -34,7 +34,7 @@ impl TenantRef {
     pub async fn send_phone_code(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
     ) -> Result<(), RequestError> {
         if self.settings().await?.sms.webhook_url.is_empty() {
             let detail = Detail::new("settings.sms.webhookUrl", "is not set for this tenant");
@@ -62,7 +62,7 @@ impl TenantRef {
     pub async fn confirm_phone(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         code: &str,
     ) -> Result<(), RequestError> {
         let code = digest(&*self.cached().await?, code);

@@ -17,9 +17,9 @@ use janua_storage::timestamp::Timestamp;
 use sha2::{Digest, Sha256};
 
 use crate::context::{Context, DeviceInfo};
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};
+use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 use crate::tokens::{OrganizationClaims, TokenDigest};
 
@@ -90,7 +90,7 @@ impl TenantRef {
     pub async fn log_out_caller(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
     ) -> Result<(), RequestError> {
         self.propose(&context.by(caller), LogOut { token: None }).await
     }
@@ -126,7 +126,7 @@ impl TenantRef {
     pub async fn revoke_session(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         session: SessionId,
     ) -> Result<(), RequestError> {
         self.propose(&context.by(caller), Revoke { session }).await
@@ -136,7 +136,7 @@ impl TenantRef {
     pub async fn revoke_other_sessions(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
     ) -> Result<u32, RequestError> {
         self.propose(&context.by(caller), RevokeOthers).await
     }

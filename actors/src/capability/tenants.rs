@@ -25,9 +25,9 @@ pub use self::directory::{CreatedTenant, NewTenant};
 pub use self::reset::ResetReport;
 use crate::clock::Clock;
 use crate::context::Context;
-use crate::directory::{Directory, Node};
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};
+use crate::runtime::{LocalNode, Runtime};
 use crate::settings::{LONGEST_ACCESS_TTL, Settings, merge, seal_secrets};
 use crate::tenant::{CachedTenant, TENANT_KEY, TenantRef};
 use crate::tokens;
@@ -68,7 +68,7 @@ pub async fn cluster_exists(shards: &Shards) -> Result<bool, RequestError> {
     Ok(View::new(&records, TenantNumber::CLUSTER).get::<Cluster>(())?.is_some())
 }
 
-impl Directory {
+impl Runtime {
     /// Creates the cluster, unless it exists. The default tenant comes first, in its shard. The
     /// cluster's own records come last and complete the creation. After an interruption, the
     /// creation starts again.
@@ -158,7 +158,7 @@ impl Directory {
     }
 }
 
-impl Node {
+impl LocalNode {
     /// Merges a tenant's changes into the deployment's settings, and validates the result.
     fn settled(&self, changes: &Value) -> Result<Settings, RequestError> {
         let settings = self.defaults.merged(changes)?;
@@ -178,7 +178,7 @@ impl Node {
 }
 
 /// Creates the record of a tenant's initial API key.
-fn api_key_record(node: &Node, secret: &Secret, kind: ApiKeyKind) -> ApiKey {
+fn api_key_record(node: &LocalNode, secret: &Secret, kind: ApiKeyKind) -> ApiKey {
     let (ms, random) = node.clock.id_bits();
     ApiKey {
         id: ApiKeyId::new(ms, random),

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) use self::pool::{Pool, Slot};
 pub(crate) use self::queue::FairQueue;
 pub(crate) use self::threads::Threads;
-use crate::directory::Node;
+use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;
 
 /// The party whose share of a pool a job uses, with the priority of the job.
@@ -61,7 +61,7 @@ impl Party {
     }
 }
 
-impl Node {
+impl LocalNode {
     /// The party of an organization or, without one, of the tenant itself.
     ///
     /// Decision: organizations with the same owner divide one share. Anybody can create a hundred organizations.

@@ -12,10 +12,10 @@ use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, pg};
 use ractor_cluster::node::NodeServerSessionInformation;
 
 use super::Gateway;
+use super::chunks::Pieces;
 use super::frame::{self, Frame, Kind};
 use super::inbound::Inbound;
 use super::link::{CallError, CallReply, Link};
-use super::pieces::Pieces;
 
 /// Scope of the process groups that contain the gateways.
 const SCOPE: &str = "janua";

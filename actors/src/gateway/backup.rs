@@ -18,9 +18,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::frame::Kind;
 use super::{Answer, CallError, Piece, Pieces};
-use crate::directory::Node;
 use crate::error::RequestError;
 use crate::routing::Leader;
+use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 
 /// Timeout of the search for the leader of a shard.
@@ -47,7 +47,7 @@ enum PartPosition {
 /// Reply to the request for a part. If it is `true`, the part follows.
 type PartFollows = bool;
 
-impl Node {
+impl LocalNode {
     /// Returns the part of a shard with every acknowledged write. It comes from this node's replica
     /// if there is one, otherwise from the leader.
     pub(crate) async fn part_of(
@@ -127,7 +127,7 @@ async fn forward_part(mut pieces: Pieces, to: &mpsc::Sender<PartChunk>) -> Resul
 }
 
 /// Returns the position of a shard that this node leads.
-pub(super) async fn position(node: &Arc<Node>, question: &[u8]) -> Option<Vec<u8>> {
+pub(super) async fn position(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
     let shard: ShardId = codec::decode(question).ok()?;
     let come = match node.shards.get(shard)?.acknowledged_position().await {
         Ok(position) => PartPosition::To(position),
@@ -137,7 +137,7 @@ pub(super) async fn position(node: &Arc<Node>, question: &[u8]) -> Option<Vec<u8
 }
 
 /// Sends the part of a shard that this node leads.
-pub(super) async fn part(node: &Arc<Node>, question: &[u8]) -> Option<Answer> {
+pub(super) async fn part(node: &Arc<LocalNode>, question: &[u8]) -> Option<Answer> {
     let shard = node.shards.get(codec::decode(question).ok()?)?;
     let replica = async { shard.replica_at(shard.acknowledged_position().await?).await };
     let replica: Result<_, RequestError> = replica.await;

@@ -12,10 +12,10 @@ use zeroize::Zeroize;
 
 use super::frame::Kind;
 use super::{CallError, ReceivingNode};
-use crate::directory::Node;
 use crate::error::RequestError;
 use crate::fair::Party;
 use crate::hashing::{PasswordCheck, Plaintext};
+use crate::runtime::LocalNode;
 
 #[derive(Serialize, Deserialize)]
 struct Job {
@@ -117,7 +117,7 @@ impl HashingReply {
 }
 
 /// Runs a hashing job for another node.
-pub(super) async fn work(node: &Arc<Node>, job: &[u8]) -> Option<Vec<u8>> {
+pub(super) async fn work(node: &Arc<LocalNode>, job: &[u8]) -> Option<Vec<u8>> {
     let mut job: Job = codec::decode(job).ok()?;
     let password = Plaintext::new(&job.password);
     let done = match std::mem::replace(&mut job.wanted, HashingTask::Hash) {

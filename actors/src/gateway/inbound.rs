@@ -13,9 +13,9 @@ use tokio::task::{AbortHandle, JoinSet};
 
 use super::Answer;
 use super::Gateway;
+use super::chunks::{Grants, Pieces};
 use super::frame::{Frame, Kind, Part, PartialMessages};
 use super::link::MOST_CALLS;
-use super::pieces::{Grants, Pieces};
 
 /// Calls from one peer.
 pub(super) struct Inbound {

@@ -18,8 +18,8 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::timeout;
 
 use super::GatewayMessage;
+use super::chunks::{Grants, Pieces};
 use super::frame::{self, Frame, Kind};
-use super::pieces::{Grants, Pieces};
 
 /// Maximum number of pending calls to one peer.
 pub(super) const MOST_CALLS: usize = 2048;

@@ -7,12 +7,12 @@
 mod actor;
 mod backup;
 mod cancellable_stream;
+mod chunks;
 mod frame;
 mod hashing;
 mod inbound;
 mod link;
 mod members;
-mod pieces;
 mod receiving_node;
 mod remote;
 mod sessions;
@@ -37,9 +37,9 @@ use tokio::sync::{SetOnce, watch};
 use tokio::task::AbortHandle;
 
 pub use actor::GatewayMessage;
+pub use chunks::{Piece, Pieces, Source};
 pub use link::{CallError, CallReply};
 pub use members::MemberLinks;
-pub use pieces::{Piece, Pieces, Source};
 pub use sessions::{Links, Peer, Stream};
 
 pub(crate) use receiving_node::ReceivingNode;
@@ -49,9 +49,9 @@ pub(crate) use self::frame::Kind;
 use self::frame::{Frame, Part};
 use self::link::Link;
 use crate::context::Operation;
-use crate::directory::Node;
 use crate::error::RequestError;
 use crate::mail;
+use crate::runtime::LocalNode;
 
 /// Time for the last replies to be transmitted.
 const DRAIN_DELAY: Duration = Duration::from_millis(20);
@@ -94,7 +94,7 @@ pub struct Gateway(Arc<Inner>);
 
 struct Inner {
     node: u64,
-    local: Weak<Node>,
+    local: Weak<LocalNode>,
     worker: SetOnce<Arc<dyn RequestHandler>>,
     links: DashMap<u64, Arc<Link>>,
     others: Arc<dyn Links>,
@@ -118,7 +118,7 @@ impl Gateway {
     /// Starts the gateway of a node, with links to all its peers. The future is boxed, so that only
     /// this crate compiles the actors.
     pub(crate) fn start(
-        local: &Arc<Node>,
+        local: &Arc<LocalNode>,
         links: Arc<dyn Links>,
     ) -> BoxFuture<'static, Result<Self, RequestError>> {
         let first_call = u64::from_be_bytes(local.clock.random());
@@ -127,7 +127,7 @@ impl Gateway {
     }
 
     async fn start_with(
-        local: Weak<Node>,
+        local: Weak<LocalNode>,
         links: Arc<dyn Links>,
         (first_call, first_link): (u64, u64),
     ) -> Result<Self, RequestError> {

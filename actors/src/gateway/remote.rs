@@ -17,9 +17,9 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::CallError;
 use super::frame::Kind;
-use crate::directory::Node;
 use crate::error::RequestError;
 use crate::routing::Leader;
+use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 
 /// Timeout for a leader's reply. Requests have their own deadlines, which may end the search
@@ -42,7 +42,7 @@ enum ReadReply {
     NotLeader,
 }
 
-impl Node {
+impl LocalNode {
     /// Proposes a command to its tenant's shard, on any node, and returns the outcome. If the
     /// outcome is unknown, the command is proposed again; it must therefore be idempotent.
     ///
@@ -183,7 +183,7 @@ fn busy() -> RequestError {
 }
 
 /// Proposes a command for another node.
-pub(super) async fn write(node: &Arc<Node>, question: &[u8]) -> Option<Vec<u8>> {
+pub(super) async fn write(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
     let (shard, proposal): (ShardId, Proposal) = codec::decode(question).ok()?;
     let written = match node.shards.get(shard)?.write(proposal).await {
         Ok(outcome) => WriteReply::Done(outcome),
@@ -194,7 +194,7 @@ pub(super) async fn write(node: &Arc<Node>, question: &[u8]) -> Option<Vec<u8>> 
 }
 
 /// Reads a record for another node.
-pub(super) async fn read(node: &Arc<Node>, question: &[u8]) -> Option<Vec<u8>> {
+pub(super) async fn read(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
     let (shard, key): (ShardId, Vec<u8>) = codec::decode(question).ok()?;
     let found = match node.shards.get(shard)?.read().await {
         Ok(records) => ReadReply::Value(records.get(&key).ok()?),

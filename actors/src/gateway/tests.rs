@@ -11,7 +11,7 @@ use tokio::sync::{Semaphore, mpsc};
 
 use super::*;
 use crate::fair::Party;
-use crate::fixture::start_directory;
+use crate::fixture::start_runtime;
 use crate::hashing::Plaintext;
 
 type Inbox = mpsc::UnboundedSender<(u64, Stream)>;
@@ -319,8 +319,8 @@ async fn a_call_with_lengths_beyond_its_end_is_rejected() {
     let (pipes, cut) = (Pipes::default(), Arc::new(tokio::sync::Notify::new()));
     let [near, far] = [(1, 2), (2, 1)].map(|(node, peer)| pipes.node(node, &[peer], cut.clone()));
     let folder = tempfile::tempdir().expect("a folder");
-    let directory = start_directory(folder.path()).await;
-    directory.connect(far).await.expect("links");
+    let runtime = start_runtime(folder.path()).await;
+    runtime.connect(far).await.expect("links");
     let near = Gateway::start_with(Weak::new(), near, (7, 1)).await.expect("a gateway");
     reaches(&near, 2).await;
     let kinds = [Kind::Hash, Kind::Write, Kind::Read, Kind::Position, Kind::BackUp, Kind::Outbox];
@@ -341,11 +341,11 @@ async fn a_call_with_lengths_beyond_its_end_is_rejected() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_leader_hashes_while_the_receiving_node_is_unreachable() {
     let folder = tempfile::tempdir().expect("a folder");
-    let directory = start_directory(folder.path()).await;
-    directory.connect(Pipes::default().node(901, &[], Arc::default())).await.expect("a gateway");
-    let gateway = directory.gateway().expect("a gateway").clone();
+    let runtime = start_runtime(folder.path()).await;
+    runtime.connect(Pipes::default().node(901, &[], Arc::default())).await.expect("a gateway");
+    let gateway = runtime.gateway().expect("a gateway").clone();
     let unreachable = ReceivingNode::new(gateway, 902, Duration::from_secs(10));
-    let (pool, password) = (&directory.node().hashing, || Plaintext::new("a password"));
+    let (pool, password) = (&runtime.node().hashing, || Plaintext::new("a password"));
     let party = Party::of_tenant(janua_storage::ids::TenantNumber::DEFAULT);
     unreachable.clone().scope(pool.hash(party, password())).await.expect("a hash");
     assert!(

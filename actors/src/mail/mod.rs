@@ -24,8 +24,8 @@ use janua_storage::ids::TenantId;
 use janua_storage::outbox::Channel;
 use parking_lot::RwLock;
 
-use crate::directory::Directory;
 use crate::error::RequestError;
+use crate::runtime::Runtime;
 use crate::settings::Mail;
 
 /// Configuration of mail delivery.
@@ -68,7 +68,7 @@ impl MailWarning {
     }
 }
 
-impl Directory {
+impl Runtime {
     /// Returns problems that the operator has to correct while the node continues to serve.
     pub fn warnings(&self) -> Vec<String> {
         let warning = *self.node().mail_warning.0.read();

@@ -18,10 +18,10 @@ use serde::{Deserialize, Serialize};
 
 use super::message::MailContent;
 use super::render::{Rendered, render};
-use crate::directory::{Directory, Node};
 use crate::error::RequestError;
 use crate::gateway::Kind;
 use crate::outbox;
+use crate::runtime::{LocalNode, Runtime};
 use crate::shard::ShardHandle;
 use crate::tenant::{TenantInner, TenantRef};
 
@@ -65,7 +65,7 @@ impl Selection {
     }
 }
 
-impl Directory {
+impl Runtime {
     /// Lists stored mails of one tenant or of all, newest first.
     pub async fn stored_mails(
         &self,
@@ -103,7 +103,7 @@ impl Directory {
     }
 }
 
-impl Node {
+impl LocalNode {
     /// Reads the newest mails of a shard from its leader.
     async fn read_from_leader(
         self: &Arc<Self>,
@@ -162,7 +162,7 @@ impl Node {
 }
 
 /// Handles the request of another node for the mails of a shard that this node leads.
-pub(crate) async fn answer(node: &Arc<Node>, question: &[u8]) -> Option<Vec<u8>> {
+pub(crate) async fn answer(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
     let (shard, selection): (ShardId, Selection) = codec::decode(question).ok()?;
     let selection = Selection { most: selection.most.min(MOST), ..selection };
     let mails = node.read_local(node.shards.get(shard)?, None, &selection).await.ok();

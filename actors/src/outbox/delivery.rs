@@ -9,9 +9,9 @@ use janua_storage::view::View;
 use quick_cache::sync::Cache;
 
 use crate::context::Context;
-use crate::directory::Node;
 use crate::error::RequestError;
 use crate::mail::{Connections, DeliveryError, Relay, Rendered};
+use crate::runtime::LocalNode;
 use crate::tenant::{TenantInner, TenantRef};
 
 /// Maximum number of cached tenants. The cache avoids unsealing a tenant's keys for each message.
@@ -41,14 +41,14 @@ pub enum DeliveryResult {
 
 /// Shared state of all deliveries.
 pub struct Deliveries {
-    node: Arc<Node>,
+    node: Arc<LocalNode>,
     tenants: Cache<TenantNumber, TenantRef>,
     /// Connections to the mail server, if there is one.
     mail_server: Option<Connections>,
 }
 
 impl Deliveries {
-    pub fn new(node: Arc<Node>) -> Self {
+    pub fn new(node: Arc<LocalNode>) -> Self {
         let mail_server = node.mail.relay.as_ref().map(Relay::connections);
         Self { node, tenants: Cache::new(MOST_TENANTS), mail_server }
     }

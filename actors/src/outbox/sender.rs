@@ -16,8 +16,8 @@ use tokio::task::JoinSet;
 
 use super::delivery::{Deliveries, DeliveryResult};
 use super::queue::{Queue, Receiver};
-use crate::directory::Node;
 use crate::mail::Rendered;
+use crate::runtime::LocalNode;
 use crate::shard::watch_leadership;
 
 /// Delay before an outbox is read again after an error.
@@ -44,7 +44,7 @@ impl ractor::Message for OutboxSenderMessage {}
 pub(crate) struct OutboxSender;
 
 pub(crate) struct State {
-    node: Arc<Node>,
+    node: Arc<LocalNode>,
     deliveries: Arc<Deliveries>,
     queues: HashMap<Receiver, Queue>,
     /// Time of the next scheduled check.
@@ -55,12 +55,12 @@ pub(crate) struct State {
 impl Actor for OutboxSender {
     type Msg = OutboxSenderMessage;
     type State = State;
-    type Arguments = Arc<Node>;
+    type Arguments = Arc<LocalNode>;
 
     async fn pre_start(
         &self,
         myself: ActorRef<OutboxSenderMessage>,
-        node: Arc<Node>,
+        node: Arc<LocalNode>,
     ) -> Result<State, ActorProcessingErr> {
         let mut watches = JoinSet::new();
         for shard in node.shards.iter() {

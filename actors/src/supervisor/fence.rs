@@ -38,7 +38,7 @@ mod tests {
 
     use crate::capability::tenants::Bootstrap;
     use crate::error::RequestError;
-    use crate::fixture::start_directory;
+    use crate::fixture::start_runtime;
     use crate::tenant::LimitKey;
 
     /// Covers a node that loses and regains the leadership of a shard while a request is in
@@ -46,9 +46,9 @@ mod tests {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_request_is_retried_after_its_actor_was_stopped() {
         let folder = tempfile::tempdir().expect("a folder");
-        let directory = start_directory(folder.path()).await;
-        directory.create_cluster(Bootstrap::default()).await.expect("a cluster");
-        let find = async || directory.tenant(TenantNumber::DEFAULT).await.expect("an answer");
+        let runtime = start_runtime(folder.path()).await;
+        runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
+        let find = async || runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer");
         let limit_key = || LimitKey::Registrations("user@example.com".into());
         let tenant = find().await.expect("the tenant");
         assert!(tenant.enter(limit_key(), 1).await.is_ok());

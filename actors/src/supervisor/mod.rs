@@ -20,9 +20,9 @@ use crate::capability::api_keys::KeyUses;
 use crate::capability::tenants;
 use crate::capability::webhooks::Dispatcher;
 use crate::context::Context;
-use crate::directory::Node;
 use crate::error::RequestError;
 use crate::outbox::OutboxSender;
+use crate::runtime::LocalNode;
 use crate::tenant::{TenantActor, TenantInner, TenantRef};
 
 /// Interval of the housekeeping, such as the removal of expired records.
@@ -62,7 +62,7 @@ impl ractor::Message for SupervisorMessage {}
 pub(crate) struct Supervisor;
 
 pub(crate) struct State {
-    node: Arc<Node>,
+    node: Arc<LocalNode>,
     watched: HashMap<ActorId, Arc<TenantInner>>,
     /// Tenants that requests have used since the last maintenance.
     used: Vec<Weak<TenantInner>>,
@@ -76,7 +76,7 @@ pub(crate) struct State {
 impl Supervisor {
     /// Starts the supervision tree. The future is boxed, so that only this crate compiles the actors.
     pub fn start(
-        node: Arc<Node>,
+        node: Arc<LocalNode>,
         is_offline: bool,
     ) -> BoxFuture<'static, Result<ActorRef<SupervisorMessage>, RequestError>> {
         Box::pin(async move {
@@ -111,12 +111,12 @@ impl Supervisor {
 impl Actor for Supervisor {
     type Msg = SupervisorMessage;
     type State = State;
-    type Arguments = (Arc<Node>, bool);
+    type Arguments = (Arc<LocalNode>, bool);
 
     async fn pre_start(
         &self,
         myself: ActorRef<SupervisorMessage>,
-        (node, is_offline): (Arc<Node>, bool),
+        (node, is_offline): (Arc<LocalNode>, bool),
     ) -> Result<State, ActorProcessingErr> {
         // Invariant: an offline node sends nothing. Its folder may be a copy of a cluster that still serves.
         let mut dispatcher = None;
@@ -213,7 +213,7 @@ impl Actor for Supervisor {
     }
 }
 
-async fn reload_geoip(node: &Arc<Node>) {
+async fn reload_geoip(node: &Arc<LocalNode>) {
     if node.geoip.is_configured() {
         let node = node.clone();
         drop(tokio::task::spawn_blocking(move || node.geoip.reload_if_changed()).await);
@@ -222,7 +222,7 @@ async fn reload_geoip(node: &Arc<Node>) {
 
 /// Completes unfinished creations and deletions of tenants. Renews the signing keys of the tenants
 /// that are in use on this node.
-async fn maintain_tenants(node: Arc<Node>, tenants: Vec<Weak<TenantInner>>) {
+async fn maintain_tenants(node: Arc<LocalNode>, tenants: Vec<Weak<TenantInner>>) {
     let tenants: Vec<_> = tenants.iter().filter_map(Weak::upgrade).collect();
     tenants.iter().for_each(|tenant| tenant.is_used.store(false, Ordering::Relaxed));
     if node.shards.of(TenantNumber::CLUSTER).is_leader()
@@ -239,7 +239,7 @@ async fn maintain_tenants(node: Arc<Node>, tenants: Vec<Weak<TenantInner>>) {
 }
 
 async fn start_outbox_sender(
-    node: &Arc<Node>,
+    node: &Arc<LocalNode>,
     myself: &ActorRef<SupervisorMessage>,
 ) -> Result<(), ActorProcessingErr> {
     Actor::spawn_linked(None, OutboxSender, node.clone(), myself.get_cell()).await?;
@@ -247,7 +247,7 @@ async fn start_outbox_sender(
 }
 
 async fn start_dispatcher(
-    node: &Arc<Node>,
+    node: &Arc<LocalNode>,
     myself: &ActorRef<SupervisorMessage>,
 ) -> Result<ActorId, ActorProcessingErr> {
     let supervisor = myself.get_cell();
@@ -285,17 +285,17 @@ impl State {
 mod tests {
     use super::*;
     use crate::capability::tenants::Bootstrap;
-    use crate::fixture::start_directory;
+    use crate::fixture::start_runtime;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn an_erased_tenant_is_removed_from_memory() {
         let folder = tempfile::tempdir().expect("a folder");
-        let directory = start_directory(folder.path()).await;
-        directory.create_cluster(Bootstrap::default()).await.expect("a cluster");
-        let tenant = directory.tenant(TenantNumber::DEFAULT).await.expect("an answer");
+        let runtime = start_runtime(folder.path()).await;
+        runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
+        let tenant = runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer");
         let tenant = tenant.expect("the tenant");
         let inner = Arc::downgrade(&tenant.0);
-        directory.forget_tenant(tenant.id(), tenant.number());
+        runtime.forget_tenant(tenant.id(), tenant.number());
         drop(tenant);
         let removal = async {
             // Nothing reports the end of the last reference.

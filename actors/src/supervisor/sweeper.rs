@@ -13,8 +13,8 @@ use janua_storage::record::{self, Record};
 use janua_storage::timestamp::Timestamp;
 
 use crate::context::Context;
-use crate::directory::Node;
 use crate::error::RequestError;
+use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 
 /// The number of records that one command removes.
@@ -31,14 +31,14 @@ const DRIFT: Duration = Duration::from_secs(1);
 const RETRIES: Duration = Duration::from_secs(60);
 
 pub(super) struct Sweeper {
-    node: Arc<Node>,
+    node: Arc<LocalNode>,
     jumps: ClockJumpDetector,
     /// One for each shard.
     next_expiries: Vec<NextExpiry>,
 }
 
 impl Sweeper {
-    pub fn new(node: Arc<Node>) -> Self {
+    pub fn new(node: Arc<LocalNode>) -> Self {
         let jumps = ClockJumpDetector::new(node.clock.now());
         let next_expiries = node.shards.iter().map(|_| NextExpiry::default()).collect();
         Self { node, jumps, next_expiries }

@@ -130,14 +130,14 @@ mod tests {
 
     use super::*;
     use crate::capability::tenants::Bootstrap;
-    use crate::fixture::start_directory;
+    use crate::fixture::start_runtime;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_request_fails_at_once_if_too_many_wait_for_its_key() {
         let folder = tempfile::tempdir().expect("a folder");
-        let directory = start_directory(folder.path()).await;
-        directory.create_cluster(Bootstrap::default()).await.expect("a cluster");
-        let tenant = directory.tenant(TenantNumber::DEFAULT).await.expect("an answer");
+        let runtime = start_runtime(folder.path()).await;
+        runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
+        let tenant = runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer");
         let tenant = tenant.expect("the tenant");
         let enter = || tenant.enter(LimitKey::Registrations("user@example.com".into()), 1);
         let first = enter().await;

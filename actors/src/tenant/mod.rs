@@ -24,8 +24,8 @@ pub(crate) use cached::TENANT_KEY;
 pub(crate) use concurrency::{LimitKey, Permit};
 pub(crate) use reading::Scans;
 
-use crate::directory::Node;
 use crate::error::RequestError;
+use crate::runtime::LocalNode;
 use crate::settings::Settings;
 use crate::shard::ShardHandle;
 
@@ -37,7 +37,7 @@ pub struct TenantRef(pub(crate) Arc<TenantInner>);
 pub(crate) struct TenantInner {
     pub id: TenantId,
     pub number: TenantNumber,
-    pub node: Arc<Node>,
+    pub node: Arc<LocalNode>,
     pub shard: ShardHandle,
     pub actor: RwLock<Option<ActorRef<TenantMessage>>>,
     /// True if a request has used the tenant since its last maintenance.
@@ -107,7 +107,7 @@ impl TenantRef {
 }
 
 impl TenantInner {
-    pub fn new(id: TenantId, number: TenantNumber, node: Arc<Node>) -> Arc<Self> {
+    pub fn new(id: TenantId, number: TenantNumber, node: Arc<LocalNode>) -> Arc<Self> {
         let shard = node.shards.of(number).clone();
         Arc::new(Self {
             id,

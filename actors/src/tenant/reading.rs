@@ -7,9 +7,9 @@ use janua_storage::authorization::{Authorization, Principal};
 use janua_storage::ids::TenantNumber;
 
 use super::TenantRef;
-use crate::directory::Directory;
 use crate::error::RequestError;
 use crate::fair::{Party, Pool, Threads};
+use crate::runtime::Runtime;
 
 /// Number of slots of a node. A tenant itself can hold two, an organization or a user one.
 const SLOTS: usize = 4;
@@ -52,7 +52,7 @@ impl TenantRef {
     }
 }
 
-impl Directory {
+impl Runtime {
     /// Decodes the large body of a request when it is the turn of its sender.
     ///
     /// Decision: bodies have a pool of their own. Anonymous clients can send them, and must delay no scan of the tenant.
@@ -81,14 +81,14 @@ mod tests {
 
     use super::*;
     use crate::capability::tenants::Bootstrap;
-    use crate::fixture::start_directory;
+    use crate::fixture::start_runtime;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn endless_scans_of_one_party_delay_no_scan_of_another() {
         let folder = tempfile::tempdir().expect("a folder");
-        let directory = start_directory(folder.path()).await;
-        directory.create_cluster(Bootstrap::default()).await.expect("a cluster");
-        let tenant = directory.tenant(TenantNumber::DEFAULT).await.expect("an answer");
+        let runtime = start_runtime(folder.path()).await;
+        runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
+        let tenant = runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer");
         let tenant = tenant.expect("the default tenant");
         let user = |number| Party::of_user(tenant.number(), UserId::new(1, number));
         let organization = tenant.party(Some(OrganizationId::new(1, 1)));

@@ -3,12 +3,12 @@
 use janua_storage::command::Rejection;
 
 use super::{TokenDigest, VerifiedToken, key_of};
-use crate::directory::{Caller, Directory};
 use crate::error::{RequestError, VerifiedCredentials};
+use crate::runtime::{Runtime, SessionCaller};
 
-impl Directory {
+impl Runtime {
     /// Authenticates the holder of an access token. Signature, expiry and session must be valid.
-    pub async fn authenticate(&self, token: &str) -> Result<Caller, RequestError> {
+    pub async fn authenticate(&self, token: &str) -> Result<SessionCaller, RequestError> {
         let verified = self.verify(token).await?;
         self.caller_of_verified_token(verified).await
     }
@@ -19,7 +19,7 @@ impl Directory {
     pub async fn caller_of_verified_token(
         &self,
         verified: VerifiedToken,
-    ) -> Result<Caller, RequestError> {
+    ) -> Result<SessionCaller, RequestError> {
         let credentials = VerifiedCredentials { token: Some(verified), operator: false };
         let tenant =
             self.tenant(verified.tenant).await.map_err(|no| no.with_credentials(credentials))?;
@@ -37,7 +37,7 @@ impl Directory {
             return Err(Rejection::SessionExpired.into());
         }
         let active = tenant.check(verified.user, verified.session).await;
-        Ok(Caller { active: active.map_err(|no| no.with_credentials(credentials))?, tenant })
+        Ok(SessionCaller { active: active.map_err(|no| no.with_credentials(credentials))?, tenant })
     }
 
     /// Verifies the signature of a token and returns its content. The keys of a follower may be

@@ -79,12 +79,12 @@ impl From<Option<RecoveryPublicKey>> for RecoveryKey {
 }
 
 async fn back_up(call: Call, _: Empty) -> Result<Raw, Error> {
-    let directory = call.app.directory()?;
+    let runtime = call.app.runtime()?;
     if call.is_head {
-        let key = directory.recovery_key().await?.ok_or(Rejection::RecoveryKeyConflict)?;
+        let key = runtime.recovery_key().await?.ok_or(Rejection::RecoveryKeyConflict)?;
         return Ok(backup(Body::stream(stream::empty()), key));
     }
-    let (archive, key) = directory.back_up().await?;
+    let (archive, key) = runtime.back_up().await?;
     let pieces = stream::unfold(archive, |mut archive| async move {
         let piece = archive.next().await?;
         Some((piece.map(Bytes::from).map_err(Broken::from), archive))
@@ -103,7 +103,7 @@ fn backup(body: Body, key: RecoveryPublicKey) -> Raw {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<RecoveryKey>, Error> {
-    Ok(Data(call.app.directory()?.recovery_key().await?.into()))
+    Ok(Data(call.app.runtime()?.recovery_key().await?.into()))
 }
 
 async fn set(
@@ -114,8 +114,8 @@ async fn set(
     let public = body.public_key.parse().map_err(|_| wrong("publicKey"))?;
     let recipient = Recipient::parse(public, &body.authentication_key)
         .map_err(|_| wrong("authenticationKey"))?;
-    let directory = call.app.directory()?;
-    directory.set_recovery_key(&call.context(), &recipient, body.replace).await?;
+    let runtime = call.app.runtime()?;
+    runtime.set_recovery_key(&call.context(), &recipient, body.replace).await?;
     Ok(Data(Some(public).into()))
 }
 

@@ -37,17 +37,17 @@ async fn list(
     call: Call,
     Filtered(query, page): Filtered<OutboxQuery>,
 ) -> Result<Data<Outbox>, Error> {
-    let directory = call.app.directory()?;
+    let runtime = call.app.runtime()?;
     let tenant = match &query.tenant_id {
         Some(id) => {
             let id: TenantId = id.parse().map_err(|_| Error::not_found())?;
-            Some(directory.tenant_by_id(&id).await?.ok_or_else(Error::not_found)?)
+            Some(runtime.tenant_by_id(&id).await?.ok_or_else(Error::not_found)?)
         }
         None => None,
     };
     let list = ListId::new(&call, "mails", &query.tenant_id);
     let (mails, page) =
-        list.split(directory.stored_mails(tenant.as_ref(), &list.request(page)?).await?);
+        list.split(runtime.stored_mails(tenant.as_ref(), &list.request(page)?).await?);
     Ok(Data(Outbox { mails, page }))
 }
 

@@ -212,13 +212,13 @@ impl Session {
         current: Option<SessionId>,
     ) -> Result<Self, Error> {
         let address = session.origin.ip_address;
-        let directory = call.app.directory()?;
+        let runtime = call.app.runtime()?;
         Ok(Self {
             is_current: Some(session.id) == current,
             id: session.id,
             device_id: session.device,
             user_agent: session.origin.user_agent,
-            location: address.as_deref().and_then(|it| directory.locate(it)).map(Location::from),
+            location: address.as_deref().and_then(|it| runtime.locate(it)).map(Location::from),
             ip_address: address,
             created_at: session.created,
             last_active_at: session.last_active,

@@ -96,7 +96,7 @@ async fn show(call: Call, _: Empty) -> Result<Data<Tenant>, Error> {
 
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Tenants>, Error> {
     let list = ListId::new(&call, "tenants", &());
-    let (tenants, page) = list.split(call.app.directory()?.tenants(&list.request(page)?).await?);
+    let (tenants, page) = list.split(call.app.runtime()?.tenants(&list.request(page)?).await?);
     Ok(Data(Tenants { tenants, page }))
 }
 
@@ -112,7 +112,7 @@ async fn create(
         slug: body.slug,
         settings: Value::Object(settings),
     };
-    let made = call.app.directory()?.create_tenant(&call.context(), new).await?;
+    let made = call.app.runtime()?.create_tenant(&call.context(), new).await?;
     let record = made.tenant;
     Ok(Created(TenantWithKeys {
         id: record.id.to_string(),
@@ -131,7 +131,7 @@ fn no_id() -> Error {
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let id: TenantId = call.parameter("tenantId")?;
-    call.app.directory()?.delete_tenant(&call.context(), &id).await?;
+    call.app.runtime()?.delete_tenant(&call.context(), &id).await?;
     Ok(Done("Tenant deleted successfully"))
 }
 
@@ -166,7 +166,7 @@ async fn revoke_signing_keys(call: Call, _: Empty) -> Result<Data<SigningKey>, E
 /// Returns the tenant in the path.
 async fn addressed(call: &Call) -> Result<TenantRef, Error> {
     let id: TenantId = call.parameter("tenantId")?;
-    call.app.directory()?.tenant_by_id(&id).await?.ok_or_else(Error::not_found)
+    call.app.runtime()?.tenant_by_id(&id).await?.ok_or_else(Error::not_found)
 }
 
 /// Cache lifetime of the signing keys. A new key is published when it begins to sign. A verifier

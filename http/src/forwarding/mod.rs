@@ -2,7 +2,7 @@
 //! another node leads the required shard, the whole request is forwarded to that node. It runs the
 //! same pipeline and returns the response.
 //!
-//! Decision: an endpoint does not declare where it runs. The directory returns an error for a
+//! Decision: an endpoint does not declare where it runs. The runtime returns an error for a
 //! tenant with a leader on another node. The caller's authentication or the handler then stops, and
 //! the whole request runs again on the leader. A handler therefore reads everything that it needs
 //! before it writes, and it writes once.
@@ -193,9 +193,9 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             return Err(leaderless().into());
         }
         sleep_until(next_try).await;
-        let directory = self.app.directory()?;
+        let runtime = self.app.runtime()?;
         self.search.set_shard(shard);
-        let leader = directory.find_leader(shard, &self.search.contacted, retry.hint);
+        let leader = runtime.find_leader(shard, &self.search.contacted, retry.hint);
         let leader = timeout_at(self.deadline, leader).await.map_err(|_| leaderless())?;
         match leader.map_err(Error::from)? {
             Leader::Local => {
@@ -215,9 +215,9 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         shard: ShardId,
     ) -> Result<Response, AttemptError> {
         self.search.record_attempt(peer);
-        let directory = self.app.directory()?;
-        let Some(gateway) = directory.gateway() else { return Err(leaderless().into()) };
-        self.context.has_replica = directory.has_replica(shard);
+        let runtime = self.app.runtime()?;
+        let Some(gateway) = runtime.gateway() else { return Err(leaderless().into()) };
+        self.context.has_replica = runtime.has_replica(shard);
         let wants_body = self.context.endpoint.is_some_and(|endpoint| endpoint.takes_body);
         let body = self.body.read_if(wants_body, &self.request.headers, &self.app.settings).await;
         let head = codec::request(self.request, self.context, body.as_ref().err().copied());
@@ -244,7 +244,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             // A streamed body cannot be sent again, and the code that reads it writes to the new
             // leader.
             () = async {
-                directory.wait_for_new_leader(shard, peer, term).await;
+                runtime.wait_for_new_leader(shard, peer, term).await;
                 sleep(GRACE).await;
             }, if !lines => Err(CallError::Unknown),
             () = gateway.wait_for_silence(peer) => Err(CallError::Unknown),
@@ -287,7 +287,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
     /// - It is idempotent.
     /// - Its operation id or idempotency key identifies the retry.
     fn can_retry(&self) -> bool {
-        let alone = self.app.directory().map_or(true, |directory| directory.gateway().is_none());
+        let alone = self.app.runtime().map_or(true, |runtime| runtime.gateway().is_none());
         let has_key =
             self.request.method == Method::POST && idempotency::is_given(&self.request.headers);
         let once = self.request.operation.is_some() || has_key || self.idempotent();

@@ -75,8 +75,7 @@ async fn answer(
             }
         }
         Err(RetryReason::NotLeader(not_leader)) => {
-            let hint =
-                app.directory().ok().and_then(|directory| directory.leader_of(not_leader.shard));
+            let hint = app.runtime().ok().and_then(|runtime| runtime.leader_of(not_leader.shard));
             context.add_credentials(not_leader.credentials);
             Answer::Whole(
                 codec::reply_not_leader(&NotLeaderReply::of(not_leader, hint, &context)),

@@ -7,9 +7,9 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::organizations::{NewMember, ReceivedInvitation};
-use janua_actors::directory::Caller;
 use janua_actors::error::RequestError;
 use janua_actors::hashing::Plaintext;
+use janua_actors::runtime::SessionCaller;
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::command::Rejection;
 use janua_storage::secret::{Purpose, Secret};
@@ -143,13 +143,18 @@ async fn invited_session(
     page: &Page,
     call: &Call,
     received: &ReceivedInvitation,
-) -> Result<Option<Caller>, Error> {
+) -> Result<Option<SessionCaller>, Error> {
     let session = page.session(call).await?;
     let invited = &received.invitation.email;
     Ok(session.filter(|caller| caller.active.user.profile.email == *invited))
 }
 
-async fn accept(page: &Page, call: &Call, caller: &Caller, token: &Secret) -> Result<Raw, Error> {
+async fn accept(
+    page: &Page,
+    call: &Call,
+    caller: &SessionCaller,
+    token: &Secret,
+) -> Result<Raw, Error> {
     match page.owner.accept_invitation(&call.context(), caller, token).await {
         // A login by single sign-on may have added the member.
         Ok(_) | Err(RequestError::Rejected(Rejection::MemberAlreadyExists, _)) => {

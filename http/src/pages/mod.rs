@@ -44,7 +44,7 @@ mod verify;
 use http::header::AUTHORIZATION;
 use http::request::Parts;
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::oauth::HOSTED_PAGE;
+use janua_actors::capability::upstream::HOSTED_PAGE;
 use utoipa::openapi::ObjectBuilder;
 use utoipa::openapi::schema::Type;
 

@@ -4,8 +4,8 @@ use http::header::REFRESH;
 use http::{HeaderValue, StatusCode};
 use janua_actors::capability::mfa::{LoginResult, MfaChallenge};
 use janua_actors::capability::sessions::Tokens;
-use janua_actors::directory;
 use janua_actors::redirect::ReturnUrl;
+use janua_actors::runtime::SessionCaller;
 use janua_storage::capability::mfa::SecondFactor;
 use janua_storage::ids::{SessionId, UserId};
 use url::Url;
@@ -66,11 +66,7 @@ impl Page {
     }
 
     /// Continues the flow with the session of the browser's cookie.
-    pub async fn continue_flow(
-        &self,
-        call: &Call,
-        caller: &directory::Caller,
-    ) -> Result<Raw, Error> {
+    pub async fn continue_flow(&self, call: &Call, caller: &SessionCaller) -> Result<Raw, Error> {
         match self.redirect_target() {
             Some(redirect) => self.transfer_session(call, redirect, caller).await,
             None => self.go_to_next_page(call).map(Raw),
@@ -120,7 +116,7 @@ impl Page {
         &self,
         call: &Call,
         redirect: &ReturnUrl,
-        caller: &directory::Caller,
+        caller: &SessionCaller,
     ) -> Result<Raw, Error> {
         let handed = self.redirect_with_code(call, redirect, caller.user(), caller.session()).await;
         let mut response = match handed {

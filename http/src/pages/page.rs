@@ -7,9 +7,9 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::header::{CONTENT_LANGUAGE, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, LOCATION};
 use http::{HeaderValue, StatusCode};
-use janua_actors::directory;
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
+use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Registration;
 use janua_actors::tenant::TenantRef;
 use janua_storage::command::Rejection;
@@ -131,9 +131,9 @@ impl Page {
     }
 
     /// Returns the session of the browser's cookie, if it belongs to the tenant of the page.
-    pub async fn session(&self, call: &Call) -> Result<Option<directory::Caller>, Error> {
+    pub async fn session(&self, call: &Call) -> Result<Option<SessionCaller>, Error> {
         let Some(token) = Cookie::Session.of(&call.app, &call.headers) else { return Ok(None) };
-        match call.app.directory()?.authenticate(&token).await {
+        match call.app.runtime()?.authenticate(&token).await {
             Ok(caller) => Ok(Some(caller).filter(|caller| caller.tenant.id() == self.owner.id())),
             Err(RequestError::Rejected(
                 Rejection::InvalidToken | Rejection::SessionExpired | Rejection::SessionRevoked,

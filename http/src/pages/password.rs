@@ -4,8 +4,8 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::directory::Caller;
 use janua_actors::hashing::Plaintext;
+use janua_actors::runtime::SessionCaller;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -87,7 +87,11 @@ async fn set(call: Call, Form(form): Form<PasswordForm>) -> Result<Raw, Error> {
     }
 }
 
-async fn set_password(call: &Call, caller: &Caller, form: &PasswordForm) -> Result<(), Error> {
+async fn set_password(
+    call: &Call,
+    caller: &SessionCaller,
+    form: &PasswordForm,
+) -> Result<(), Error> {
     let current = current_password(caller, form.current_password.as_deref().unwrap_or_default())?;
     validation::check([("password", validation::password(&form.password, &()))])?;
     let new = Plaintext::new(&form.password);
@@ -95,7 +99,12 @@ async fn set_password(call: &Call, caller: &Caller, form: &PasswordForm) -> Resu
     Ok(())
 }
 
-fn render(page: &Page, caller: &Caller, status: StatusCode, removed: bool) -> Result<Raw, Error> {
+fn render(
+    page: &Page,
+    caller: &SessionCaller,
+    status: StatusCode,
+    removed: bool,
+) -> Result<Raw, Error> {
     let t = page.frame.t;
     let has_password = caller.active.user.password.is_some();
     let removed = removed && !has_password;

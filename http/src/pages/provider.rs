@@ -11,7 +11,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use http::header::SET_COOKIE;
-use janua_actors::capability::oauth::{
+use janua_actors::capability::upstream::{
     FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow,
 };
 use janua_actors::error::RequestError;

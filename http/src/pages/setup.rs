@@ -7,9 +7,9 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::oauth::SETUP_PAGE;
 use janua_actors::capability::scim::GRACE;
 use janua_actors::capability::single_sign_on::{ConnectionUpdate, Setup, txt_name, without_scheme};
+use janua_actors::capability::upstream::SETUP_PAGE;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_storage::capability::scim::DirectoryRequest;

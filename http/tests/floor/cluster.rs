@@ -17,9 +17,9 @@ use http_body_util::StreamBody;
 use hyper::body::{Body, Frame};
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::clock::{SharedClock, SystemClock};
-use janua_actors::directory::{Directory, Options};
 use janua_actors::gateway::MemberLinks;
 use janua_actors::hashing::Cost;
+use janua_actors::runtime::{Options, Runtime};
 use janua_http::app::{App, Listener as Entrance, Services};
 use janua_http::limits::rate::Rate;
 use janua_http::pipeline;
@@ -46,11 +46,11 @@ use crate::test_server::{PASSWORD, bearing, token};
 const WAIT_LIMIT: Duration = Duration::from_secs(60);
 const SHARDS: u16 = 2;
 
-/// A node whose HTTP layer accepts requests. Its directory may not be open yet.
+/// A node whose HTTP layer accepts requests. Its runtime may not be open yet.
 struct Member {
     app: Arc<App>,
     shards: Arc<Shards>,
-    directory: Directory,
+    runtime: Runtime,
     address: String,
     _folder: TempDir,
 }
@@ -88,18 +88,18 @@ impl Member {
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
         let options = Options { cost, ..Options::default() };
         let key = Key::new([9; 32]);
-        let directory = Directory::start(shards.clone(), key, clock.clone(), options);
-        let directory = directory.await.unwrap();
+        let runtime = Runtime::start(shards.clone(), key, clock.clone(), options);
+        let runtime = runtime.await.unwrap();
         let mut settings = Settings { node_name: format!("node-{id}"), ..Settings::default() };
         (settings.rates.authentication, settings.rates.api) = (Rate::OFF, Rate::OFF);
         let app = App::new(settings, Services { clock, ..services() }).unwrap();
-        Self { app, shards, directory, address, _folder: folder }
+        Self { app, shards, runtime, address, _folder: folder }
     }
 
     async fn open(&self, nodes: &watch::Sender<Option<Arc<Vec<Node>>>>) {
         let links = MemberLinks::of(&self.shards, nodes.subscribe()).unwrap();
-        self.directory.connect(links).await.unwrap();
-        self.app.open(self.directory.clone());
+        self.runtime.connect(links).await.unwrap();
+        self.app.open(self.runtime.clone());
     }
 }
 
@@ -128,7 +128,7 @@ struct Cluster {
 impl Cluster {
     async fn new() -> Self {
         let first = Member::start(1, &[]).await;
-        let founding = first.directory.create_cluster(Bootstrap::default()).await.unwrap().unwrap();
+        let founding = first.runtime.create_cluster(Bootstrap::default()).await.unwrap().unwrap();
         let second = Member::start(2, &[&first]).await;
         let third = Member::start(3, &[&first, &second]).await;
         let members = [first, second, third];

@@ -19,11 +19,11 @@ async fn a_session_that_has_ended_gets_neither_mails_nor_ceremonies() {
     let server = TestServer::new().await;
     let first = server.register("user@example.com").await;
     let second = server.log_in("user@example.com").await;
-    let directory = server.app.directory().unwrap();
-    let caller = directory.authenticate(&token(&first)).await.unwrap();
+    let runtime = server.app.runtime().unwrap();
+    let caller = runtime.authenticate(&token(&first)).await.unwrap();
     let tenant = &caller.tenant;
     let all = PageRequest::all();
-    let mails = async || directory.stored_mails(Some(tenant), &all).await.unwrap().total;
+    let mails = async || runtime.stored_mails(Some(tenant), &all).await.unwrap().total;
     tenant.send_verification(&context(), &caller).await.unwrap();
     tenant.begin_passkey_registration(&context(), &caller, None, None).await.unwrap();
     let before = mails().await;

@@ -279,8 +279,8 @@ async fn a_node_that_does_not_start_in_time_answers_503() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_end_of_the_supervisor_is_reported() {
     let server = TestServer::new().await;
-    let directory = server.app.directory().unwrap();
-    assert!(directory.ended().now_or_never().is_none(), "they are at work");
-    directory.stop().await;
-    directory.ended().await;
+    let runtime = server.app.runtime().unwrap();
+    assert!(runtime.ended().now_or_never().is_none(), "they are at work");
+    runtime.stop().await;
+    runtime.ended().await;
 }

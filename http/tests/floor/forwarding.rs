@@ -11,9 +11,9 @@ use http::Request;
 use http_body_util::BodyExt;
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::clock::SystemClock;
-use janua_actors::directory::{Directory, Options};
 use janua_actors::gateway::{Links, Peer, Stream};
 use janua_actors::hashing::Cost;
+use janua_actors::runtime::{Options, Runtime};
 use janua_http::app::{App, Listener};
 use janua_http::limits::rate::Rate;
 use janua_http::output::Response;
@@ -103,18 +103,18 @@ impl Node {
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
         let options = Options { cost, ..Options::default() };
         let clock = Arc::new(SystemClock::default());
-        let directory = Directory::start(shards, Key::new([1; 32]), clock, options).await.unwrap();
+        let runtime = Runtime::start(shards, Key::new([1; 32]), clock, options).await.unwrap();
         if founds {
             let secret = |text: &str| Some(Secret::given(text));
             let (secret_key, operator_token) = (secret(SECRET_KEY), secret(OPERATOR));
             let bootstrap = Bootstrap { secret_key, operator_token, ..Bootstrap::default() };
-            directory.create_cluster(bootstrap).await.unwrap();
+            runtime.create_cluster(bootstrap).await.unwrap();
         }
-        directory.connect(links).await.unwrap();
+        runtime.connect(links).await.unwrap();
         let mut settings = Settings { node_name: name.into(), ..Settings::default() };
         change(&mut settings);
         let app = App::new(settings, services()).unwrap();
-        app.open(directory);
+        app.open(runtime);
         Self { app, _folder: folder }
     }
 
@@ -189,7 +189,7 @@ impl Two {
         let (receivers, _) = Pipe::of(2, OWNER, "owner", Some(inbox));
         let owner = Node::start("owner", owners, &change).await;
         let receiver = Node::start("receiver", receivers, &change).await;
-        let gateway = receiver.app.directory().unwrap().gateway().unwrap().clone();
+        let gateway = receiver.app.runtime().unwrap().gateway().unwrap().clone();
         let mut changes = gateway.changes();
         let linked = changes.wait_for(|_| gateway.reaches(OWNER));
         tokio::time::timeout(Duration::from_secs(10), linked).await.unwrap().unwrap();

@@ -341,7 +341,7 @@ async fn responses_without_an_envelope_are_documented() {
         assert!(content[media_type]["schema"].is_object(), "{path}: {media_type}: {content}");
     }
     let ready = send(&app, get("/health/ready"), "").await;
-    assert_eq!(ready.status, 503, "no directory is open here");
+    assert_eq!(ready.status, 503, "no runtime is open here");
     let described = &openapi["paths"]["/health/ready"]["get"]["responses"]["503"]["content"];
     let schemas = &described["application/json"]["schema"]["oneOf"];
     assert_eq!(schemas[0]["$ref"], "#/components/schemas/Unready", "{described}");

@@ -6,8 +6,8 @@ use http::Request;
 use http::request::Builder;
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::clock::{SharedClock, SystemClock};
-use janua_actors::directory::{Directory, Options};
 use janua_actors::hashing::Cost;
+use janua_actors::runtime::{Options, Runtime};
 use janua_http::app::App;
 use janua_http::settings::Settings;
 use janua_storage::engine::{self, Overrides, Shards};
@@ -55,15 +55,14 @@ impl TestServer {
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
         let options = Options { cost, ..Options::default() };
         let key = Key::new([9; 32]);
-        let directory =
-            Directory::start(shards.clone(), key, clock.clone(), options).await.unwrap();
-        let founding = directory.create_cluster(Bootstrap::default()).await.unwrap().unwrap();
+        let runtime = Runtime::start(shards.clone(), key, clock.clone(), options).await.unwrap();
+        let founding = runtime.create_cluster(Bootstrap::default()).await.unwrap().unwrap();
         let mut settings = Settings::default();
         settings.rates.authentication = "1000/min".parse().unwrap();
         change(&mut settings);
         let services = janua_http::app::Services { clock, ..services() };
         let app = App::new(settings, services).unwrap();
-        app.open(directory);
+        app.open(runtime);
         Self {
             app,
             shards,

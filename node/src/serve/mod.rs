@@ -16,8 +16,8 @@ use std::time::Duration;
 
 use janua_actors::capability::tenants::{Bootstrap, cluster_exists};
 use janua_actors::clock::{SharedClock, SystemClock};
-use janua_actors::directory::Directory;
 use janua_actors::gateway::MemberLinks;
+use janua_actors::runtime::Runtime;
 use janua_http::app::{App, Services};
 use janua_http::settings::TlsFiles;
 use janua_storage::cluster_key::{self, ClusterKeyError};
@@ -29,7 +29,7 @@ use janua_storage::secret::Secret;
 use janua_storage::secret_file::{self, WrappingKeys};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::TcpListener;
-use tokio::runtime;
+use tokio::runtime::{Builder, Handle};
 use tokio::signal::unix::Signal;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
@@ -63,12 +63,12 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
     let metrics = telemetry::start(&config.log)?;
     let connections =
         descriptors::connections(config.http.max_connections.0, descriptors::raise())?;
-    let runtime = runtime::Builder::new_multi_thread()
+    let executor = Builder::new_multi_thread()
         .enable_all()
         .thread_name("janua")
         .build()
         .map_err(|error| failed(format!("threads cannot be started: {error}")))?;
-    let served = runtime.block_on(serve(command, &config, connections, output, metrics));
+    let served = executor.block_on(serve(command, &config, connections, output, metrics));
     keep_owner(&config.node.data_dir);
     served
 }
@@ -76,7 +76,7 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
 /// Open storage, actors and membership.
 struct Opened {
     shards: Arc<Shards>,
-    directory: Directory,
+    runtime: Runtime,
     membership: Option<Arc<Membership>>,
     wrapping: WrappingKeys,
 }
@@ -121,7 +121,7 @@ async fn serve(
     if let Some(membership) = &opened.membership {
         app.set_membership(membership.clone());
     }
-    app.open(opened.directory.clone());
+    app.open(opened.runtime.clone());
     output.print_addresses(
         addresses.0.map_err(failed)?,
         addresses.1.transpose().map_err(failed)?,
@@ -129,7 +129,7 @@ async fn serve(
     );
     let served = tokio::select! {
         served = &mut server => served.map_err(serve_failure),
-        () = opened.directory.ended() => Err(failed(ROOT_ENDED)),
+        () = opened.runtime.ended() => Err(failed(ROOT_ENDED)),
         refusal = opened.shards.rejected() => {
             Err(rejoin::rejected(&config.node.data_dir, &refusal))
         }
@@ -138,7 +138,7 @@ async fn serve(
     // Also transfers leaderships that the node received in the meantime.
     opened.shards.transfer_leadership().await;
     drop(opened.membership);
-    opened.directory.stop().await;
+    opened.runtime.stop().await;
     opened.shards.close().await;
     served
 }
@@ -180,7 +180,7 @@ async fn open(
         // Rewrap only after all checks: a rejected start must leave the files unchanged.
         rewrap(folder, &wrapping, &clock)?;
         let founds = identity.node_identity.is_none();
-        let (directory, key, founded) =
+        let (runtime, key, founded) =
             start_actors(config, &shards, &wrapping, &clock, founds, output).await?;
         let about = NodeOptions {
             name: config.node.name.clone(),
@@ -199,17 +199,17 @@ async fn open(
         founding::end_permission(folder);
         let known = membership.as_ref().map(Membership::known);
         if let Some(links) = known.and_then(|known| MemberLinks::of(&shards, known)) {
-            directory.connect(links).await.map_err(failed)?;
+            runtime.connect(links).await.map_err(failed)?;
         }
         if founds && membership.is_some() {
             // A single node agrees with itself immediately, so that new features work from the
             // start.
             drop(timeout(AGREEMENT_TIMEOUT, shards.data_versions().fully_agreed()).await);
         }
-        Ok((directory, membership.map(Arc::new)))
+        Ok((runtime, membership.map(Arc::new)))
     };
     match started.await {
-        Ok((directory, membership)) => Ok(Opened { shards, directory, membership, wrapping }),
+        Ok((runtime, membership)) => Ok(Opened { shards, runtime, membership, wrapping }),
         Err(failure) => {
             let rejection = shards.rejection();
             shards.close().await;
@@ -291,7 +291,7 @@ async fn start_actors(
     clock: &SharedClock,
     founds: bool,
     output: Output,
-) -> Result<(Directory, Key, bool), Failure> {
+) -> Result<(Runtime, Key, bool), Failure> {
     // The records decide, not the folder: a crash can leave a folder without a founded cluster.
     let fresh = founds && !cluster_exists(shards).await.map_err(failed)?;
     let folder = &config.node.data_dir;
@@ -304,18 +304,18 @@ async fn start_actors(
         opened => opened.map_err(failed)?,
     };
     let options = wiring::actor_options(config)?;
-    let directory = Directory::start(shards.clone(), key.clone(), clock.clone(), options)
+    let runtime = Runtime::start(shards.clone(), key.clone(), clock.clone(), options)
         .await
         .map_err(failed)?;
     if !founds {
-        return Ok((directory, key, false));
+        return Ok((runtime, key, false));
     }
     let bootstrap = Bootstrap {
         publishable_key: wiring::secret(config.bootstrap.publishable_key.as_ref()),
         secret_key: wiring::secret(config.bootstrap.secret_key.as_ref()),
         operator_token: wiring::secret(config.bootstrap.operator_token.as_ref()),
     };
-    let secrets = directory.create_cluster(bootstrap).await.map_err(failed)?;
+    let secrets = runtime.create_cluster(bootstrap).await.map_err(failed)?;
     let founded = secrets.is_some();
     if let Some(secrets) = secrets {
         let given = &config.bootstrap;
@@ -328,7 +328,7 @@ async fn start_actors(
             operator_token: generated(&given.operator_token, &secrets.operator_token),
         })?;
     }
-    Ok((directory, key, founded))
+    Ok((runtime, key, founded))
 }
 
 fn services(
@@ -353,7 +353,7 @@ fn services(
 /// Aggregates metric samples regularly, so that they do not accumulate in memory without scrapes.
 fn upkeep(metrics: PrometheusHandle) -> AbortOnDropHandle<()> {
     let every = std::time::Duration::from_secs(5);
-    let task = runtime::Handle::current().spawn(async move {
+    let task = Handle::current().spawn(async move {
         loop {
             tokio::time::sleep(every).await;
             metrics.run_upkeep();

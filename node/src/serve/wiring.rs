@@ -1,9 +1,9 @@
 //! Conversion of the configuration into the options of the other crates.
 
 use janua_actors::capability::webhooks::DeliveryOptions;
-use janua_actors::directory::Options as Actors;
 use janua_actors::hashing::Cost;
 use janua_actors::mail::{self, MailLimits, Relay};
+use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Settings, Tokens, Webauthn};
 use janua_actors::upstream::{DeploymentProvider, TokenPolicy};
 use janua_http::limits::rate::Rate;

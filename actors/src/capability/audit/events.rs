@@ -21,9 +21,9 @@ use tokio::time::{sleep, timeout};
 
 use super::open_streams::StreamPermit;
 use crate::context::Context;
-use crate::directory::{Directory, Node};
 use crate::error::RequestError;
 use crate::event_notifier::Subscription;
+use crate::runtime::{LocalNode, Runtime};
 use crate::shard::ShardHandle;
 use crate::tenant::TenantRef;
 
@@ -53,7 +53,7 @@ pub struct StreamRequest {
 
 /// An open event stream.
 pub struct EventStream {
-    node: Arc<Node>,
+    node: Arc<LocalNode>,
     request: StreamRequest,
     filter: EventFilter,
     changes: Subscription,
@@ -128,7 +128,7 @@ impl TenantRef {
     }
 }
 
-impl Directory {
+impl Runtime {
     /// True if this node can serve event streams of a shard's tenants.
     pub fn has_replica(&self, shard: ShardId) -> bool {
         self.node().shards.get(shard).is_some_and(ShardHandle::has_current_replica)

@@ -14,10 +14,10 @@ use zeroize::Zeroizing;
 
 use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, letters_of, qr_code};
 use crate::context::Context;
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::tenant::{Permit, TenantRef};
 
 /// Context under which the seed of an app is sealed.
@@ -58,7 +58,7 @@ impl TenantRef {
     pub async fn verify_identity(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<(), RequestError> {
         self.confirm(context, caller, password).await.map(drop)
@@ -69,7 +69,7 @@ impl TenantRef {
     pub(crate) async fn confirm(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<ConfirmedIdentity, RequestError> {
         match (&caller.active.user.password, password) {
@@ -85,13 +85,13 @@ impl TenantRef {
         }
     }
 
-    fn has_just_logged_in(&self, caller: &Caller) -> bool {
+    fn has_just_logged_in(&self, caller: &SessionCaller) -> bool {
         self.0.node.clock.now().distance(caller.active.session.created) < VERIFICATION_TTL
     }
 
     /// Rejects a session without a second factor in the last quarter of an hour. Users without a
     /// second factor are accepted. This protects actions that a stolen session must not perform.
-    pub async fn require_second_factor(&self, caller: &Caller) -> Result<(), RequestError> {
+    pub async fn require_second_factor(&self, caller: &SessionCaller) -> Result<(), RequestError> {
         if !caller.active.user.profile.mfa_enabled {
             return Ok(());
         }
@@ -110,7 +110,10 @@ impl TenantRef {
     }
 
     /// Returns the caller's second factors.
-    pub async fn second_factors(&self, caller: &Caller) -> Result<SecondFactors, RequestError> {
+    pub async fn second_factors(
+        &self,
+        caller: &SessionCaller,
+    ) -> Result<SecondFactors, RequestError> {
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
         let factors: Factors = view.get(caller.user())?.unwrap_or_default();
@@ -126,7 +129,7 @@ impl TenantRef {
     pub async fn enroll_totp(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<Enrolment, RequestError> {
         let context = &context.by(caller);
@@ -155,7 +158,7 @@ impl TenantRef {
     pub async fn enable_totp(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         code: &str,
     ) -> Result<Vec<Secret>, RequestError> {
         let context = &context.by(caller);
@@ -182,7 +185,7 @@ impl TenantRef {
     pub async fn disable_totp(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         password: Option<Plaintext>,
         code: &str,
     ) -> Result<(), RequestError> {
@@ -206,7 +209,7 @@ impl TenantRef {
     pub async fn renew_backup_codes(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<Vec<Secret>, RequestError> {
         let context = &context.by(caller);
@@ -227,7 +230,7 @@ impl TenantRef {
     pub async fn step_up(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         code: &str,
     ) -> Result<Duration, RequestError> {
         let context = &context.by(caller);
@@ -244,7 +247,11 @@ impl TenantRef {
     }
 
     /// Reads a code of either kind: those of apps have six digits, backup codes have more letters.
-    async fn proof_of_either(&self, caller: &Caller, code: &str) -> Result<Proof, RequestError> {
+    async fn proof_of_either(
+        &self,
+        caller: &SessionCaller,
+        code: &str,
+    ) -> Result<Proof, RequestError> {
         if letters_of(code).count() > 8 {
             return Ok(Proof::BackupCode(hash_of_backup_code(caller.user(), code)));
         }
@@ -274,7 +281,7 @@ impl TenantRef {
     }
 }
 
-fn hashes(caller: &Caller, codes: &[Secret]) -> Vec<SecretHash> {
+fn hashes(caller: &SessionCaller, codes: &[Secret]) -> Vec<SecretHash> {
     codes.iter().map(|code| hash_of_backup_code(caller.user(), code.expose())).collect()
 }
 

@@ -22,12 +22,12 @@ use janua_storage::timestamp::Timestamp;
 use crate::capability::passwords::Rules;
 use crate::capability::sessions::LoggedIn;
 use crate::context::{Context, DeviceInfo};
-use crate::directory::Caller;
 use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::hashing::Plaintext;
 use crate::mail::InvitationText;
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::settings::Registration;
 use crate::tenant::{LimitKey, TenantRef};
 
@@ -202,7 +202,7 @@ impl TenantRef {
     pub async fn accept_invitation(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         token: &Secret,
     ) -> Result<AcceptedInvitation, RequestError> {
         let accept = AcceptInvitation { token: token.hash() };

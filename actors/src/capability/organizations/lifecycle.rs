@@ -15,8 +15,8 @@ use unicode_normalization::UnicodeNormalization;
 
 use super::{MembershipInfo, OrganizationInfo};
 use crate::context::Context;
-use crate::directory::Caller;
 use crate::error::RequestError;
+use crate::runtime::SessionCaller;
 use crate::settings::Creation;
 use crate::tenant::TenantRef;
 
@@ -50,7 +50,7 @@ impl TenantRef {
     /// Lists the organizations of the caller, or those of the tenant for a server, in the order of their creation.
     pub async fn organizations(
         &self,
-        caller: Option<&Caller>,
+        caller: Option<&SessionCaller>,
         filter: ListFilter,
         request: PageRequest,
     ) -> Result<Page<OrganizationInfo>, RequestError> {
@@ -156,7 +156,7 @@ impl TenantRef {
     pub async fn leave_organization(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         organization: OrganizationId,
     ) -> Result<(), RequestError> {
         self.propose(&context.by(caller), Leave { organization }).await

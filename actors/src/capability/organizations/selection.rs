@@ -10,9 +10,9 @@ use janua_storage::permission::Permission;
 use janua_storage::timestamp::Timestamp;
 
 use crate::context::Context;
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
 /// Header that selects an organization.
@@ -27,7 +27,7 @@ pub struct AccessToken {
     pub expires: Timestamp,
 }
 
-impl Caller {
+impl SessionCaller {
     /// Selects an organization in which the user may act from an address. A request need not name it if the session has
     /// selected one, or if the user is in exactly one.
     pub async fn organization(
@@ -78,7 +78,7 @@ impl TenantRef {
     pub async fn switch_organization(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         organization: OrganizationId,
     ) -> Result<AccessToken, RequestError> {
         let context = context.by(caller).in_organization(organization);

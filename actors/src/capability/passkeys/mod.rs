@@ -19,10 +19,10 @@ pub use registration::{AttestationResponse, RegistrationOptions};
 pub(crate) use relying_party::check;
 
 use crate::context::Context;
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::tenant::{Permit, TenantRef};
 use relying_party::{Challenge, RelyingParty};
 
@@ -38,7 +38,7 @@ struct PendingCeremony {
 
 impl TenantRef {
     /// Lists the caller's passkeys, oldest first.
-    pub async fn passkeys(&self, caller: &Caller) -> Result<Vec<Passkey>, RequestError> {
+    pub async fn passkeys(&self, caller: &SessionCaller) -> Result<Vec<Passkey>, RequestError> {
         let records = self.0.shard.read().await?;
         Ok(self.0.view(&records).list(caller.user())?)
     }
@@ -47,7 +47,7 @@ impl TenantRef {
     pub async fn rename_passkey(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         id: CredentialId,
         name: String,
     ) -> Result<Passkey, RequestError> {
@@ -58,7 +58,7 @@ impl TenantRef {
     pub async fn remove_passkey(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         id: CredentialId,
         password: Option<Plaintext>,
     ) -> Result<(), RequestError> {
@@ -79,7 +79,7 @@ impl TenantRef {
     async fn require_recent(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<Option<Permit>, RequestError> {
         if caller.active.user.profile.mfa_enabled {

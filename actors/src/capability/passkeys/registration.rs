@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::options;
 use super::relying_party::{ClientData, TIMEOUT, VerificationError};
 use crate::context::Context;
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
 /// Options of a registration ceremony (WebAuthn §5.4).
@@ -57,7 +57,7 @@ impl TenantRef {
     pub async fn begin_passkey_registration(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         display_name: Option<String>,
         password: Option<Plaintext>,
     ) -> Result<RegistrationOptions, RequestError> {
@@ -102,7 +102,7 @@ impl TenantRef {
     pub async fn complete_passkey_registration(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         attested: AttestationResponse,
     ) -> Result<CredentialId, RequestError> {
         let context = &context.by(caller);
@@ -148,7 +148,7 @@ impl TenantRef {
 }
 
 /// Returns the caller's name or, if they have none, their address.
-fn display_name_of(caller: &Caller) -> String {
+fn display_name_of(caller: &SessionCaller) -> String {
     let profile = &caller.active.user.profile;
     let names = [profile.first_name.as_deref(), profile.last_name.as_deref()];
     let names: Vec<_> = names.into_iter().flatten().filter(|name| !name.is_empty()).collect();

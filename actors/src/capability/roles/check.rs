@@ -13,8 +13,8 @@ use janua_storage::permission::Permission;
 use janua_storage::view::View;
 
 use crate::capability::organizations::SELECTOR;
-use crate::directory::Caller;
 use crate::error::RequestError;
+use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
 const READ_USERS: Permission = Permission::new("users:read");
@@ -65,7 +65,7 @@ impl TenantRef {
     /// Invariant: a user cannot distinguish an organization that does not exist from one without the checked user.
     pub async fn check_permissions(
         &self,
-        caller: Option<&Caller>,
+        caller: Option<&SessionCaller>,
         address: IpAddr,
         check: PermissionCheck,
     ) -> Result<Vec<PermissionResult>, RequestError> {
@@ -136,7 +136,7 @@ impl TenantRef {
 fn only_membership(
     view: &View<'_>,
     user: UserId,
-    caller: Option<&Caller>,
+    caller: Option<&SessionCaller>,
 ) -> Result<Option<Member>, RequestError> {
     let memberships = view.organizations_of(user)?;
     let selected = caller.and_then(|caller| caller.active.session.organization);

@@ -11,9 +11,9 @@ use janua_storage::secret::{Purpose, Secret, SecretHash};
 use janua_storage::view::View;
 
 use crate::context::Context;
-use crate::directory::Directory;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
+use crate::runtime::Runtime;
 use crate::tenant::TenantRef;
 
 /// Time for which a replaced token remains valid.
@@ -62,7 +62,7 @@ impl ScimCaller {
     }
 }
 
-impl Directory {
+impl Runtime {
     /// Finds the organization with this token; `None` if the token is unknown or has ended.
     pub async fn scim_caller(&self, secret: &Secret) -> Result<Option<ScimCaller>, RequestError> {
         let Some(number) = secret.tenant(Purpose::ScimToken) else { return Ok(None) };

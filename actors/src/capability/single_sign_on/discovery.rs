@@ -2,9 +2,9 @@
 
 use janua_storage::capability::organizations::ConnectionId;
 
-use crate::directory::Caller;
 use crate::email::EmailAddress;
 use crate::error::RequestError;
+use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
 /// Connection for the addresses of a domain.
@@ -20,7 +20,7 @@ impl TenantRef {
     /// Lists the enabled connections of the caller's organizations, each with the name of its organization.
     pub async fn connections_of_member(
         &self,
-        caller: &Caller,
+        caller: &SessionCaller,
     ) -> Result<Vec<(ConnectionId, String)>, RequestError> {
         let records = self.0.shard.read().await?;
         let (view, mut found) = (self.0.view(&records), Vec::new());

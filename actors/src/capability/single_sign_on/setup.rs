@@ -15,7 +15,7 @@ use janua_storage::secret::{Purpose, Secret};
 use janua_storage::timestamp::Timestamp;
 
 use super::ConnectionUpdate;
-use crate::capability::oauth::{FlowParams, SETUP_PAGE, StartedFlow};
+use crate::capability::upstream::{FlowParams, SETUP_PAGE, StartedFlow};
 use crate::context::Context;
 use crate::email::EmailAddress;
 use crate::error::RequestError;

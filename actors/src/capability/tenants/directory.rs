@@ -23,9 +23,9 @@ use zeroize::Zeroizing;
 
 use super::{api_key_record, seal_settings};
 use crate::context::Context;
-use crate::directory::{Directory, Node};
 use crate::error::RequestError;
 use crate::proposal::idempotency_keys;
+use crate::runtime::{LocalNode, Runtime};
 use crate::settings::{Settings, merge};
 use crate::tenant::{TENANT_KEY, TenantRef};
 use crate::tokens;
@@ -72,7 +72,7 @@ struct GeneratedSecrets {
 }
 
 impl GeneratedSecrets {
-    fn of(node: &Node, id: Option<TenantId>) -> Self {
+    fn of(node: &LocalNode, id: Option<TenantId>) -> Self {
         let (ms, random) = node.clock.id_bits();
         Self {
             id: id.unwrap_or_else(|| TenantId::new(ms, random)),
@@ -97,7 +97,7 @@ impl GeneratedSecrets {
     }
 }
 
-impl Directory {
+impl Runtime {
     /// Creates a tenant. A retry with the same idempotency key continues the first request, and
     /// returns the same response.
     pub async fn create_tenant(
@@ -254,7 +254,7 @@ impl Directory {
 }
 
 /// Removes tenants whose creation or deletion is incomplete, one after the other.
-pub(crate) async fn remove_incomplete(node: &Arc<Node>) -> Result<(), RequestError> {
+pub(crate) async fn remove_incomplete(node: &Arc<LocalNode>) -> Result<(), RequestError> {
     let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
     let unsettled = View::new(&records, TenantNumber::CLUSTER).list::<IncompleteTenant>(())?;
     let now = node.clock.now();
@@ -269,14 +269,17 @@ pub(crate) async fn remove_incomplete(node: &Arc<Node>) -> Result<(), RequestErr
     Ok(())
 }
 
-async fn erase(node: &Arc<Node>, number: TenantNumber) -> Result<(), RequestError> {
+async fn erase(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
     let erase = Erase { most: AT_ONCE };
     while node.propose_anywhere(number, &Context::system(), &erase).await? >= AT_ONCE {}
     Ok(())
 }
 
 /// Reads a tenant's record, even if another node leads its shard.
-async fn recorded(node: &Arc<Node>, number: TenantNumber) -> Result<Option<Tenant>, RequestError> {
+async fn recorded(
+    node: &Arc<LocalNode>,
+    number: TenantNumber,
+) -> Result<Option<Tenant>, RequestError> {
     node.get_anywhere(number, ()).await
 }
 

@@ -15,8 +15,8 @@ use janua_storage::secret::{Purpose, Secret};
 use janua_storage::view::View;
 
 use crate::context::Context;
-use crate::directory::Directory;
 use crate::error::RequestError;
+use crate::runtime::Runtime;
 use crate::tenant::TenantRef;
 
 /// Maximum number of sessions that one command ends.
@@ -35,7 +35,7 @@ pub struct ResetReport {
     pub removed: usize,
 }
 
-impl Directory {
+impl Runtime {
     /// Turns restored records into a separate cluster. This must finish before the cluster serves
     /// requests. After an interruption, another call completes the remaining steps.
     pub async fn reset_cluster(&self, cause: Cause) -> Result<ResetReport, RequestError> {

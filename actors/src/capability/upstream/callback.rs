@@ -19,10 +19,10 @@ use sha2::{Digest, Sha256};
 use super::ProviderLogin;
 use super::start::{FlowSecrets, flow_name};
 use crate::context::{Context, DeviceInfo};
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};
 use crate::redirect::ReturnUrl;
+use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 use crate::upstream::{CodeExchange, Provider};
 
@@ -51,7 +51,7 @@ pub struct FlowOwner {
     /// Proof for the challenge from the start of the flow (RFC 7636 §4.5).
     pub proof: Proof,
     /// Logged-in user, if the client has a session.
-    pub caller: Option<Caller>,
+    pub caller: Option<SessionCaller>,
 }
 
 /// Redirect to the page that started a flow.

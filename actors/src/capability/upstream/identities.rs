@@ -4,15 +4,15 @@ use janua_storage::capability::oauth::{Identity, Unlink};
 use janua_storage::command::Rejection;
 
 use crate::context::Context;
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
 impl TenantRef {
     /// Lists the caller's identities, by provider.
-    pub async fn identities(&self, caller: &Caller) -> Result<Vec<Identity>, RequestError> {
+    pub async fn identities(&self, caller: &SessionCaller) -> Result<Vec<Identity>, RequestError> {
         let records = self.0.shard.read().await?;
         Ok(self.0.view(&records).identities_of(caller.user())?)
     }
@@ -22,7 +22,7 @@ impl TenantRef {
     pub async fn unlink(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         provider: &str,
         password: Option<Plaintext>,
     ) -> Result<(), RequestError> {

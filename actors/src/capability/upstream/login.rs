@@ -13,9 +13,9 @@ use janua_storage::secret::Secret;
 
 use crate::capability::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::proposal::{AcceptedCommand, PreparedCommand};
+use crate::runtime::SessionCaller;
 use crate::settings::Registration;
 use crate::tenant::TenantRef;
 
@@ -46,7 +46,7 @@ impl TenantRef {
         context: &Context,
         code: &Secret,
         proof: Proof,
-        caller: Option<&Caller>,
+        caller: Option<&SessionCaller>,
     ) -> Result<ProviderLogin, RequestError> {
         let redeemed = self.propose_with(context, async {
             let records = self.0.shard.read().await?;

@@ -9,12 +9,12 @@ use janua_storage::secret::{self, Secret};
 use zeroize::Zeroizing;
 
 use crate::context::Context;
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::hashing::Plaintext;
 use crate::pkce;
 use crate::proposal::PreparedCommand;
 use crate::redirect::{ReturnUrl, not_listed};
+use crate::runtime::SessionCaller;
 use crate::tenant::{Permit, TenantRef};
 use crate::upstream::{AuthorizationRequest, Provider};
 
@@ -85,7 +85,7 @@ impl TenantRef {
     pub async fn start_link(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         provider: &str,
         start: FlowParams,
         password: Option<Plaintext>,
@@ -114,7 +114,7 @@ impl TenantRef {
     pub(crate) async fn require_recent_login(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<Option<Permit>, RequestError> {
         if let Some(password) = password.filter(|_| caller.active.user.password.is_some()) {

@@ -13,9 +13,9 @@ use janua_storage::page::PageRequest;
 use serde_json::Value;
 
 use crate::capability::mfa::SecondFactors;
-use crate::directory::Caller;
 use crate::error::RequestError;
 use crate::fair::Party;
+use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
 /// Maximum number of events in one response.
@@ -55,7 +55,7 @@ impl TenantRef {
     /// Exports all data about the caller, with one page of events.
     pub async fn export_me(
         &self,
-        caller: &Caller,
+        caller: &SessionCaller,
         page: EventsPage,
     ) -> Result<Export, RequestError> {
         let (tenant, id) = (self.0.clone(), caller.user());

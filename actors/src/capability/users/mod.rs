@@ -20,12 +20,12 @@ pub use search::Search;
 use super::passwords;
 use super::sessions::{LoggedIn, Tokens};
 use crate::context::{Context, DeviceInfo};
-use crate::directory::Caller;
 use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::hashing::Plaintext;
 use crate::mail::PostLoginRedirect;
 use crate::proposal::PreparedCommand;
+use crate::runtime::SessionCaller;
 use crate::settings::Registration as Admission;
 use crate::tenant::{LimitKey, TenantRef};
 
@@ -132,7 +132,7 @@ impl TenantRef {
     pub async fn update_me(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         changes: Changes,
         email: Option<NewEmail>,
     ) -> Result<Profile, RequestError> {
@@ -151,7 +151,7 @@ impl TenantRef {
     pub async fn delete_me(
         &self,
         context: &Context,
-        caller: &Caller,
+        caller: &SessionCaller,
         password: Option<Plaintext>,
     ) -> Result<(), RequestError> {
         let context = &context.by(caller);

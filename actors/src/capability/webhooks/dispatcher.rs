@@ -17,8 +17,8 @@ use tokio::task::JoinSet;
 
 use super::Reports;
 use super::endpoint::{Arguments, Endpoint, EndpointMessage};
-use crate::directory::Node;
 use crate::error::RequestError;
+use crate::runtime::LocalNode;
 use crate::shard::watch_leadership;
 use crate::tenant::{TenantInner, TenantRef};
 
@@ -54,7 +54,7 @@ impl ractor::Message for DispatcherMessage {}
 pub(crate) struct Dispatcher;
 
 pub(crate) struct State {
-    node: Arc<Node>,
+    node: Arc<LocalNode>,
     owners: BTreeMap<Owner, OwnerWebhooks>,
     _tasks: JoinSet<()>,
 }
@@ -78,12 +78,12 @@ struct Running {
 impl Actor for Dispatcher {
     type Msg = DispatcherMessage;
     type State = State;
-    type Arguments = Arc<Node>;
+    type Arguments = Arc<LocalNode>;
 
     async fn pre_start(
         &self,
         myself: ActorRef<DispatcherMessage>,
-        node: Arc<Node>,
+        node: Arc<LocalNode>,
     ) -> Result<State, ActorProcessingErr> {
         let mut tasks = JoinSet::new();
         for shard in node.shards.iter() {

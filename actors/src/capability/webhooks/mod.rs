@@ -25,7 +25,7 @@ use self::dispatcher::Owner;
 pub(crate) use self::dispatcher::{Dispatcher, DispatcherMessage};
 pub use self::manage::{NewWebhook, SignedPayload, WebhookChanges};
 use self::reports::Reports;
-use crate::directory::Node;
+use crate::runtime::LocalNode;
 
 /// Number of counters above which those without effect are removed.
 const MANY_COUNTERS: usize = 10_000;
@@ -81,7 +81,7 @@ impl Webhooks {
     }
 
     /// Writes the progress of all webhooks.
-    pub async fn flush(node: &Node) {
+    pub async fn flush(node: &LocalNode) {
         Reports::flush_all(node).await;
     }
 

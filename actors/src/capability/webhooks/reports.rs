@@ -16,8 +16,8 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::context::Context;
-use crate::directory::Node;
 use crate::error::RequestError;
+use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 
 /// The number of webhooks in one command, so that other commands are not delayed.
@@ -55,7 +55,7 @@ impl Reports {
     }
 
     /// Writes reports shortly after their arrival. Without reports, it needs no timer.
-    pub async fn flush_continually(node: Arc<Node>) {
+    pub async fn flush_continually(node: Arc<LocalNode>) {
         loop {
             // A task of its own completes the write even if the dispatcher fails.
             let writer = node.clone();
@@ -66,14 +66,14 @@ impl Reports {
     }
 
     /// Writes the reports of all shards that this node leads.
-    pub async fn flush_all(node: &Node) {
+    pub async fn flush_all(node: &LocalNode) {
         let shards = node.shards.iter().map(|shard| Self::flush(node, shard));
         futures::future::join_all(shards).await;
     }
 
     /// Writes the reports of a shard. Those of a shard that this node no longer leads are dropped: the new leader sends
     /// the events again.
-    pub async fn flush(node: &Node, shard: &ShardHandle) {
+    pub async fn flush(node: &LocalNode, shard: &ShardHandle) {
         let reports = node.webhooks.reports();
         let Some(writing) = reports.writing.get(usize::from(shard.id().0)) else { return };
         let _writing = writing.lock().await;
@@ -113,7 +113,7 @@ impl Reports {
 
 /// Proposes reports, and returns the number of those that were recorded.
 async fn write(
-    node: &Node,
+    node: &LocalNode,
     shard: &ShardHandle,
     reports: Vec<DeliveryReport>,
 ) -> Result<u32, RequestError> {

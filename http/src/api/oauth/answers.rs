@@ -1,7 +1,7 @@
 //! Responses to logins through an identity provider and to linked identities.
 
 use janua_actors::capability::mfa::LoginResult;
-use janua_actors::capability::oauth::ProviderLogin;
+use janua_actors::capability::upstream::ProviderLogin;
 use janua_storage::capability::oauth::Identity;
 use janua_storage::capability::users::Profile;
 use janua_storage::ids::UserId;

@@ -1,7 +1,7 @@
 //! Identities: accounts at identity providers that are login methods of the caller.
 
 use garde::Validate;
-use janua_actors::capability::oauth::FlowParams;
+use janua_actors::capability::upstream::FlowParams;
 use janua_actors::hashing::Plaintext;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

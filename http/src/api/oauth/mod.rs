@@ -9,7 +9,7 @@ mod posted;
 
 use garde::Validate;
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::oauth::{
+use janua_actors::capability::upstream::{
     CallbackParams, CallbackRedirect, FLOW_SECONDS, FlowOwner, FlowParams, Outcome,
     ProviderResponse, StartedFlow,
 };

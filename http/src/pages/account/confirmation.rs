@@ -1,8 +1,8 @@
 //! Confirmation of the visitor's identity before a sensitive change. It is the current password, or a recent login.
 
 use http::StatusCode;
-use janua_actors::directory::Caller;
 use janua_actors::hashing::Plaintext;
+use janua_actors::runtime::SessionCaller;
 
 use crate::error::{Code, Error};
 use crate::output::Raw;
@@ -14,7 +14,7 @@ use crate::validation;
 const FIELD: &str = "currentPassword";
 
 /// Returns the current password of a form. A user without a password needs a recent login instead.
-pub fn current_password(caller: &Caller, given: &str) -> Result<Option<Plaintext>, Error> {
+pub fn current_password(caller: &SessionCaller, given: &str) -> Result<Option<Plaintext>, Error> {
     if caller.active.user.password.is_none() {
         return Ok(None);
     }
