@@ -6,36 +6,30 @@ pub mod backup;
 pub mod capability;
 pub mod certificate;
 pub mod cluster_key;
-pub mod codec;
 pub mod command;
 pub mod effect;
 pub mod engine;
-pub mod error;
 pub mod event;
 pub mod event_type;
 pub mod expiry;
 pub mod idempotency;
-pub mod ids;
 pub mod membership;
-pub mod node_clock;
 pub mod notice;
 pub mod one_time_token;
 pub mod outbox;
 pub mod page;
 pub mod permission;
-pub mod pkce;
-pub mod rate;
 pub mod record;
-pub mod records;
-pub mod seal;
-pub mod secret;
 pub mod secret_file;
 pub mod state_machine;
 pub mod subject_index;
-pub mod timestamp;
-pub mod transaction;
-pub mod version;
 pub mod view;
 
 #[cfg(test)]
 mod golden;
+
+// Former paths.
+pub use janua_base::{
+    codec, error, ids, node_clock, pkce, rate, records, seal, secret, timestamp, transaction,
+    version,
+};

@@ -1,7 +1,7 @@
 //! Types of records, and the keys under which a shard stores them.
 //!
 //! A key is `tenant number · kind · rest`. A tenant is one range of its shard, and the records of one type
-//! are one range of the tenant. Numbers are big-endian, so that keys sort like the values in them.
+//! are one range of the tenant.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -10,9 +10,11 @@ use crate::codec;
 use crate::command::ApplyError;
 use crate::error::StorageError;
 use crate::ids::TenantNumber;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
+
+// Former paths.
+pub use janua_base::key_part::KeyPart;
 
 /// A type of record.
 pub trait Record: Serialize + DeserializeOwned {
@@ -105,87 +107,6 @@ pub fn type_of(key: &[u8]) -> Option<(TenantNumber, u8)> {
 /// Part of a key behind tenant and kind.
 pub fn rest_of(key: &[u8]) -> &[u8] {
     key.get(size_of::<u32>() + 1..).unwrap_or_default()
-}
-
-/// A value in a key.
-pub trait KeyPart {
-    /// Appends the bytes of the value, which sort like it.
-    fn append(&self, key: &mut Vec<u8>);
-}
-
-impl KeyPart for () {
-    fn append(&self, _: &mut Vec<u8>) {}
-}
-
-impl KeyPart for &[u8] {
-    fn append(&self, key: &mut Vec<u8>) {
-        key.extend_from_slice(self);
-    }
-}
-
-impl<const N: usize> KeyPart for [u8; N] {
-    fn append(&self, key: &mut Vec<u8>) {
-        key.extend_from_slice(self);
-    }
-}
-
-/// Only as the last part of a key: the text has no end mark.
-impl KeyPart for &str {
-    fn append(&self, key: &mut Vec<u8>) {
-        key.extend_from_slice(self.as_bytes());
-    }
-}
-
-impl KeyPart for SecretHash {
-    fn append(&self, key: &mut Vec<u8>) {
-        key.extend_from_slice(&self.0);
-    }
-}
-
-impl KeyPart for TenantNumber {
-    fn append(&self, key: &mut Vec<u8>) {
-        self.0.append(key);
-    }
-}
-
-impl KeyPart for Timestamp {
-    fn append(&self, key: &mut Vec<u8>) {
-        self.0.append(key);
-    }
-}
-
-impl KeyPart for bool {
-    fn append(&self, key: &mut Vec<u8>) {
-        key.push(u8::from(*self));
-    }
-}
-
-macro_rules! numbers {
-    ($($number:ty)*) => {$(
-        impl KeyPart for $number {
-            fn append(&self, key: &mut Vec<u8>) {
-                key.extend_from_slice(&self.to_be_bytes());
-            }
-        }
-    )*};
-}
-
-numbers! { u8 u32 u64 }
-
-impl<T: KeyPart> KeyPart for Option<T> {
-    fn append(&self, key: &mut Vec<u8>) {
-        self.is_some().append(key);
-        if let Some(part) = self {
-            part.append(key);
-        }
-    }
-}
-
-impl<A: KeyPart, B: KeyPart> KeyPart for (A, B) {
-    fn append(&self, key: &mut Vec<u8>) {
-        self.0.append(key);
-        self.1.append(key);
-    }
 }
 
 #[cfg(test)]

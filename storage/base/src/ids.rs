@@ -12,8 +12,10 @@ use ulid::Ulid;
 #[error("not an id of this kind")]
 pub struct InvalidId;
 
-/// Declares types of ids. A capability may declare its own ids beside its records.
-macro_rules! ids {
+/// Declares types of ids. A capability may declare its own ids beside its records. Its crate must
+/// depend on `serde`.
+#[macro_export]
+macro_rules! declare_ids {
     ($($(#[$doc:meta])* $name:ident = $prefix:literal;)*) => {$(
         $(#[$doc])*
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -26,7 +28,7 @@ macro_rules! ids {
 
             /// Creates an id with this time and 80 random bits.
             pub fn new(unix_ms: u64, random: u128) -> Self {
-                Self(ulid::Ulid::from_parts(unix_ms, random).to_bytes())
+                Self($crate::ids::id_bytes(unix_ms, random))
             }
 
             /// The bytes, which sort by time.
@@ -35,9 +37,9 @@ macro_rules! ids {
             }
 
             /// The time of its creation.
-            pub fn time(&self) -> crate::timestamp::Timestamp {
+            pub fn time(&self) -> $crate::timestamp::Timestamp {
                 let [a, b, c, d, e, f, ..] = self.0;
-                crate::timestamp::Timestamp(u64::from_be_bytes([0, 0, a, b, c, d, e, f]))
+                $crate::timestamp::Timestamp(u64::from_be_bytes([0, 0, a, b, c, d, e, f]))
             }
 
             /// The random bits, without the time.
@@ -71,23 +73,25 @@ macro_rules! ids {
             }
         }
 
-        impl $crate::record::KeyPart for $name {
+        impl $crate::key_part::KeyPart for $name {
             fn append(&self, key: &mut Vec<u8>) {
-                self.0.append(key);
+                key.extend_from_slice(&self.0);
             }
         }
     )*};
 }
 
-pub(crate) use ids;
-
-ids! {
+declare_ids! {
     /// A user of a tenant.
     UserId = "usr_";
     /// A session of a user.
     SessionId = "sess_";
     /// A device that a user has logged in from.
     DeviceId = "dev_";
+    /// An organization of a tenant.
+    OrganizationId = "org_";
+    /// A connection of an organization to its identity provider.
+    ConnectionId = "conn_";
     /// An API key.
     ApiKeyId = "key_";
     /// An event, in the audit log and in webhooks.
@@ -100,7 +104,13 @@ ids! {
     MessageId = "msg_";
 }
 
-pub(crate) fn write_id(f: &mut fmt::Formatter<'_>, prefix: &str, bytes: [u8; 16]) -> fmt::Result {
+#[doc(hidden)]
+pub fn id_bytes(unix_ms: u64, random: u128) -> [u8; 16] {
+    Ulid::from_parts(unix_ms, random).to_bytes()
+}
+
+#[doc(hidden)]
+pub fn write_id(f: &mut fmt::Formatter<'_>, prefix: &str, bytes: [u8; 16]) -> fmt::Result {
     let mut text = [0; ulid::ULID_LEN];
     let text = Ulid::from_bytes(bytes).array_to_str(&mut text);
     text.make_ascii_lowercase();
@@ -108,7 +118,8 @@ pub(crate) fn write_id(f: &mut fmt::Formatter<'_>, prefix: &str, bytes: [u8; 16]
     f.write_str(text)
 }
 
-pub(crate) fn parse_id(prefix: &str, text: &str) -> Result<[u8; 16], InvalidId> {
+#[doc(hidden)]
+pub fn parse_id(prefix: &str, text: &str) -> Result<[u8; 16], InvalidId> {
     let digits = text.strip_prefix(prefix).ok_or(InvalidId)?;
     if digits.bytes().any(|byte| byte.is_ascii_uppercase()) {
         return Err(InvalidId);

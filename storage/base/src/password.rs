@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::capability::users::User;
 use crate::timestamp::Timestamp;
 
 /// A stored password.
@@ -31,20 +30,5 @@ impl Password {
 impl std::fmt::Debug for Password {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Password(generation {})", self.generation)
-    }
-}
-
-impl User {
-    /// The password that is accepted at a login.
-    pub fn login_password(&self) -> Option<&Password> {
-        self.password.as_ref().filter(|password| !password.awaits_verification)
-    }
-
-    /// Marks the address as verified. Logins accept a password that required this from now on.
-    pub(crate) fn verify_email(&mut self) {
-        self.profile.email_verified = true;
-        if let Some(password) = &mut self.password {
-            password.awaits_verification = false;
-        }
     }
 }

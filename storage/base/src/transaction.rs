@@ -1,22 +1,26 @@
 //! Transaction of `apply`: an overlay on the records. It is discarded if the command is rejected.
 //! The changes of several entries are written to the tree as one batch.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use crate::effect::Effect;
 use crate::error::StorageError;
 use crate::records::{Records, Visit};
 
 type Overlay = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
+
+/// A notification from the state machine to its observers. It never leaves the process, and the
+/// engine passes it on unread.
+pub type AnyEffect = Box<dyn Any + Send + Sync>;
 
 /// The writes and effects of several consecutive entries.
 #[derive(Debug, Default)]
 pub struct Changes {
     /// New value of each key; `None` removes it.
     pub writes: Overlay,
-    /// Effects for the actors, in order.
-    pub effects: Vec<Effect>,
+    /// Effects for the observers of the shard, in order.
+    pub effects: Vec<AnyEffect>,
 }
 
 /// An overlay that collects writes. Reads include the records below it.
@@ -47,9 +51,9 @@ impl<'a> Transaction<'a> {
         self.pending.writes.insert(key, None);
     }
 
-    /// Adds an effect that is reported to the actors after the batch is written.
-    pub fn effect(&mut self, effect: Effect) {
-        self.pending.effects.push(effect);
+    /// Adds an effect, which is reported after the batch is written.
+    pub fn effect(&mut self, effect: impl Any + Send + Sync) {
+        self.pending.effects.push(Box::new(effect));
     }
 
     /// Accepts the changes of the current command.

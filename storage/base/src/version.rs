@@ -2,15 +2,13 @@
 //! which its cluster has agreed.
 //!
 //! Nodes of two versions work together while a cluster is upgraded, node by node. New formats are
-//! not written before every node supports them (`membership/version_agreement.rs`).
+//! not written before every node supports them (`storage/src/membership/version_agreement.rs`).
 //!
 //! Invariant: a command is proposed only once the cluster has agreed on the version that introduced
 //! it. The agreed version is a record, and never decreases.
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
-
-use crate::command::EncodedCommand;
 
 /// Newest data version that this program supports: that of its newest command.
 pub const NEWEST: u16 = 1;
@@ -84,11 +82,6 @@ impl DataVersions {
         drop(self.agreed.subscribe().wait_for(|agreed| *agreed > supported).await);
     }
 
-    /// Checks that every node supports a command.
-    pub fn check_command(&self, command: &EncodedCommand) -> Result<(), TooNew> {
-        self.check_version(command.since)
-    }
-
     /// Checks that every node supports this version.
     pub fn check_version(&self, needed: u16) -> Result<(), TooNew> {
         let agreed = self.agreed();
@@ -105,18 +98,14 @@ impl DataVersions {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::capability::cluster::SetTime;
-    use crate::capability::test_commands::LaterCommand;
 
     #[test]
     fn a_newer_command_waits_until_the_cluster_has_agreed() {
-        let first = EncodedCommand::new(&SetTime).expect("a command");
-        let later = EncodedCommand::new(&LaterCommand).expect("a command");
         let data_versions = DataVersions::new(2);
-        assert_eq!(data_versions.check_command(&first), Ok(()));
-        assert_eq!(data_versions.check_command(&later), Err(TooNew { needed: 2, agreed: 1 }));
+        assert_eq!(data_versions.check_version(1), Ok(()));
+        assert_eq!(data_versions.check_version(2), Err(TooNew { needed: 2, agreed: 1 }));
         data_versions.record_agreed(2);
-        assert_eq!(data_versions.check_command(&later), Ok(()));
+        assert_eq!(data_versions.check_version(2), Ok(()));
         data_versions.record_agreed(1);
         assert_eq!(data_versions.agreed(), 2);
         assert_eq!(data_versions.check_node(1), Err(TooOld { supported: 1, agreed: 2 }));

@@ -9,7 +9,7 @@ use crate::capability::oauth::{CompletedLogin, FlowOutcome, NextStep};
 use crate::capability::sessions::Method;
 use crate::capability::users::{NewUser, Status};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::ids::{UserId, ids};
+use crate::ids::UserId;
 use crate::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::outbox::{self, MailRequested, OutgoingMessage, TokenMail};
 use crate::secret::SecretHash;
@@ -24,7 +24,7 @@ pub const CAPABILITY: Capability = Capability {
     ..Capability::EMPTY
 };
 
-ids! {
+janua_base::declare_ids! {
     /// A magic link. The client that requested it receives this id, and the reader of the mail
     /// receives the token.
     MagicLinkId = "ml_";

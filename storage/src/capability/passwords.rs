@@ -1,12 +1,9 @@
 //! Passwords: login, failed attempts, and changes of the password. Nodes verify and hash passwords; the commands
 //! contain the result, with the generation of the password that was verified.
 
-mod stored;
-
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-pub use stored::Password;
 
 use super::{Capability, CommandType, RecordType};
 use crate::capability::mfa::{self, LoginOutcome, NewLogin};
@@ -23,6 +20,9 @@ use crate::state_machine::ApplyContext;
 use crate::subject_index;
 use crate::timestamp::Timestamp;
 use crate::view::View;
+
+// Former paths.
+pub use janua_base::password::Password;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -345,5 +345,20 @@ impl View<'_> {
     /// The failed attempts for a normalized address, or in the sessions of a user.
     pub fn lockout(&self, name: &str) -> Result<Option<Lockout>, StorageError> {
         self.get(name)
+    }
+}
+
+impl User {
+    /// The password that is accepted at a login.
+    pub fn login_password(&self) -> Option<&Password> {
+        self.password.as_ref().filter(|password| !password.awaits_verification)
+    }
+
+    /// Marks the address as verified. Logins accept a password that required this from now on.
+    pub(crate) fn verify_email(&mut self) {
+        self.profile.email_verified = true;
+        if let Some(password) = &mut self.password {
+            password.awaits_verification = false;
+        }
     }
 }

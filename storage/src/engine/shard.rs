@@ -137,7 +137,7 @@ impl Shard {
     /// monitored. openraft neither answers nor drops a request that reaches its queue while its
     /// core ends.
     pub async fn write(&self, proposal: Proposal) -> Result<Outcome, Unavailable> {
-        self.data_versions.check_command(&proposal.command)?;
+        self.data_versions.check_version(proposal.command.since)?;
         let running = self.serving()?;
         running.check_time(proposal.proposed)?;
         // The instance may have replicated the proposal before its end.

@@ -7,7 +7,6 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::*;
-use crate::command::Proposal;
 
 /// Marker of a length of eight bytes.
 const EIGHT_BYTES: u8 = 253;
@@ -89,7 +88,7 @@ fn a_length_beyond_the_input_is_rejected_before_memory_is_taken() {
         let input = [&[VERSION, EIGHT_BYTES][..], &length.to_le_bytes()].concat();
         is_refused_cheaply::<String>(&input);
         is_refused_cheaply::<Vec<u8>>(&input);
-        is_refused_cheaply::<Vec<Proposal>>(&input);
+        is_refused_cheaply::<Vec<Everything>>(&input);
         is_refused_cheaply::<BTreeMap<u64, String>>(&input);
         // Elements without a size would cost time instead.
         is_refused_cheaply::<Vec<()>>(&input);

@@ -2,7 +2,6 @@
 //! subjects do not (OpenID Connect Core §5.7).
 
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 use super::{Account, LINKED, UNLINKED};
 use crate::capability::organizations::Member;
@@ -56,27 +55,17 @@ pub struct Unlink {
     pub provider: String,
 }
 
-impl Account {
-    /// Digest of the data that identifies the account. A subject is only unique together with its
-    /// issuer. The subjects of an issuer may differ from client to client.
-    fn digest(&self) -> SecretHash {
-        let mut hash = Sha256::new();
-        for part in [&self.provider, &self.issuer, &self.subject] {
-            hash.update((part.len() as u64).to_be_bytes());
-            hash.update(part);
-        }
-        SecretHash(hash.finalize().into())
-    }
-
-    /// The user to whom the account is linked. A link that has ended is removed.
-    pub(super) fn owner(
-        &self,
+impl IdentityOwner {
+    /// Finds the user to whom an account is linked. A link that has ended is removed.
+    pub(super) fn find(
         context: &mut ApplyContext<'_, '_>,
+        account: &Account,
     ) -> Result<Option<UserId>, StorageError> {
-        let Some(IdentityOwner(user)) = context.get(self.digest())? else { return Ok(None) };
-        let Some(account) = context.get::<User>(user)? else { return Ok(None) };
-        unlink_former_organizations(context, &account.profile)?;
-        Ok(context.contains::<IdentityOwner>(self.digest())?.then_some(user))
+        let digest = account.digest();
+        let Some(Self(user)) = context.get(digest)? else { return Ok(None) };
+        let Some(owner) = context.get::<User>(user)? else { return Ok(None) };
+        unlink_former_organizations(context, &owner.profile)?;
+        Ok(context.contains::<Self>(digest)?.then_some(user))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::identity::IdentityOwner;
 use super::login::adopt_verification;
 use super::{Account, CODE_TTL_MS, FlowOutcome, Identity};
 use crate::capability::single_sign_on;
@@ -114,7 +115,7 @@ fn link(
         return Err(Rejection::AccountSuspended.into());
     }
     let id = user.profile.id;
-    let present = match account.owner(context)? {
+    let present = match IdentityOwner::find(context, &account)? {
         Some(owner) if owner != id => return Err(Rejection::IdentityAlreadyLinked.into()),
         Some(_) => context.get::<Identity>((id, &account.provider))?,
         None => None,

@@ -9,11 +9,12 @@
 //! An organization that has proven a domain decides about its addresses. Its connection therefore also logs in to an
 //! account whose address was not verified yet, and makes each user a member.
 
+use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
+use super::identity::IdentityOwner;
 use super::{CompletedLogin, FlowOutcome, Identity, NextStep};
 use crate::capability::email_verification;
-use crate::capability::organizations::ConnectionId;
 use crate::capability::sessions::Method;
 use crate::capability::single_sign_on;
 use crate::capability::users::{self, NewUser, Status, User};
@@ -22,36 +23,6 @@ use crate::event::PendingEvent;
 use crate::ids::UserId;
 use crate::outbox::OutgoingMessage;
 use crate::state_machine::ApplyContext;
-
-/// An account at a provider, as the provider describes it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Account {
-    /// The name of the provider in the settings.
-    pub provider: String,
-    /// The issuer (OpenID Connect Core §2), or the address of a provider that has none.
-    pub issuer: String,
-    /// `sub`: the permanent id of the account.
-    pub subject: String,
-    /// Normalized address.
-    pub email: Option<String>,
-    /// True if the provider has verified the address.
-    pub email_verified: bool,
-    /// Given name.
-    pub first_name: Option<String>,
-    /// Family name.
-    pub last_name: Option<String>,
-    /// URL of a picture.
-    pub avatar: Option<String>,
-    /// The groups of the user that map to roles. They are not stored with a linked account.
-    pub groups: Vec<String>,
-}
-
-impl Account {
-    /// The connection of an organization that is the provider, if it is one.
-    pub fn connection(&self) -> Option<ConnectionId> {
-        self.provider.parse().ok()
-    }
-}
 
 /// Logs in with an account at a provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,7 +79,7 @@ fn find(
     email: Option<&str>,
     notice: OutgoingMessage,
 ) -> Result<Option<User>, ApplyError> {
-    if let Some(owner) = account.owner(context)?
+    if let Some(owner) = IdentityOwner::find(context, account)?
         && let Some(mut user) = context.get::<User>(owner)?
     {
         adopt_verification(context, &mut user, account);

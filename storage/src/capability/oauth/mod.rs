@@ -12,11 +12,14 @@ pub use flow::{Begin, Claim, Flow, Purpose, Release};
 pub use identity::{Identity, Unlink};
 pub(crate) use identity::{IdentityOwner, unlink_all, unlink_former_organizations};
 pub use link::{CompleteLink, Link, LinkedIdentity, OfferLink, PendingLink};
-pub use login::{Account, CompleteProviderLogin};
+pub use login::CompleteProviderLogin;
 
 use super::{Capability, CommandType, RecordType, TokenType};
 use crate::event::EventType;
 use crate::event_type::details::PROVIDER;
+
+// Former paths.
+pub use janua_base::upstream_account::Account;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

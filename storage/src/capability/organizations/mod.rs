@@ -43,10 +43,13 @@ use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
 use crate::event_type::details::{EMAIL, FIELDS};
-use crate::ids::{UserId, ids};
+use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
+
+// Former paths.
+pub use janua_base::ids::{ConnectionId, OrganizationId};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -156,13 +159,9 @@ pub const INVITE_REVOKED: EventType =
         .about("inviteId")
         .with(&[INVITE_ID, EMAIL, AUTHOR_ID]);
 
-ids! {
-    /// An organization of a tenant.
-    OrganizationId = "org_";
+janua_base::declare_ids! {
     /// An invitation to an organization.
     InvitationId = "inv_";
-    /// A connection of an organization to its identity provider.
-    ConnectionId = "conn_";
 }
 
 /// An organization.

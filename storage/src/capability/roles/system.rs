@@ -5,11 +5,11 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{InvalidId, ids};
+use crate::ids::InvalidId;
 use crate::permission::Permission;
 use crate::record::KeyPart;
 
-ids! {
+janua_base::declare_ids! {
     /// A role that an organization has created.
     CustomRoleId = "role_";
 }

@@ -8,12 +8,11 @@ use super::{GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope, roles};
 use crate::capability::roles::RoleId;
 use crate::command::{ApplyError, Rejection};
 use crate::event::EventType;
-use crate::ids::ids;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::timestamp::Timestamp;
 
-ids! {
+janua_base::declare_ids! {
     /// A group of a directory.
     GroupId = "grp_";
 }

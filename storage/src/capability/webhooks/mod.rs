@@ -22,7 +22,6 @@ use serde::{Deserialize, Serialize};
 use super::{Capability, CommandType, RecordType};
 use crate::error::StorageError;
 use crate::event_type::{DetailType, EventType};
-use crate::ids::ids;
 use crate::view::View;
 use endpoint::WebhookOwner;
 
@@ -68,7 +67,7 @@ pub const DISABLED: EventType =
         .about("webhookId")
         .with(&[WEBHOOK_ID]);
 
-ids! {
+janua_base::declare_ids! {
     /// A webhook.
     WebhookId = "wh_";
     /// A delivery of one event to one webhook.

@@ -171,7 +171,8 @@ impl Core {
         }
         let changes = transaction.finish();
         tree.commit(&changes.writes, last, membership)?;
-        self.report(&changes.effects);
+        let effects = changes.effects.iter().filter_map(|effect| effect.downcast_ref().copied());
+        self.report(&effects.collect::<Vec<Effect>>());
         answer(replies);
         Ok(())
     }

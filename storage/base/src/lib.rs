@@ -1,0 +1,18 @@
+//! Values that all crates share: ids, time, encoding, encryption, and the ordered map that a state
+//! machine changes. This crate contains no rules and imports no other crate of Janua.
+
+pub mod codec;
+pub mod error;
+pub mod ids;
+pub mod key_part;
+pub mod node_clock;
+pub mod password;
+pub mod pkce;
+pub mod rate;
+pub mod records;
+pub mod seal;
+pub mod secret;
+pub mod timestamp;
+pub mod transaction;
+pub mod upstream_account;
+pub mod version;

@@ -1,0 +1,48 @@
+//! Accounts at upstream providers.
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use crate::ids::ConnectionId;
+use crate::secret::SecretHash;
+
+/// An account at a provider, as the provider describes it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Account {
+    /// The name of the provider in the settings.
+    pub provider: String,
+    /// The issuer (OpenID Connect Core §2), or the address of a provider that has none.
+    pub issuer: String,
+    /// `sub`: the permanent id of the account.
+    pub subject: String,
+    /// Normalized address.
+    pub email: Option<String>,
+    /// True if the provider has verified the address.
+    pub email_verified: bool,
+    /// Given name.
+    pub first_name: Option<String>,
+    /// Family name.
+    pub last_name: Option<String>,
+    /// URL of a picture.
+    pub avatar: Option<String>,
+    /// The groups of the user that map to roles. They are not stored with a linked account.
+    pub groups: Vec<String>,
+}
+
+impl Account {
+    /// Digest of the data that identifies the account. A subject is only unique together with its
+    /// issuer. The subjects of an issuer may differ from client to client.
+    pub fn digest(&self) -> SecretHash {
+        let mut hash = Sha256::new();
+        for part in [&self.provider, &self.issuer, &self.subject] {
+            hash.update((part.len() as u64).to_be_bytes());
+            hash.update(part);
+        }
+        SecretHash(hash.finalize().into())
+    }
+
+    /// The connection of an organization that is the provider, if it is one.
+    pub fn connection(&self) -> Option<ConnectionId> {
+        self.provider.parse().ok()
+    }
+}
