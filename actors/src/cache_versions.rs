@@ -31,7 +31,7 @@ impl CacheVersions {
         for effect in effects {
             match *effect {
                 Effect::Tenant(tenant) => bump(self.slot(tenant)),
-                Effect::Message(_) | Effect::Events(..) | Effect::Webhooks(..) => {}
+                Effect::Message(_) | Effect::Events(..) | Effect::Records { .. } => {}
                 Effect::Everything => self.0.iter().for_each(bump),
             }
         }

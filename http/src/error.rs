@@ -18,7 +18,7 @@ use serde::Serialize;
 pub use self::catalogue::{
     Code, IN_ORGANIZATION, NEW_PASSWORD, REAUTHENTICATION, RESTRICTED_SESSION,
 };
-pub(crate) use self::code::Sample;
+pub use self::code::{Row, Sample, row};
 use crate::forwarding::RetryReason;
 use crate::limits::RateLimitStatus;
 use crate::output::Response;

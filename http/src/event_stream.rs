@@ -104,5 +104,5 @@ fn opening(stream: &EventStream) -> String {
 }
 
 fn message(event: &Event) -> String {
-    format!("id: {}\ndata: {}\n\n", event.sequence, audit::to_webhook(event))
+    format!("id: {}\ndata: {}\n\n", event.sequence, audit::to_payload(event))
 }

@@ -1,7 +1,7 @@
 //! OpenAPI schemas of fields with rules that their Rust type does not express. The server accepts
 //! the syntax of every value that matches.
 
-use janua_storage::permission::CATALOGUE;
+use janua_storage::permission;
 use utoipa::openapi::schema::{SchemaType, Type};
 use utoipa::openapi::{Array, ArrayBuilder, Object, ObjectBuilder};
 
@@ -50,11 +50,11 @@ pub fn rate() -> Object {
 
 /// Returns the schema of a list of permissions, including wildcards.
 pub fn scopes() -> Array {
-    let resources = CATALOGUE.iter().filter_map(|known| known.split_once(':'));
+    let resources = permission::catalogue().iter().filter_map(|known| known.id.split_once(':'));
     let mut wildcards: Vec<_> = resources.map(|(name, _)| format!("{name}:*")).collect();
     wildcards.dedup();
     let all = ["*".to_owned()].into_iter().chain(wildcards);
-    let all = all.chain(CATALOGUE.iter().map(|known| (*known).to_owned()));
+    let all = all.chain(permission::catalogue().iter().map(|known| known.id.to_owned()));
     let scope = ObjectBuilder::new().schema_type(Type::String).enum_values(Some(all));
     ArrayBuilder::new().items(scope).max_items(Some(100)).build()
 }

@@ -14,8 +14,8 @@ pub enum Effect {
     Message(MessageAddress),
     /// Events of a topic were written.
     Events(TenantNumber, Topic),
-    /// A request has changed the webhooks of an organization or of the tenant itself, or their deliveries.
-    Webhooks(TenantNumber, Option<OrganizationId>),
+    /// Records of one type have changed. They belong to an organization, or to the tenant itself.
+    Records { tenant: TenantNumber, kind: u8, organization: Option<OrganizationId> },
     /// All records of the shard: a snapshot of the leader has replaced them.
     Everything,
 }

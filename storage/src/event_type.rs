@@ -1,9 +1,6 @@
 //! Types of events. Each capability declares the events that it causes. The audit log, webhooks, event streams and the
 //! documents derive from these declarations.
 
-use std::collections::HashMap;
-use std::sync::LazyLock;
-
 use crate::capability;
 use crate::event::{Detail, Event, PERSONAL_DETAILS, Personal};
 use crate::ids::{EventId, UserId};
@@ -14,8 +11,8 @@ use crate::timestamp::Timestamp;
 pub struct EventType {
     /// Name of the event in the audit log.
     pub audit_name: &'static str,
-    /// Name of the event in webhooks and in `/events`.
-    pub webhook_name: &'static str,
+    /// Name of the event in its payload, as `/events` and extensions deliver it.
+    pub name: &'static str,
     /// The event in a few words.
     pub description: &'static str,
     /// Name of the value that identifies the object of the event: `userId`, `organizationId` or a detail.
@@ -47,14 +44,14 @@ pub enum Example {
 }
 
 impl EventType {
-    /// Declares a type with the same name in the audit log and in webhooks. Its events are about a user.
+    /// Declares a type with the same name in the audit log and in payloads. Its events are about a user.
     pub const fn new(name: &'static str, description: &'static str) -> Self {
-        Self { audit_name: name, webhook_name: name, description, object: "userId", details: &[] }
+        Self { audit_name: name, name, description, object: "userId", details: &[] }
     }
 
-    /// Sets another name for webhooks.
-    pub const fn in_webhooks(mut self, name: &'static str) -> Self {
-        self.webhook_name = name;
+    /// Sets another name for payloads.
+    pub const fn published_as(mut self, name: &'static str) -> Self {
+        self.name = name;
         self
     }
 
@@ -70,18 +67,14 @@ impl EventType {
         self
     }
 
-    /// The type with this name in the audit log or in webhooks.
+    /// The type with this name in the audit log or in payloads.
     pub fn by_name(name: &str) -> Option<&'static Self> {
-        static TYPES: LazyLock<HashMap<&str, &EventType>> = LazyLock::new(|| {
-            let names = |one: &'static EventType| [(one.audit_name, one), (one.webhook_name, one)];
-            EventType::all().flat_map(names).collect()
-        });
-        TYPES.get(name).copied()
+        capability::registry().event(name)
     }
 
     /// Every type, by capability.
     pub fn all() -> impl Iterator<Item = &'static Self> {
-        capability::ALL.iter().flat_map(|one| one.events)
+        capability::registry().capabilities().flat_map(|one| one.events)
     }
 
     fn concerns_user(&self) -> bool {
@@ -178,7 +171,7 @@ mod tests {
     fn every_type_is_found_by_both_names_and_described() {
         let mut names = BTreeMap::new();
         for one in EventType::all() {
-            for name in [one.audit_name, one.webhook_name] {
+            for name in [one.audit_name, one.name] {
                 assert_eq!(EventType::by_name(name), Some(one), "{name}");
                 assert_eq!(*names.entry(name).or_insert(one), one, "{name} has two meanings");
             }
@@ -193,8 +186,8 @@ mod tests {
 
     #[test]
     fn names_differ_only_for_authentication() {
-        for one in EventType::all().filter(|one| one.audit_name != one.webhook_name) {
-            let rest = one.webhook_name.strip_prefix("auth.");
+        for one in EventType::all().filter(|one| one.audit_name != one.name) {
+            let rest = one.name.strip_prefix("auth.");
             assert_eq!(rest, one.audit_name.strip_prefix("user."), "{one:?}");
         }
     }

@@ -130,7 +130,7 @@ fn remove(
     if let Some((tenant, kind)) = record::type_of(key)
         && let Some(value) = context.records().get(key)?
     {
-        let record_type = capability::record(kind)?;
+        let record_type = capability::registry().record(kind)?;
         match record_type.expires(&value)? {
             Some(expires) if expires > context.now && expires == at => return Ok(false),
             Some(expires) if expires > context.now => context.add_expiry(expires, key)?,

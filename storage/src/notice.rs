@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::capability::limits::{Bucket, Limit};
 use crate::capability::organizations::{ConnectionId, Organization, OrganizationId};
-use crate::capability::webhooks::WebhookId;
 use crate::command::ApplyError;
 use crate::error::StorageError;
 use crate::ids::MessageId;
@@ -44,8 +43,8 @@ pub enum Item {
     SetupLink,
     /// The token of a directory.
     ScimToken,
-    /// A webhook.
-    Webhook(WebhookId),
+    /// A thing of an extension, as its line of the mail in each language.
+    Text { english: String, spanish: String },
     /// A connection to an identity provider.
     Connection(ConnectionId),
 }

@@ -6,37 +6,33 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// The permissions of a new tenant.
-pub const CATALOGUE: [&str; 28] = [
-    "users:read",
-    "users:write",
-    "users:delete",
-    "organizations:read",
-    "organizations:write",
-    "organizations:delete",
-    "members:read",
-    "members:write",
-    "invites:read",
-    "invites:write",
-    "roles:read",
-    "roles:write",
-    "settings:read",
-    "settings:write",
-    "billing:read",
-    "billing:write",
-    "webhooks:read",
-    "webhooks:write",
-    "api_keys:read",
-    "api_keys:write",
-    "audit:read",
-    "scim:read",
-    "scim:write",
-    "content:read",
-    "content:write",
-    "analytics:read",
-    "campaigns:read",
-    "campaigns:write",
-];
+use crate::capability;
+
+/// A permission that every tenant has.
+#[derive(Debug, Clone, Copy)]
+pub struct CatalogueEntry {
+    /// `resource:action`
+    pub id: &'static str,
+    /// Heading of related permissions in lists.
+    pub category: &'static str,
+    pub name: &'static str,
+    pub description: &'static str,
+}
+
+/// Declares a permission of the catalogue.
+pub const fn entry(
+    id: &'static str,
+    category: &'static str,
+    name: &'static str,
+    description: &'static str,
+) -> CatalogueEntry {
+    CatalogueEntry { id, category, name, description }
+}
+
+/// The permissions of a new tenant, by category.
+pub fn catalogue() -> &'static [&'static CatalogueEntry] {
+    capability::registry().permissions()
+}
 
 /// The most characters of a resource or an action.
 const LONGEST_NAME: usize = 40;
@@ -52,6 +48,11 @@ impl Permission {
     /// Creates a permission that the program defines.
     pub const fn new(text: &'static str) -> Self {
         Self(Cow::Borrowed(text))
+    }
+
+    /// The permissions of the catalogue.
+    pub fn predefined() -> impl Iterator<Item = Self> + Clone {
+        catalogue().iter().map(|entry| Self::new(entry.id))
     }
 
     /// Parses a permission that may be defined by a tenant, or a wildcard. It need not be known.
@@ -108,7 +109,7 @@ impl FromStr for Permission {
     /// Accepts the permissions of the catalogue, and wildcards over some of them.
     fn from_str(text: &str) -> Result<Self, UnknownPermission> {
         let permission = Self(Cow::Owned(text.to_owned()));
-        let is_known = CATALOGUE.into_iter().any(|known| permission.covers(&Self::new(known)));
+        let is_known = Self::predefined().any(|known| permission.covers(&known));
         if is_known { Ok(permission) } else { Err(UnknownPermission) }
     }
 }

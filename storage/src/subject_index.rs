@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::capability::organizations::{Invitation, OrganizationId};
 use crate::capability::users::{Profile, User};
-use crate::capability::{self, Capability, RecordType};
+use crate::capability::{self, Capability, Hooks, RecordType};
 use crate::command::ApplyError;
 use crate::error::StorageError;
 use crate::ids::{SessionId, UserId};
@@ -25,6 +25,10 @@ use crate::timestamp::Timestamp;
 /// Registration of the index.
 pub const CAPABILITY: Capability = Capability {
     records: &[RecordType::of::<SubjectEntry>(), RecordType::of::<PendingRemoval>()],
+    hooks: Hooks {
+        revoke_access: Some(|context, user| revoke_tokens(context, user)),
+        ..Hooks::NONE
+    },
     ..Capability::EMPTY
 };
 
@@ -150,7 +154,7 @@ pub(crate) fn erase(
 /// Invariant: a proof is valid only while nothing about the user has changed. A first factor, a
 /// code or a link ends with a new password, a suspension, or the end of all sessions. It also ends
 /// with a change of the login methods, or when the owner of the address takes over the account.
-pub(crate) fn revoke_access(
+pub(crate) fn revoke_tokens(
     context: &mut ApplyContext<'_, '_>,
     user: &User,
 ) -> Result<(), ApplyError> {
@@ -248,7 +252,7 @@ fn remove_target(
 ) -> Result<(), ApplyError> {
     let key = [record::all_of(context.tenant).as_slice(), target].concat();
     if let (Some(kind), Some(value)) = (target.first(), context.records().get(&key)?) {
-        capability::record(*kind)?.remove(context, &key, &value)?;
+        capability::registry().record(*kind)?.remove(context, &key, &value)?;
     }
     context.delete::<SubjectEntry>((subject, target));
     Ok(())

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use janua_http::endpoint::{Access, Endpoint};
-use janua_storage::permission::CATALOGUE;
+use janua_storage::permission::Permission;
 use janua_tests::node::answer;
 use janua_tests::{Node, Response};
 use reqwest::{Method, RequestBuilder};
@@ -156,10 +156,13 @@ async fn a_key_without_the_required_scope_is_rejected() {
     let mut keys = BTreeMap::new();
     for endpoint in janua_http::api::endpoints() {
         let Some(permission) = endpoint.access.tenant_permission() else { continue };
-        let permission = permission.as_str();
-        assert!(CATALOGUE.contains(&permission), "{permission} is in no catalogue");
+        assert!(
+            Permission::predefined().any(|known| known == *permission),
+            "{permission} is in no catalogue"
+        );
         if !keys.contains_key(permission) {
-            let scopes: Vec<_> = CATALOGUE.iter().filter(|known| **known != permission).collect();
+            let scopes: Vec<_> =
+                Permission::predefined().filter(|known| known != permission).collect();
             let body = json!({ "name": "Other", "type": "secret", "scopes": scopes });
             let made = answer(node.server(Method::POST, "/api-keys").json(&body)).await;
             keys.insert(permission, made.expect_ok(201).text_of("key"));

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use janua_http::endpoint::{Access, Endpoint};
 use janua_storage::capability::roles::SystemRole;
-use janua_storage::permission::{CATALOGUE, Permission};
+use janua_storage::permission::Permission;
 use janua_tests::node::answer;
 use janua_tests::{Node, Response, User};
 use reqwest::{Method, RequestBuilder};
@@ -60,7 +60,10 @@ async fn each_system_role_reaches_what_its_permissions_cover() {
     }
     let (mut granted, mut refused) = (BTreeSet::new(), BTreeSet::new());
     for (endpoint, permission) in endpoints() {
-        assert!(CATALOGUE.contains(&permission.as_str()), "{permission} is in no catalogue");
+        assert!(
+            Permission::predefined().any(|known| known.as_str() == permission.as_str()),
+            "{permission} is in no catalogue"
+        );
         for (role, user) in &members {
             // Whoever changes single sign-on can sign in as an owner.
             if *role == SystemRole::Admin && permission.as_str() == "settings:write" {
@@ -95,7 +98,8 @@ async fn a_custom_role_without_exactly_the_needed_permission_is_refused() {
     for (endpoint, permission) in endpoints() {
         let permission = permission.as_str();
         if !roles.contains_key(permission) {
-            let others: Vec<_> = CATALOGUE.iter().filter(|known| **known != permission).collect();
+            let others: Vec<_> =
+                Permission::predefined().filter(|known| known.as_str() != permission).collect();
             let body = json!({ "name": "Others", "permissions": others });
             let role =
                 alice.session.within(&organization, Method::POST, "/roles", Some(body)).await;

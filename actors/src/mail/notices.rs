@@ -54,8 +54,8 @@ fn text(item: &Item, language: Language) -> String {
         (Language::Spanish, Item::SetupLink) => "enlace de configuración revocado".into(),
         (Language::English, Item::ScimToken) => "SCIM token revoked".into(),
         (Language::Spanish, Item::ScimToken) => "token de SCIM revocado".into(),
-        (Language::English, Item::Webhook(id)) => format!("webhook {id} disabled"),
-        (Language::Spanish, Item::Webhook(id)) => format!("webhook {id} desactivado"),
+        (Language::English, Item::Text { english, .. }) => english.clone(),
+        (Language::Spanish, Item::Text { spanish, .. }) => spanish.clone(),
         (Language::English, Item::Connection(id)) => format!("connection {id} disabled"),
         (Language::Spanish, Item::Connection(id)) => format!("conexión {id} desactivada"),
     }

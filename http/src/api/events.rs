@@ -56,7 +56,7 @@ async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Event
     let (after, most) = (query.after.unwrap_or_default(), query.limit.unwrap_or(100) as usize);
     let batch = call.tenant()?.next_events(&call.authorization, types, after, most).await?;
     Ok(Data(Events {
-        events: batch.events.iter().map(audit::to_webhook).collect(),
+        events: batch.events.iter().map(audit::to_payload).collect(),
         next: batch.last,
         has_more: batch.has_more,
     }))
@@ -174,11 +174,11 @@ impl From<&EventType> for DescribedType {
     fn from(event_type: &EventType) -> Self {
         let fields = event_type.details.iter().filter(|detail| detail.name != event_type.object);
         Self {
-            r#type: event_type.webhook_name,
+            r#type: event_type.name,
             audit_type: event_type.audit_name,
             description: event_type.description,
             fields: fields.map(DescribedField::from).collect(),
-            example: audit::to_webhook(&event_type.example()),
+            example: audit::to_payload(&event_type.example()),
         }
     }
 }
@@ -196,8 +196,7 @@ impl From<&DetailType> for DescribedField {
 
 /// Returns the schema of names of event types, separated by commas.
 pub fn type_names() -> Object {
-    let names: BTreeSet<_> =
-        EventType::all().flat_map(|one| [one.webhook_name, one.audit_name]).collect();
+    let names: BTreeSet<_> = EventType::all().flat_map(|one| [one.name, one.audit_name]).collect();
     let name = names.into_iter().collect::<Vec<_>>().join("|").replace('.', "\\.");
     let text = ObjectBuilder::new().schema_type(Type::String);
     text.pattern(Some(format!("^({name})(,({name}))*$")))
@@ -208,7 +207,7 @@ pub fn type_names() -> Object {
 /// Returns the schema of an event in webhooks, `/events` and event streams.
 pub fn payload() -> Object {
     let text = || ObjectBuilder::new().schema_type(Type::String);
-    let names = EventType::all().map(|one| one.webhook_name);
+    let names = EventType::all().map(|one| one.name);
     let object =
         ObjectBuilder::new().description(Some("The object that the event is about, with its `id`"));
     let data = ObjectBuilder::new().property("object", object).required("object");
@@ -247,7 +246,7 @@ pub fn catalogue() -> String {
     );
     for one in EventType::all() {
         let audit_name = match one.audit_name {
-            name if name == one.webhook_name => String::new(),
+            name if name == one.name => String::new(),
             name => format!(", `{name}`"),
         };
         let fields = one.details.iter().filter(|detail| detail.name != one.object);
@@ -256,7 +255,7 @@ pub fn catalogue() -> String {
         writeln!(
             text,
             "| `{}`{audit_name} | {} | {} |",
-            one.webhook_name,
+            one.name,
             one.description,
             fields.join(", ")
         )

@@ -17,9 +17,6 @@ catalogue! {
     ValidationError(InvalidInput, CredentialExists, TooMany, UnknownPermission) = row(S::BAD_REQUEST, "validation_error",
         "Invalid input data")
         .sample(Sample::Detail("email", "is required"));
-    /// The signature of a received webhook is invalid.
-    WebhookVerificationFailed() = row(S::BAD_REQUEST, "webhook_verification_failed",
-        "The signature does not match; send payload and timestamp exactly as received");
     /// The request line and headers exceed the limit.
     HeadersTooLarge() = row(S::REQUEST_HEADER_FIELDS_TOO_LARGE, "headers_too_large",
         "The headers are too large; send fewer or shorter ones");

@@ -5,8 +5,9 @@ use http::StatusCode;
 use super::Code;
 use crate::pages::language::Language;
 
-/// A row of the catalogue.
-pub(super) struct Row {
+/// Declaration of an error code: a row of the catalogue, or of an extension.
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub struct Row {
     status: StatusCode,
     code: &'static str,
     message: &'static str,
@@ -16,7 +17,7 @@ pub(super) struct Row {
 }
 
 /// Example of an error part that only some codes have, for the OpenAPI document.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Sample {
     /// One entry of `details`: its field and message.
     Detail(&'static str, &'static str),
@@ -26,7 +27,7 @@ pub enum Sample {
 
 /// Text for a form of a hosted page. The placeholder `{brand}` is the product's name. `{number}` is
 /// the number of minutes until the next attempt is accepted.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct FormText {
     /// The form field that the text concerns, if there is one.
     pub field: Option<&'static str>,
@@ -45,7 +46,7 @@ impl FormText {
 }
 
 /// Creates a row with the columns that every code has.
-pub(super) const fn row(status: StatusCode, code: &'static str, message: &'static str) -> Row {
+pub const fn row(status: StatusCode, code: &'static str, message: &'static str) -> Row {
     Row { status, code, message, rejects_token: false, sample: None, form: None }
 }
 
@@ -78,15 +79,18 @@ macro_rules! catalogue {
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
         pub enum Code {
             $($(#[$doc])* $code,)*
+            /// A code that an extension declares. The endpoints that list it register it.
+            Extension(&'static Row),
         }
 
         impl Code {
-            /// All codes.
+            /// All codes of the core.
             pub const ALL: &[Self] = &[$(Self::$code,)*];
 
             pub(super) const fn row(self) -> &'static Row {
                 match self {
                     $(Self::$code => const { &$row },)*
+                    Self::Extension(row) => row,
                 }
             }
         }

@@ -80,7 +80,8 @@ fn document<'a>(endpoints: impl Iterator<Item = &'a Endpoint>, public_url: &str)
         .security_scheme("scimToken", bearer("The SCIM token of an organization, scim_…", None))
         .security_scheme("apiKey", api_key("A publishable or secret key, jpk_… or jsk_…"))
         .security_scheme("secretKey", api_key("A secret key, jsk_…, whose scopes cover it"));
-    let components = Code::ALL.iter().fold(components, |components, code| {
+    let of_endpoints = endpoints.iter().flat_map(|endpoint| endpoint.errors.iter());
+    let components = Code::ALL.iter().chain(of_endpoints).fold(components, |components, code| {
         // Serialization cannot fail for this type, as for the error response.
         let value = serde_json::to_value(Error::sample(*code).envelope()).ok();
         components.example(code.as_str(), ExampleBuilder::new().value(value).build())

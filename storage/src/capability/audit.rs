@@ -22,7 +22,7 @@ pub(crate) use audience::Relations;
 pub use audience::Visibility;
 pub use export::{ExportProblem, ExportVerifier, hash_text, to_line};
 pub use head::{AuditKey, HeadLine, SignedHead};
-pub use payload::{API_VERSION, to_json, to_webhook};
+pub use payload::{API_VERSION, to_json, to_payload};
 pub use query::{EventBatch, EventFilter};
 pub use retention::Checkpoint;
 pub(crate) use retention::configure as configure_retention;

@@ -32,7 +32,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<RequestChange>(),
     ],
     tokens: &[TokenType::of::<Verification>(), TokenType::of::<EarlierEmail>()],
-    events: &[VERIFIED, ownership::PASSWORD_REMOVED],
+    events: &[VERIFIED],
     ..Capability::EMPTY
 };
 

@@ -28,7 +28,7 @@ pub const CAPABILITY: Capability = Capability {
 /// A user has reset their password.
 pub const RESET: EventType =
     EventType::new("user.password_reset", "Password reset by a mailed token")
-        .in_webhooks("auth.password_reset");
+        .published_as("auth.password_reset");
 
 /// Payload of a mailed token: the password that the account had when the mail was requested.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -125,7 +125,7 @@ impl Command for Complete {
         passwords::unlock(context, &user)?;
         user.set_password(self.password, context.now);
         user.profile.pending_email = None;
-        subject_index::revoke_access(context, &user)?;
+        subject_index::revoke_tokens(context, &user)?;
         context.record(PendingEvent::new(passwords::CHANGED, reset.user));
         user.save(context)?;
         Ok(ended)

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Capability, CommandType, RecordType};
+use super::{Capability, CommandType, Hooks, RecordType};
 use crate::capability::mfa::{self, LoginOutcome, NewLogin};
 use crate::capability::sessions::{self, EndReason, LOGIN_FAILED, Method};
 use crate::capability::users::{Status, User};
@@ -13,7 +13,7 @@ use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
-use crate::event_type::details::{EMAIL, METHOD};
+use crate::event_type::details::{EMAIL, METHOD, REASON};
 use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
@@ -33,16 +33,21 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<SetPassword>(),
     ],
     records: &[RecordType::of::<Lockout>()],
-    events: &[CHANGED, ACCOUNT_LOCKED],
+    events: &[CHANGED, REMOVED, ACCOUNT_LOCKED],
+    hooks: Hooks { revoke_access: Some(remove_password), ..Hooks::NONE },
     ..Capability::EMPTY
 };
 
+/// A proof of the address has removed the password of an account.
+pub const REMOVED: EventType =
+    EventType::new("user.password_removed", "Password removed after a proof of the address")
+        .with(&[REASON]);
 /// A user has a new password.
 pub const CHANGED: EventType = EventType::new("user.password_changed", "User password changed");
 /// Too many failed attempts have locked an account.
 pub const ACCOUNT_LOCKED: EventType =
     EventType::new("user.account_locked", "Account locked after failed attempts")
-        .in_webhooks("auth.account_locked")
+        .published_as("auth.account_locked")
         .with(&[
             EMAIL,
             METHOD,
@@ -305,7 +310,7 @@ impl Command for SetPassword {
         } else {
             0
         };
-        subject_index::revoke_access(context, &user)?;
+        subject_index::revoke_tokens(context, &user)?;
         user.save(context)?;
         Ok(ended)
     }
@@ -361,4 +366,14 @@ impl User {
             password.awaits_verification = false;
         }
     }
+}
+
+/// Removes a password that a stranger may have chosen.
+fn remove_password(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    if user.password.take().is_some() {
+        user.password_removed = true;
+        context
+            .record(PendingEvent::new(REMOVED, user.profile.id).with("reason", "address_proven"));
+    }
+    Ok(())
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Capability, CommandType, RecordType, users};
+use super::{Capability, CommandType, Hooks, RecordType, users};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
@@ -19,7 +19,7 @@ use crate::timestamp::Timestamp;
 pub const CAPABILITY: Capability = Capability {
     commands: &[CommandType::of::<SendCode>(), CommandType::of::<Confirm>()],
     records: &[RecordType::of::<PhoneCode>(), RecordType::of::<SentCodes>()],
-    erase_user: Some(erase),
+    hooks: Hooks { erase_user: Some(erase), revoke_access: Some(remove_number), ..Hooks::NONE },
     ..Capability::EMPTY
 };
 
@@ -109,6 +109,17 @@ fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyErr
     let id = user.profile.id;
     context.delete::<SentCodes>(&id.to_string());
     withdraw(context, id)
+}
+
+/// Removes a number that a stranger may have entered.
+fn remove_number(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    let id = user.profile.id;
+    withdraw(context, id)?;
+    if user.profile.phone_number.take().is_some() {
+        context.record(PendingEvent::new(users::UPDATED, id).with("fields", "phoneNumber"));
+    }
+    user.profile.phone_verified = false;
+    Ok(())
 }
 
 /// Removes the code and the waiting messages of a number that the user has given up.

@@ -58,7 +58,7 @@ fn all() -> Vec<(String, &'static Format)> {
     const PROPOSAL: Format = Format::of_value::<Proposal>();
     const OUTCOME: Format = Format::of_value::<Outcome>();
     let mut all = vec![("proposal".into(), &PROPOSAL), ("outcome".into(), &OUTCOME)];
-    for capability in capability::ALL {
+    for capability in capability::registry().capabilities() {
         for command in capability.commands.iter().filter(|known| !known.name.starts_with("test.")) {
             all.push((format!("command:{}", command.name), &command.format.command));
             all.push((format!("reply:{}", command.name), &command.format.reply));

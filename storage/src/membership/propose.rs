@@ -157,7 +157,7 @@ impl Inner {
         match message {
             ControlRequest::Propose(command) => {
                 command.since <= self.shards.data_versions().supported()
-                    && capability::command(&command.name).is_ok()
+                    && capability::registry().command(&command.name).is_ok()
             }
             _ => true,
         }

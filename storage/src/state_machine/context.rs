@@ -220,9 +220,13 @@ impl<'c, 't> ApplyContext<'c, 't> {
         self.transaction.effect(Effect::Message(message));
     }
 
-    /// Notifies the actors that deliver events to the webhooks of an organization, or of the tenant itself.
-    pub(crate) fn webhooks_changed(&mut self, organization: Option<OrganizationId>) {
-        self.transaction.effect(Effect::Webhooks(self.tenant, organization));
+    /// Notifies the actors of an extension that its records have changed: those of an organization, or of the tenant itself.
+    pub fn records_changed<R: Record>(&mut self, organization: Option<OrganizationId>) {
+        self.transaction.effect(Effect::Records {
+            tenant: self.tenant,
+            kind: R::KIND,
+            organization,
+        });
     }
 
     /// Notifies the readers of a list of events.

@@ -73,7 +73,7 @@ fn run(
 ) -> Result<capability::EncodedReply, ApplyError> {
     context.address = origin.ip_address.as_deref().and_then(|address| address.parse().ok());
     authorization.verify(context)?;
-    let command_type = capability::command(&command.name)?;
+    let command_type = capability::registry().command(&command.name)?;
     if !command_type.allows_restricted_session {
         authorization.require_within_restriction(context)?;
     }

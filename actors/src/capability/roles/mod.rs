@@ -1,6 +1,5 @@
 //! Roles of organizations, and the permissions that they grant.
 
-mod catalogue;
 mod check;
 
 use janua_storage::capability::organizations::OrganizationId;
@@ -10,7 +9,7 @@ use janua_storage::capability::roles::{
 };
 use janua_storage::command::Rejection;
 use janua_storage::ids::UserId;
-use janua_storage::permission::{CATALOGUE, Permission, Permissions};
+use janua_storage::permission::{self, Permission, Permissions};
 use janua_storage::timestamp::Timestamp;
 
 pub use check::{DenialReason, PermissionCheck, PermissionResult};
@@ -193,14 +192,11 @@ impl TenantRef {
     pub async fn permissions(&self) -> Result<Vec<PermissionDefinition>, RequestError> {
         let records = self.0.shard.read().await?;
         let defined = self.0.view(&records).list::<PermissionDefinition>(())?;
-        let known = CATALOGUE.into_iter().map(|permission| {
-            let (name, description, category) = catalogue::describe(permission);
-            PermissionDefinition {
-                permission: Permission::new(permission),
-                name: name.into(),
-                description: description.into(),
-                category: category.into(),
-            }
+        let known = permission::catalogue().iter().map(|entry| PermissionDefinition {
+            permission: Permission::new(entry.id),
+            name: entry.name.into(),
+            description: entry.description.into(),
+            category: entry.category.into(),
         });
         Ok(known.chain(defined).collect())
     }

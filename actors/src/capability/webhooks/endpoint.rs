@@ -294,7 +294,7 @@ impl State {
     }
 
     async fn send(&mut self, webhook: &Webhook, event: &Event) -> Result<Attempt, RequestError> {
-        let body = audit::to_webhook(event).to_string();
+        let body = audit::to_payload(event).to_string();
         let tenant = &self.arguments.tenant;
         let attempt = tenant.send_to_webhook(webhook, event.id, body, self.is_slow).await?;
         self.is_slow = !attempt.is_success() || u128::from(attempt.duration_ms) > SLOW.as_millis();

@@ -197,7 +197,7 @@ impl TenantRef {
                 _ if shows_events => {
                     let event = view.get::<Event>(delivery.sequence)?;
                     let shown = event.and_then(|event| event.shown_to(webhook.organization));
-                    shown.as_ref().map(audit::to_webhook)
+                    shown.as_ref().map(audit::to_payload)
                 }
                 _ => {
                     // The response may quote the event.
@@ -319,8 +319,7 @@ fn test_event(webhook: &Webhook, event: EventId) -> Value {
 
 /// Rejects names that match no type of event.
 fn check_events(patterns: &[String]) -> Result<(), RequestError> {
-    let is_known =
-        |pattern: &str| EventType::all().any(|known| matches(pattern, known.webhook_name));
+    let is_known = |pattern: &str| EventType::all().any(|known| matches(pattern, known.name));
     let unknown = patterns.iter().enumerate().filter(|(_, pattern)| !is_known(pattern));
     let message = "unknown event; see GET /webhooks/event-types";
     let details: Vec<_> =

@@ -14,9 +14,10 @@ use std::time::Duration;
 
 use dashmap::DashMap;
 use janua_storage::capability::limits::{Bucket, Counter, Level, Limit};
-use janua_storage::capability::webhooks::WebhookId;
+use janua_storage::capability::webhooks::{Webhook, WebhookId};
 use janua_storage::command::Rejection;
 use janua_storage::effect::Effect;
+use janua_storage::record::Record;
 use janua_storage::timestamp::Timestamp;
 use parking_lot::RwLock;
 use ractor::ActorRef;
@@ -88,7 +89,7 @@ impl Webhooks {
     /// Notifies the dispatcher of changed webhooks.
     pub fn notify(&self, effects: &[Effect]) {
         for effect in effects {
-            if let Effect::Webhooks(tenant, organization) = *effect
+            if let Effect::Records { tenant, kind: Webhook::KIND, organization } = *effect
                 && let Some(dispatcher) = &*self.dispatcher.read()
             {
                 // A stopped dispatcher reads all webhooks when it restarts.

@@ -117,7 +117,7 @@ impl Lane {
 
 /// Name of the type of an event in webhooks.
 pub(super) fn name(event: &Event) -> &str {
-    EventType::by_name(&event.name).map_or(&event.name, |known| known.webhook_name)
+    EventType::by_name(&event.name).map_or(&event.name, |known| known.name)
 }
 
 impl Progress {

@@ -15,7 +15,7 @@ const LONGEST_URL: usize = 2048;
 
 /// The schema of a list of names of events, including wildcards.
 pub(super) fn event_names() -> Array {
-    let names: Vec<_> = EventType::all().map(|known| known.webhook_name.to_owned()).collect();
+    let names: Vec<_> = EventType::all().map(|known| known.name.to_owned()).collect();
     let resources = names.iter().filter_map(|name| name.split_once('.'));
     let mut wildcards: Vec<_> = resources.map(|(resource, _)| format!("{resource}.*")).collect();
     wildcards.sort_unstable();

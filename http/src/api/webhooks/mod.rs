@@ -13,16 +13,24 @@ use self::types::{
 };
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
-use crate::error::{Code, Error};
+use crate::error::{Code, Error, row};
 use crate::input::{Empty, Json};
 use crate::limits::counted::Counted;
 use crate::output::{Created, Data, Done};
 use crate::page::{ListId, PageQuery};
 use crate::query::Query;
 use crate::validation;
+use http::StatusCode;
 
 const READ: Access = Access::TenantOrOrganization(&Permission::new("webhooks:read"));
 const WRITE: Access = Access::TenantOrOrganization(&Permission::new("webhooks:write"));
+
+/// The signature of a received delivery is invalid.
+const VERIFICATION_FAILED: Code = Code::Extension(&row(
+    StatusCode::BAD_REQUEST,
+    "webhook_verification_failed",
+    "The signature does not match; send payload and timestamp exactly as received",
+));
 
 /// The endpoints for webhooks.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -33,7 +41,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Create a webhook. A generated secret is returned only once."),
         post("/webhooks/verify", READ, Limit::Api, verify)
             .describes("Verify the signature of a received delivery")
-            .errors(&[Code::ResourceNotFound, Code::WebhookVerificationFailed])
+            .errors(&[Code::ResourceNotFound, VERIFICATION_FAILED])
             .idempotent(),
         get("/webhooks/{webhookId}", READ, Limit::Api, show)
             .describes("Get a webhook")
@@ -161,12 +169,8 @@ async fn verify(
     Json(body): Json<VerifyWebhookRequest>,
 ) -> Result<Data<Verified>, Error> {
     let id = body.webhook_id.parse().map_err(|_| Error::not_found())?;
-    let timestamp = body.timestamp.parse().map_err(|_| Code::WebhookVerificationFailed)?;
+    let timestamp = body.timestamp.parse().map_err(|_| VERIFICATION_FAILED)?;
     let received = SignedPayload { payload: body.payload, signature: body.signature, timestamp };
     let is_valid = call.tenant()?.verify_webhook(&call.context(), id, &received).await?;
-    if is_valid {
-        Ok(Data(Verified { valid: true }))
-    } else {
-        Err(Code::WebhookVerificationFailed.into())
-    }
+    if is_valid { Ok(Data(Verified { valid: true })) } else { Err(VERIFICATION_FAILED.into()) }
 }

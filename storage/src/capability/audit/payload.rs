@@ -24,7 +24,7 @@ pub fn to_json(event: &Event) -> Value {
 }
 
 /// The event as webhooks and event streams deliver it.
-pub fn to_webhook(event: &Event) -> Value {
+pub fn to_payload(event: &Event) -> Value {
     let event_type = EventType::by_name(&event.name);
     let mut object = details(event);
     let user = event.user.map(|user| Value::String(user.to_string()));
@@ -39,7 +39,7 @@ pub fn to_webhook(event: &Event) -> Value {
     object.insert("id".into(), id.unwrap_or_default());
     json!({
         "id": event.id.to_string(),
-        "type": event_type.map_or(event.name.as_str(), |one| one.webhook_name),
+        "type": event_type.map_or(event.name.as_str(), |one| one.name),
         "data": { "object": object },
         "organizationId": organization,
         "timestamp": event.time.to_string(),
@@ -72,17 +72,17 @@ mod tests {
     use crate::capability::{organizations, sessions, users};
 
     #[test]
-    fn the_payload_of_webhooks_names_its_object() {
-        let created = to_webhook(&users::CREATED.example());
+    fn a_payload_names_its_object() {
+        let created = to_payload(&users::CREATED.example());
         assert_eq!(created["type"], "user.created");
         assert_eq!(created["data"]["object"]["email"], "user@example.com");
         let id = created["data"]["object"]["id"].as_str().expect("an id");
         assert!(id.starts_with("usr_"), "{id}");
-        let login = to_webhook(&sessions::LOGGED_IN.example());
+        let login = to_payload(&sessions::LOGGED_IN.example());
         assert_eq!(login["type"], "auth.login");
-        let deleted = to_webhook(&organizations::DELETED.example());
+        let deleted = to_payload(&organizations::DELETED.example());
         assert_eq!(deleted["data"]["object"]["id"], deleted["organizationId"]);
-        let ended = to_webhook(&sessions::REVOKED.example());
+        let ended = to_payload(&sessions::REVOKED.example());
         let id = ended["data"]["object"]["id"].as_str().expect("an id");
         assert!(id.starts_with("sess_"), "{id}");
     }

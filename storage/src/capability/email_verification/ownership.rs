@@ -15,21 +15,11 @@
 
 use super::VERIFIED;
 use crate::capability::organizations;
-use crate::capability::passkeys;
-use crate::capability::sessions::{self, EndReason};
-use crate::capability::users::{self, User};
-use crate::capability::{mfa, oauth, phones};
+use crate::capability::users::User;
 use crate::command::ApplyError;
-use crate::event::{EventType, PendingEvent};
-use crate::event_type::details::REASON;
+use crate::event::PendingEvent;
 use crate::outbox::{self, OutgoingMessage};
 use crate::state_machine::ApplyContext;
-use crate::subject_index;
-
-/// A proof of the address has removed the password of an account.
-pub const PASSWORD_REMOVED: EventType =
-    EventType::new("user.password_removed", "Password removed after a proof of the address")
-        .with(&[REASON]);
 
 /// Transfers the account to the owner of its address, who has just proven the ownership and is
 /// about to log in. The caller saves the user.
@@ -69,25 +59,8 @@ pub(super) fn end_access(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
 ) -> Result<(), ApplyError> {
-    let id = user.profile.id;
-    if user.password.take().is_some() {
-        user.password_removed = true;
-        let removed = PendingEvent::new(PASSWORD_REMOVED, id);
-        context.record(removed.with("reason", "address_proven"));
-    }
-    passkeys::remove_all(context, id)?;
-    oauth::unlink_all(context, id)?;
-    sessions::end_all(context, user, None, EndReason::Revoked)?;
-    mfa::mark_unproven(context, id)?;
-    phones::withdraw(context, id)?;
-    if user.profile.phone_number.take().is_some() {
-        context.record(PendingEvent::new(users::UPDATED, id).with("fields", "phoneNumber"));
-    }
-    user.profile.phone_verified = false;
     user.profile.pending_email = None;
-    user.devices.clear();
-    organizations::withdrawal::after_proof(context, &user.profile)?;
-    subject_index::revoke_access(context, user)
+    context.revoke_access(user)
 }
 
 /// Verifies the address. The caller saves the user.

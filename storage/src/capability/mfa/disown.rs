@@ -13,9 +13,8 @@ use super::factors::Factors;
 use super::start_session;
 use super::verification::{find_first_factor, unlock};
 use crate::capability::sessions::{NewSession, StartedSession};
+use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
@@ -33,15 +32,16 @@ pub struct Disown {
 /// enrolment and the second factors of sessions.
 ///
 /// Invariant: from now on, only the owner of the account's address can present a first factor.
-pub(crate) fn mark_unproven(
+pub(super) fn mark_unproven(
     context: &mut ApplyContext<'_, '_>,
-    user: UserId,
-) -> Result<(), StorageError> {
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    let user = user.profile.id;
     let Some(mut factors) = context.get::<Factors>(user)? else { return Ok(()) };
     factors.pending = None;
     factors.verifications.clear();
     factors.unproven = factors.totp.is_some();
-    context.put::<Factors>(user, &factors)
+    Ok(context.put::<Factors>(user, &factors)?)
 }
 
 impl Command for Disown {
@@ -59,7 +59,7 @@ impl Command for Disown {
         token.consume(context, self.temp_token)?;
         disable(context, &mut user)?;
         unlock(context, first.user)?;
-        subject_index::revoke_access(context, &user)?;
+        subject_index::revoke_tokens(context, &user)?;
         let new = NewSession { connection: first.connection, ..self.new };
         let started = start_session(context, &mut user, vec![first.method], new)?;
         user.save(context)?;

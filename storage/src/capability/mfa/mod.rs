@@ -8,13 +8,12 @@ mod verification;
 use serde::{Deserialize, Serialize};
 
 pub use disown::Disown;
-pub(crate) use disown::mark_unproven;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes};
 pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
 pub use verification::{Answer, GUESSES, Proof, StepUp};
 pub(crate) use verification::{FailedCodes, unlock};
 
-use super::{Capability, CommandType, RecordType, TokenType};
+use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::organizations::{ConnectionId, OrganizationId};
 use crate::capability::passkeys::Passkey;
@@ -46,16 +45,21 @@ pub const CAPABILITY: Capability = Capability {
     records: &[RecordType::of::<Factors>(), RecordType::of::<FailedCodes>()],
     tokens: &[TokenType::of::<FirstFactor>()],
     events: &[ENABLED, DISABLED],
-    erase_user: Some(erase),
+    hooks: Hooks {
+        erase_user: Some(erase),
+        revoke_access: Some(disown::mark_unproven),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
 };
 
 /// A user has enabled a second factor.
 pub const ENABLED: EventType = EventType::new("user.mfa_enabled", "MFA enabled for user")
-    .in_webhooks("auth.mfa_enabled")
+    .published_as("auth.mfa_enabled")
     .with(&[METHOD]);
 /// The second factor of a user was disabled.
 pub const DISABLED: EventType = EventType::new("user.mfa_disabled", "MFA disabled for user")
-    .in_webhooks("auth.mfa_disabled")
+    .published_as("auth.mfa_disabled")
     .with(&[METHOD]);
 
 /// A second factor. Append-only.

@@ -154,7 +154,7 @@ impl Command for Unlink {
         let identity = identity.ok_or(Rejection::NotFound)?;
         user.require_other_login_method(context)?;
         identity.unlink(context);
-        subject_index::revoke_access(context, &user)
+        subject_index::revoke_tokens(context, &user)
     }
 }
 
@@ -172,11 +172,11 @@ impl View<'_> {
 }
 
 /// Unlinks the accounts of a user whose account continues.
-pub(crate) fn unlink_all(
+pub(super) fn unlink_all(
     context: &mut ApplyContext<'_, '_>,
-    user: UserId,
-) -> Result<(), StorageError> {
-    for identity in context.list::<Identity>(user)? {
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    for identity in context.list::<Identity>(user.profile.id)? {
         identity.unlink(context);
     }
     Ok(())

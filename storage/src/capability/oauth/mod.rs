@@ -10,11 +10,11 @@ mod login;
 pub use continuation::{CODE_TTL_MS, CompletedLogin, FlowOutcome, LoginCode, NextStep, RedeemCode};
 pub use flow::{Begin, Claim, Flow, Purpose, Release};
 pub use identity::{Identity, Unlink};
-pub(crate) use identity::{IdentityOwner, unlink_all, unlink_former_organizations};
+pub(crate) use identity::{IdentityOwner, unlink_former_organizations};
 pub use link::{CompleteLink, Link, LinkedIdentity, OfferLink, PendingLink};
 pub use login::CompleteProviderLogin;
 
-use super::{Capability, CommandType, RecordType, TokenType};
+use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::event::EventType;
 use crate::event_type::details::PROVIDER;
 
@@ -41,16 +41,21 @@ pub const CAPABILITY: Capability = Capability {
         TokenType::of::<PendingLink>(),
     ],
     events: &[LINKED, UNLINKED],
-    erase_user: Some(identity::erase),
+    hooks: Hooks {
+        erase_user: Some(identity::erase),
+        revoke_access: Some(identity::unlink_all),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
 };
 
 /// An account at a provider was linked.
 pub const LINKED: EventType =
     EventType::new("user.oauth_linked", "Account at an identity provider linked")
-        .in_webhooks("auth.oauth_linked")
+        .published_as("auth.oauth_linked")
         .with(&[PROVIDER]);
 /// An account at a provider was unlinked.
 pub const UNLINKED: EventType =
     EventType::new("user.oauth_unlinked", "Account at an identity provider unlinked")
-        .in_webhooks("auth.oauth_unlinked")
+        .published_as("auth.oauth_unlinked")
         .with(&[PROVIDER]);

@@ -15,7 +15,6 @@ use super::{
     withdrawal,
 };
 use crate::capability::roles::{Role, RoleId, SystemRole};
-use crate::capability::scim::{self, Scope};
 use crate::capability::users::{Profile, User};
 use crate::capability::{oauth, sessions};
 use crate::command::{ApplyError, Rejection, Reply};
@@ -154,7 +153,7 @@ impl Member {
 
     /// Removes the record with its entries of the indexes and the user's data in the directory.
     pub(super) fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        scim::remove_user(context, Scope::Organization(self.organization), self.user)?;
+        context.end_membership(self)?;
         context.delete::<Self>((self.organization, self.user));
         let mut ids = context.view().organization_ids(self.user)?;
         ids.remove(&self.organization);

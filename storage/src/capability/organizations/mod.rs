@@ -36,9 +36,10 @@ pub use members::{Member, Memberships, select};
 pub use removal::Removal;
 pub use search::{ListFilter, SearchEntry};
 pub use timeouts::Timeouts;
+pub use withdrawal::Withdrawal;
 
 use super::single_sign_on::domain_of;
-use super::{Capability, CommandType, RecordType, TokenType};
+use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
@@ -97,7 +98,12 @@ pub const CAPABILITY: Capability = Capability {
         INVITE_ACCEPTED,
         INVITE_REVOKED,
     ],
-    erase_user: Some(departure::erase_user),
+    hooks: Hooks {
+        erase_user: Some(departure::erase_user),
+        revoke_access: Some(withdrawal::after_proof),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
 };
 
 const ROLE: DetailType = DetailType::text("role", "The main role of the member", "member");

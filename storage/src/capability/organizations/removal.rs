@@ -32,7 +32,7 @@ impl Record for Removal {
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let mut left = REMOVED_AT_ONCE;
-        for record_type in capability::ALL.iter().flat_map(|one| one.records) {
+        for record_type in capability::registry().records() {
             if !record_type.of_organization {
                 continue;
             }

@@ -1,5 +1,5 @@
 //! Withdrawal of the invitations, setup links and SCIM tokens of an author. After the first proof of an address, it also
-//! disables the author's webhooks and connections.
+//! disables everything else that the author has set up, such as connections.
 //!
 //! Decision: the entry of the cause does the work, up to a limit. A record continues it in steps.
 
@@ -13,7 +13,7 @@ use super::members::OWNER;
 use super::{Invitation, InvitationId, Member, Organization, OrganizationId};
 use crate::capability::scim;
 use crate::capability::single_sign_on::SetupLink;
-use crate::capability::users::{Profile, Status, User};
+use crate::capability::users::{Status, User};
 use crate::command::ApplyError;
 use crate::error::StorageError;
 use crate::event::PendingEvent;
@@ -37,7 +37,7 @@ enum Extent {
     Unauthorized,
     /// All credentials.
     Credentials,
-    /// Also webhooks and connections.
+    /// Also the things that the hook `disable_authored` disables.
     Everything,
 }
 
@@ -98,23 +98,24 @@ pub(crate) fn after_suspension(
 }
 
 /// Follows a proof of the address that has removed the access of others. A mail lists the things that have ended.
-pub(crate) fn after_proof(
+pub(super) fn after_proof(
     context: &mut ApplyContext<'_, '_>,
-    profile: &Profile,
-) -> Result<(), StorageError> {
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    let profile = &user.profile;
     let mut notice = Notice::new(NoticeKind::AttachmentsEnded, &profile.email);
     for (organization, _) in context.view().organizations_of(profile.id)? {
         if context.view().manages(organization.id, &profile.email)? {
             continue;
         }
-        // The only member inherits the webhooks of former members, who may be the same stranger.
+        // The only member inherits the connections of former members, who may be the same stranger.
         let has_others = context.view().member_counts(organization.id)?.total > 1;
         let (author, mut ended) = (has_others.then_some(profile.id), Vec::new());
         notice.has_more |=
             !start(context, organization.id, author, Extent::Everything, &mut ended)?;
         notice.list(&organization, ended);
     }
-    if notice.is_empty() { Ok(()) } else { notice.send(context) }
+    if notice.is_empty() { Ok(()) } else { Ok(notice.send(context)?) }
 }
 
 /// Starts a withdrawal, together with an unfinished one for the same author. Returns true if it is finished.
@@ -162,7 +163,8 @@ impl Withdrawal {
             Some(organization) => {
                 self.end_scim_tokens(context, &organization, ended)?
                     && self.end_setup_links(context, ended)?
-                    && self.disable_endpoints(context, ended)?
+                    && (self.extent < Extent::Everything
+                        || context.disable_authored(&self, ended)?)
                     && self.end_invitations(context, ended)?
             }
             // The removal of the organization ends everything.
@@ -177,7 +179,13 @@ impl Withdrawal {
         Ok(is_finished)
     }
 
-    fn concerns(&self, author: Option<UserId>) -> bool {
+    /// The organization in which the things of the author end.
+    pub fn organization(&self) -> OrganizationId {
+        self.organization
+    }
+
+    /// True if a thing with this author ends. `None` is a server, whose things never end.
+    pub fn concerns(&self, author: Option<UserId>) -> bool {
         author.is_some() && (self.author.is_none() || self.author == author)
     }
 
@@ -230,35 +238,6 @@ impl Withdrawal {
             }
             link.withdraw(context);
             ended.push(Item::SetupLink);
-        }
-        Ok(true)
-    }
-
-    fn disable_endpoints(
-        &self,
-        context: &mut ApplyContext<'_, '_>,
-        ended: &mut Vec<Item>,
-    ) -> Result<bool, StorageError> {
-        if self.extent < Extent::Everything {
-            return Ok(true);
-        }
-        let mut connections = context.view().connections_of(self.organization)?;
-        connections.retain(|connection| connection.is_enabled && self.concerns(connection.author));
-        for connection in connections {
-            if !context.has_room() {
-                return Ok(false);
-            }
-            ended.push(Item::Connection(connection.id));
-            connection.disable(context)?;
-        }
-        let mut webhooks = context.view().webhooks_of(Some(self.organization))?;
-        webhooks.retain(|webhook| webhook.is_active && self.concerns(webhook.author));
-        for webhook in webhooks {
-            if !context.has_room() {
-                return Ok(false);
-            }
-            ended.push(Item::Webhook(webhook.id));
-            webhook.disable(context)?;
         }
         Ok(true)
     }

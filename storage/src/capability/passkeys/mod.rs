@@ -9,7 +9,7 @@ pub use ceremony::{
     AllowedUser, Assertion, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose, POSSIBLE_CLONE,
 };
 
-use super::{Capability, CommandType, RecordType, TokenType};
+use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::mfa::{self, LoginOutcome, NewLogin};
 use crate::capability::sessions::Method;
 use crate::capability::users::{self, User};
@@ -39,7 +39,8 @@ pub const CAPABILITY: Capability = Capability {
     records: &[RecordType::of::<Passkey>(), RecordType::of::<CredentialOwner>()],
     tokens: &[TokenType::of::<Ceremony>()],
     events: &[REGISTERED, REMOVED],
-    erase_user: Some(erase),
+    hooks: Hooks { erase_user: Some(erase), revoke_access: Some(remove_all), ..Hooks::NONE },
+    ..Capability::EMPTY
 };
 
 const CREDENTIAL_ID: DetailType =
@@ -47,11 +48,11 @@ const CREDENTIAL_ID: DetailType =
 
 /// A user has registered a passkey.
 pub const REGISTERED: EventType = EventType::new("user.passkey_registered", "Passkey registered")
-    .in_webhooks("auth.passkey_registered")
+    .published_as("auth.passkey_registered")
     .with(&[CREDENTIAL_ID]);
 /// A passkey was removed.
 pub const REMOVED: EventType = EventType::new("user.passkey_removed", "Passkey removed")
-    .in_webhooks("auth.passkey_removed")
+    .published_as("auth.passkey_removed")
     .with(&[CREDENTIAL_ID]);
 
 /// The most passkeys of one account.
@@ -170,11 +171,8 @@ fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyErr
 }
 
 /// Removes the passkeys of a user whose account continues.
-pub(crate) fn remove_all(
-    context: &mut ApplyContext<'_, '_>,
-    user: UserId,
-) -> Result<(), StorageError> {
-    for passkey in context.list::<Passkey>(user)? {
+fn remove_all(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    for passkey in context.list::<Passkey>(user.profile.id)? {
         passkey.remove_from_account(context);
     }
     Ok(())
@@ -298,7 +296,7 @@ impl Command for Remove {
         let passkey = passkey.ok_or(Rejection::NotFound)?;
         user.require_other_login_method(context)?;
         passkey.remove_from_account(context);
-        subject_index::revoke_access(context, &user)
+        subject_index::revoke_tokens(context, &user)
     }
 }
 

@@ -7,7 +7,7 @@ use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
 use crate::event::PendingEvent;
 use crate::ids::UserId;
-use crate::permission::{CATALOGUE, Permission, Permissions};
+use crate::permission::{Permission, Permissions};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -52,7 +52,8 @@ impl Command for DefinePermission {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<PermissionDefinition, ApplyError> {
         let id = self.definition.permission.as_str();
-        let is_known = CATALOGUE.contains(&id) || context.contains::<PermissionDefinition>(id)?;
+        let is_known = Permission::predefined().any(|known| known.as_str() == id)
+            || context.contains::<PermissionDefinition>(id)?;
         if is_known {
             return Err(Rejection::PermissionAlreadyExists.into());
         }
@@ -70,12 +71,12 @@ impl View<'_> {
     pub fn known_permissions(&self) -> Result<Vec<Permission>, StorageError> {
         let defined = self.list::<PermissionDefinition>(())?;
         let defined = defined.into_iter().map(|definition| definition.permission);
-        Ok(CATALOGUE.into_iter().map(Permission::new).chain(defined).collect())
+        Ok(Permission::predefined().chain(defined).collect())
     }
 
     /// True if a permission is in the catalogue or defined by the tenant, or is a wildcard over such permissions.
     pub fn is_known(&self, permission: &Permission) -> Result<bool, StorageError> {
-        if CATALOGUE.into_iter().any(|known| permission.covers(&Permission::new(known))) {
+        if Permission::predefined().any(|known| permission.covers(&known)) {
             return Ok(true);
         }
         if !permission.is_wildcard() {

@@ -8,7 +8,7 @@ use crate::capability::organizations::{Member, OrganizationId};
 use crate::capability::scim::ScimToken;
 use crate::command::{ApplyError, Rejection};
 use crate::error::StorageError;
-use crate::permission::{CATALOGUE, Permission, Permissions};
+use crate::permission::{Permission, Permissions};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -109,8 +109,7 @@ impl View<'_> {
         for role in roles {
             let missing = match role {
                 RoleId::System(role) => {
-                    let mut all =
-                        CATALOGUE.into_iter().map(Permission::new).chain([Permission::ALL]);
+                    let mut all = Permission::predefined().chain([Permission::ALL]);
                     all.find(|permission| role.includes(permission) && !held.include(permission))
                 }
                 // A role that was deleted grants nothing.

@@ -3,6 +3,7 @@
 //! Decision: a member has one main role and may have further ones. A check reads the member and its custom roles, of
 //! which there are few. A changed role therefore takes effect at once, however many members have it.
 
+mod catalogue;
 mod custom;
 mod definitions;
 mod grants;
@@ -37,6 +38,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<PermissionDefinition>(),
     ],
     events: &[CREATED, UPDATED, DELETED, PERMISSION_CREATED],
+    permissions: catalogue::PERMISSIONS,
     ..Capability::EMPTY
 };
 

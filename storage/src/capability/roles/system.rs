@@ -151,14 +151,13 @@ impl KeyPart for RoleId {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::permission::CATALOGUE;
 
     #[test]
     fn each_role_holds_the_permissions_of_those_below_it() {
         for (higher, lower) in SystemRole::ALL.into_iter().zip(SystemRole::ALL.into_iter().skip(1))
         {
             assert!(higher > lower);
-            for permission in CATALOGUE.map(Permission::new) {
+            for permission in Permission::predefined() {
                 assert!(higher.includes(&permission) || !lower.includes(&permission));
             }
         }

@@ -31,7 +31,8 @@ pub(crate) use users::remove_user;
 pub use users::{DirectoryUser, ScimUser, UserData};
 pub use write::{Change, ResourceIds, Write};
 
-use super::{Capability, CommandType, RecordType};
+use super::{Capability, CommandType, Hooks, RecordType};
+use crate::capability::organizations::Member;
 use crate::capability::organizations::{AUTHOR_ID, OrganizationId};
 use crate::capability::users::User;
 use crate::command::ApplyError;
@@ -64,7 +65,13 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<DirectoryRequests>(),
     ],
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED, TOKEN_REVOKED],
-    erase_user: Some(erase_user),
+    hooks: Hooks {
+        erase_user: Some(erase_user),
+        // A SCIM resource is no way into its account.
+        revoke_access: Some(|_, _| Ok(())),
+        end_membership: Some(end_membership),
+        ..Hooks::NONE
+    },
     ..Capability::EMPTY
 };
 
@@ -135,4 +142,8 @@ impl KeyPart for Scope {
 /// Removes the record of the tenant's own directory. Those of organizations are removed with the membership.
 fn erase_user(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyError> {
     remove_user(context, Scope::Tenant, user.profile.id)
+}
+
+fn end_membership(context: &mut ApplyContext<'_, '_>, member: &Member) -> Result<(), ApplyError> {
+    remove_user(context, Scope::Organization(member.organization), member.user)
 }

@@ -155,7 +155,7 @@ impl Command for EndAll {
                 None => context.delete_key(key),
             }
         }
-        for record_type in capability::ALL.iter().flat_map(|one| one.records) {
+        for record_type in capability::registry().records() {
             if record_type.single_use {
                 let range = record::kind_range(context.tenant, record_type.kind);
                 let keys = context.first_keys(&range, self.most as usize - ended)?;
@@ -215,7 +215,7 @@ impl Command for RevokeOthers {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
         let (mut user, (_, session)) = (context.user()?, context.user_session()?);
         let ended = end_all(context, &mut user, Some(session), EndReason::Revoked)?;
-        subject_index::revoke_access(context, &user)?;
+        subject_index::revoke_tokens(context, &user)?;
         user.save(context)?;
         Ok(ended)
     }
@@ -255,6 +255,16 @@ pub(super) fn end(
                 .with("reason", reason.as_str()),
         );
     }
+    context.end_session(session, reason)
+}
+
+/// Ends all sessions of an account that passes to its owner, and removes their devices.
+pub(super) fn revoke_access(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    end_all(context, user, None, EndReason::Revoked)?;
+    user.devices.clear();
     Ok(())
 }
 

@@ -13,7 +13,7 @@ pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshToken, RefreshedSession};
 pub use selection::SelectOrganization;
 pub use transfer::{SessionTransfer, Transfer};
 
-use super::{Capability, CommandType, RecordType, TokenType};
+use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::organizations::{ConnectionId, OrganizationId, Timeouts};
 use crate::capability::roles::Grants;
@@ -48,20 +48,22 @@ pub const CAPABILITY: Capability = Capability {
     ],
     tokens: &[TokenType::of::<SessionTransfer>()],
     events: &[LOGGED_IN, LOGIN_FAILED, LOGGED_OUT, CREATED, REVOKED, REUSE_DETECTED],
+    hooks: Hooks { revoke_access: Some(end::revoke_access), ..Hooks::NONE },
     ..Capability::EMPTY
 };
 
 /// A user has logged in.
 pub const LOGGED_IN: EventType = EventType::new("user.login", "User logged in")
-    .in_webhooks("auth.login")
+    .published_as("auth.login")
     .with(&[METHOD, SUCCESS, PROVIDER]);
 /// A login attempt has failed.
 pub const LOGIN_FAILED: EventType = EventType::new("user.login_failed", "Login attempt failed")
-    .in_webhooks("auth.login_failed")
+    .published_as("auth.login_failed")
     .with(&[EMAIL, METHOD, SUCCESS, REASON]);
 /// A user has logged out.
-pub const LOGGED_OUT: EventType =
-    EventType::new("user.logout", "User logged out").in_webhooks("auth.logout").with(&[SESSION_ID]);
+pub const LOGGED_OUT: EventType = EventType::new("user.logout", "User logged out")
+    .published_as("auth.logout")
+    .with(&[SESSION_ID]);
 /// A session has started.
 pub const CREATED: EventType =
     EventType::new("session.created", "Session started").about("sessionId").with(&[SESSION_ID]);

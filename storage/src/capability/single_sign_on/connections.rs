@@ -7,12 +7,14 @@ use serde::{Deserialize, Serialize};
 use super::authority::{SetupChange, require_authority};
 use super::{CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, TestLogin};
 use crate::authorization::Principal;
+use crate::capability::organizations::Withdrawal;
 use crate::capability::organizations::{self, ConnectionId, OrganizationId};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
 use crate::event::EventType;
 use crate::ids::UserId;
+use crate::notice::Item;
 use crate::permission::Permissions;
 use crate::record::Record;
 use crate::seal::Sealed;
@@ -145,10 +147,7 @@ impl Connection {
     }
 
     /// Disables the connection, because a stranger may have chosen its issuer.
-    pub(crate) fn disable(
-        mut self,
-        context: &mut ApplyContext<'_, '_>,
-    ) -> Result<(), StorageError> {
+    fn disable(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         self.is_enabled = false;
         let updated = organizations::event(CONNECTION_UPDATED, None, self.organization);
         context.record(updated.without_origin().with("connectionId", self.id.to_string().as_str()));
@@ -338,4 +337,22 @@ impl View<'_> {
             None => Ok(None),
         }
     }
+}
+
+/// Disables the connections that a stranger may have created.
+pub(super) fn disable_authored(
+    context: &mut ApplyContext<'_, '_>,
+    withdrawal: &Withdrawal,
+    disabled: &mut Vec<Item>,
+) -> Result<bool, StorageError> {
+    let mut connections = context.view().connections_of(withdrawal.organization())?;
+    connections.retain(|one| one.is_enabled && withdrawal.concerns(one.author));
+    for connection in connections {
+        if !context.has_room() {
+            return Ok(false);
+        }
+        disabled.push(Item::Connection(connection.id));
+        connection.disable(context)?;
+    }
+    Ok(true)
 }

@@ -19,7 +19,7 @@ pub use setup_links::{CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupLin
 pub(crate) use setup_links::{SETUP_PERMISSIONS, require_setup_link};
 pub use test_logins::{RecordTestLogin, TestLogin, TestResult};
 
-use super::{Capability, CommandType, RecordType, TokenType};
+use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::AUTHOR_ID;
 use crate::event::EventType;
 use crate::event_type::DetailType;
@@ -57,6 +57,7 @@ pub const CAPABILITY: Capability = Capability {
         SETUP_LINK_REVOKED,
         SETUP_COMPLETED,
     ],
+    hooks: Hooks { disable_authored: Some(connections::disable_authored), ..Hooks::NONE },
     ..Capability::EMPTY
 };
 

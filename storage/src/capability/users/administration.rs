@@ -226,7 +226,7 @@ impl Command for UpdateAccount {
             passwords::unlock(context, &user)?;
             context.record(PendingEvent::new(passwords::CHANGED, self.user));
             sessions::end_all(context, &mut user, None, EndReason::PasswordChanged)?;
-            subject_index::revoke_access(context, &user)?;
+            subject_index::revoke_tokens(context, &user)?;
         }
         user.save(context)?;
         Ok(ManagedUser::new(&context.view(), user, context.now)?)
@@ -244,7 +244,7 @@ pub(crate) fn change_email(
     }
     context.delete::<EmailOwner>(&user.profile.email);
     erasure::give_up_address(context, &user.profile)?;
-    subject_index::revoke_access(context, user)?;
+    subject_index::revoke_tokens(context, user)?;
     context.put::<EmailOwner>(&email, &EmailOwner(user.profile.id))?;
     user.profile.email = email;
     user.profile.email_verified = false;
@@ -295,7 +295,7 @@ impl Command for EndSessions {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         let ended = sessions::end_all(context, &mut user, None, EndReason::Revoked)?;
-        subject_index::revoke_access(context, &user)?;
+        subject_index::revoke_tokens(context, &user)?;
         user.save(context)?;
         Ok(ended)
     }

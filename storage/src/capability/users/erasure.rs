@@ -11,7 +11,7 @@ use crate::capability::audit::Relations;
 use crate::capability::audit::index::Criterion;
 use crate::capability::organizations::{INVITE_CREATED, INVITE_REVOKED};
 use crate::capability::sessions::{self, EndReason};
-use crate::capability::{self, audit, passwords};
+use crate::capability::{audit, passwords};
 use crate::command::ApplyError;
 use crate::error::StorageError;
 use crate::event::{Event, PendingEvent};
@@ -160,9 +160,7 @@ pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Resu
     let relations = Relations::of(context, id)?;
     context.deleted_users.push((id, relations));
     sessions::end_all(context, &mut user, None, EndReason::AccountDeleted)?;
-    for erase in capability::ALL.iter().filter_map(|capability| capability.erase_user) {
-        erase(context, &user)?;
-    }
+    context.erase_user(&user)?;
     context.delete::<EmailOwner>(&user.profile.email);
     passwords::unlock(context, &user)?;
     subject_index::erase(context, Subject::User(id))?;

@@ -51,7 +51,7 @@ pub(crate) fn reactivate(
     user.suspended_by.retain(|other| author != SuspendedBy::Server && *other != author);
     if user.suspended_by.is_empty() && user.status != Status::Active {
         user.status = Status::Active;
-        subject_index::revoke_access(context, user)?;
+        subject_index::revoke_tokens(context, user)?;
         context.record(PendingEvent::new(REACTIVATED, user.profile.id));
     }
     Ok(())

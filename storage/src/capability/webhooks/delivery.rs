@@ -268,7 +268,7 @@ impl Command for Redeliver {
             context.put::<DeliveryLog>(webhook.id, &DeliveryLog(log))?;
         }
         context.put::<FailedDelivery>((webhook.id, delivery.id), &FailedDelivery(delivery))?;
-        context.webhooks_changed(webhook.organization);
+        context.records_changed::<Webhook>(webhook.organization);
         Ok(())
     }
 }
@@ -289,7 +289,7 @@ impl Command for ReplayEvents {
         let replay = Replay { requested: context.now, position: self.after, last };
         cursor.replay = Some(replay).filter(|replay| !replay.is_finished());
         context.put::<Cursor>(webhook.id, &cursor)?;
-        context.webhooks_changed(webhook.organization);
+        context.records_changed::<Webhook>(webhook.organization);
         Ok(())
     }
 }

@@ -7,12 +7,13 @@ use serde::{Deserialize, Serialize};
 use super::delivery::{self, Cursor};
 use super::history::allows_history;
 use super::{CREATED, DELETED, DISABLED, Ordering, UPDATED, WebhookId};
-use crate::capability::organizations::{self, OrganizationId};
+use crate::capability::organizations::{self, OrganizationId, Withdrawal};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
 use crate::event::{Event, PendingEvent};
 use crate::event_type::EventType;
 use crate::ids::UserId;
+use crate::notice::Item;
 use crate::page::{Page, PageRequest};
 use crate::record::{self, Record};
 use crate::seal::Sealed;
@@ -183,7 +184,7 @@ impl Webhook {
 
     pub(super) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>(self.id, self)?;
-        context.webhooks_changed(self.organization);
+        context.records_changed::<Webhook>(self.organization);
         Ok(())
     }
 
@@ -197,10 +198,7 @@ impl Webhook {
     }
 
     /// Switches the webhook off, because a stranger may have chosen its URL.
-    pub(crate) fn disable(
-        mut self,
-        context: &mut ApplyContext<'_, '_>,
-    ) -> Result<(), StorageError> {
+    fn disable(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         (self.is_active, self.disabled) = (false, Some(context.now));
         delivery::give_up_all(context, self.id)?;
         let disabled = PendingEvent::new(DISABLED, None).without_origin();
@@ -220,9 +218,30 @@ impl Webhook {
         context.delete::<Self>(self.id);
         context.delete::<WebhookOwner>((owner_key(self.organization), self.id));
         delivery::remove_all(context, self.id)?;
-        context.webhooks_changed(self.organization);
+        context.records_changed::<Webhook>(self.organization);
         Ok(())
     }
+}
+
+/// Disables the webhooks that a stranger may have created.
+pub(super) fn disable_authored(
+    context: &mut ApplyContext<'_, '_>,
+    withdrawal: &Withdrawal,
+    disabled: &mut Vec<Item>,
+) -> Result<bool, StorageError> {
+    let mut webhooks = context.view().webhooks_of(Some(withdrawal.organization()))?;
+    webhooks.retain(|webhook| webhook.is_active && withdrawal.concerns(webhook.author));
+    for webhook in webhooks {
+        if !context.has_room() {
+            return Ok(false);
+        }
+        disabled.push(Item::Text {
+            english: format!("webhook {} disabled", webhook.id),
+            spanish: format!("webhook {} desactivado", webhook.id),
+        });
+        webhook.disable(context)?;
+    }
+    Ok(true)
 }
 
 /// True if a name of an event matches `*`, `resource.*`, or the name itself.

@@ -19,14 +19,15 @@ pub use report::{DeliveryReport, ReportDeliveries};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Capability, CommandType, RecordType};
+use super::{Capability, CommandType, Hooks, RecordType};
 use crate::error::StorageError;
 use crate::event_type::{DetailType, EventType};
+use crate::permission::entry;
 use crate::view::View;
 use endpoint::WebhookOwner;
 
 /// Registration of the capability.
-pub const CAPABILITY: Capability = Capability {
+pub static CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Create>(),
         CommandType::of::<Update>(),
@@ -44,6 +45,16 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<DeliveryLog>(),
     ],
     events: &[CREATED, UPDATED, DELETED, DISABLED],
+    permissions: &[
+        entry("webhooks:read", "Developers", "View Webhooks", "View webhooks and their deliveries"),
+        entry(
+            "webhooks:write",
+            "Developers",
+            "Manage Webhooks",
+            "Create, change and delete webhooks",
+        ),
+    ],
+    hooks: Hooks { disable_authored: Some(endpoint::disable_authored), ..Hooks::NONE },
     ..Capability::EMPTY
 };
 

@@ -90,10 +90,12 @@ fn check_details(event: &Event) {
 
 #[test]
 fn the_exceptions_exist() {
-    let commands: BTreeSet<_> =
-        capability::ALL.iter().flat_map(|one| one.commands).map(|one| one.name).collect();
-    let records: BTreeSet<_> =
-        capability::ALL.iter().flat_map(|one| one.records).map(|one| one.kind).collect();
+    let commands: BTreeSet<_> = capability::registry()
+        .capabilities()
+        .flat_map(|one| one.commands)
+        .map(|one| one.name)
+        .collect();
+    let records: BTreeSet<_> = capability::registry().records().map(|one| one.kind).collect();
     assert!(SILENT.iter().all(|(name, _)| commands.contains(name)));
     assert!(BOOKKEEPING.iter().all(|(kind, _)| records.contains(kind)));
 }

@@ -74,7 +74,10 @@ fn the_first_proof_ends_the_credentials_and_disables_the_endpoints_of_the_accoun
         Item::ScimToken,
         Item::SetupLink,
         Item::Connection(connection),
-        Item::Webhook(webhook),
+        Item::Text {
+            english: format!("webhook {webhook} disabled"),
+            spanish: format!("webhook {webhook} desactivado"),
+        },
         Item::Invitation(email(9)),
     ];
     assert_eq!(mail.sections[0].items, expected);

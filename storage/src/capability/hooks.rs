@@ -1,0 +1,91 @@
+//! Lifecycle hooks. The core runs them without naming the capabilities that declare them.
+//!
+//! A hook runs in the log entry of its cause, and is as deterministic as `apply`. It has no loop without a limit: see
+//! [`ApplyContext::has_room`].
+
+use super::organizations::{Member, Withdrawal};
+use super::registry;
+use super::sessions::{EndReason, Session};
+use super::users::User;
+use crate::command::ApplyError;
+use crate::error::StorageError;
+use crate::notice::Item;
+use crate::state_machine::ApplyContext;
+
+/// The hooks of one capability.
+///
+/// Invariant: a capability with `erase_user` also declares `revoke_access`, or its registration fails. A login method
+/// stores records of users, and therefore cannot omit the second hook by mistake.
+pub struct Hooks {
+    /// Removes the records of a user whose account ends.
+    pub erase_user: Option<EraseUser>,
+    /// Removes every way into an account that passes to the owner of its address. A stranger may have used the account
+    /// until now. The caller saves the user.
+    pub revoke_access: Option<RevokeAccess>,
+    /// Runs after a session has ended, for any reason.
+    pub end_session: Option<EndSession>,
+    /// Runs before a membership ends, for any reason.
+    pub end_membership: Option<EndMembership>,
+    /// Disables the things that such a stranger has set up in an organization, and lists them for the owner's mail.
+    /// Returns false if the entry has no room for all of them. It then runs again in a later entry.
+    pub disable_authored: Option<DisableAuthored>,
+}
+
+type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
+type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), ApplyError>;
+type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
+type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyError>;
+type DisableAuthored =
+    fn(&mut ApplyContext<'_, '_>, &Withdrawal, &mut Vec<Item>) -> Result<bool, StorageError>;
+
+impl Hooks {
+    /// No hooks, as the base of a partial declaration.
+    pub const NONE: Self = Self {
+        erase_user: None,
+        revoke_access: None,
+        end_session: None,
+        end_membership: None,
+        disable_authored: None,
+    };
+}
+
+/// The declared hooks of one kind, in the order of registration.
+fn declared<H>(select: fn(&Hooks) -> Option<H>) -> impl Iterator<Item = H> {
+    registry().capabilities().filter_map(move |capability| select(&capability.hooks))
+}
+
+impl ApplyContext<'_, '_> {
+    pub(crate) fn erase_user(&mut self, user: &User) -> Result<(), ApplyError> {
+        declared(|hooks| hooks.erase_user).try_for_each(|hook| hook(self, user))
+    }
+
+    pub(crate) fn revoke_access(&mut self, user: &mut User) -> Result<(), ApplyError> {
+        declared(|hooks| hooks.revoke_access).try_for_each(|hook| hook(self, user))
+    }
+
+    pub(crate) fn end_session(
+        &mut self,
+        session: &Session,
+        reason: EndReason,
+    ) -> Result<(), StorageError> {
+        declared(|hooks| hooks.end_session).try_for_each(|hook| hook(self, session, reason))
+    }
+
+    pub(crate) fn end_membership(&mut self, member: &Member) -> Result<(), ApplyError> {
+        declared(|hooks| hooks.end_membership).try_for_each(|hook| hook(self, member))
+    }
+
+    /// Returns true if all capabilities have finished.
+    pub(crate) fn disable_authored(
+        &mut self,
+        withdrawal: &Withdrawal,
+        disabled: &mut Vec<Item>,
+    ) -> Result<bool, StorageError> {
+        for hook in declared(|hooks| hooks.disable_authored) {
+            if !hook(self, withdrawal, disabled)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}

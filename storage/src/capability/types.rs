@@ -1,0 +1,131 @@
+//! Declarations of commands, records and tokens, with their types erased.
+
+use crate::codec;
+use crate::command::{ApplyError, Command, Reply};
+use crate::error::StorageError;
+#[cfg(test)]
+use crate::golden;
+use crate::ids::UserId;
+use crate::one_time_token::TokenPayload;
+use crate::record::{self, Record};
+use crate::state_machine::ApplyContext;
+use crate::timestamp::Timestamp;
+
+/// A registered command.
+pub struct CommandType {
+    /// Name of the command in the log.
+    pub name: &'static str,
+    /// The data version that introduced it.
+    pub since: u16,
+    /// True if a restricted session may propose it outside its organization.
+    pub(crate) allows_restricted_session: bool,
+    apply: fn(&mut ApplyContext<'_, '_>, &[u8]) -> Result<EncodedReply, ApplyError>,
+    #[cfg(test)]
+    pub(crate) format: golden::CommandFormat,
+}
+
+/// A reply, ready to be recorded and sent.
+pub struct EncodedReply {
+    /// The encoded reply.
+    pub content: Vec<u8>,
+    /// The user whose data it contains.
+    pub user: Option<UserId>,
+}
+
+impl CommandType {
+    /// Registers a command.
+    pub const fn of<C: Command>() -> Self {
+        Self {
+            name: C::NAME,
+            since: C::SINCE,
+            allows_restricted_session: C::ALLOWS_RESTRICTED_SESSION,
+            apply: apply::<C>,
+            #[cfg(test)]
+            format: golden::CommandFormat::of::<C>(),
+        }
+    }
+
+    /// Decodes and applies the command.
+    pub(crate) fn apply(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        content: &[u8],
+    ) -> Result<EncodedReply, ApplyError> {
+        (self.apply)(context, content)
+    }
+}
+
+fn apply<C: Command>(
+    context: &mut ApplyContext<'_, '_>,
+    content: &[u8],
+) -> Result<EncodedReply, ApplyError> {
+    let command: C = codec::decode(content)?;
+    let reply = command.apply(context)?;
+    Ok(EncodedReply { content: codec::encode(&reply)?, user: reply.user() })
+}
+
+/// A registered type of record.
+pub struct RecordType {
+    /// Number of the type in keys.
+    pub kind: u8,
+    /// True if a restored cluster deletes its records.
+    pub single_use: bool,
+    /// True if its records belong to an organization, with which their keys begin.
+    pub of_organization: bool,
+    expires: fn(&[u8]) -> Result<Option<Timestamp>, StorageError>,
+    remove: RemoveRecord,
+    #[cfg(test)]
+    pub(crate) format: golden::Format,
+}
+
+/// Called with the key and the value of the record.
+type RemoveRecord = fn(&mut ApplyContext<'_, '_>, &[u8], &[u8]) -> Result<(), ApplyError>;
+
+impl RecordType {
+    /// Registers a type of record.
+    pub const fn of<R: Record>() -> Self {
+        Self {
+            kind: R::KIND,
+            single_use: R::SINGLE_USE,
+            of_organization: R::OF_ORGANIZATION,
+            expires: |value| Ok(record::decode::<R>(value)?.expires()),
+            remove: |context, key, value| record::decode::<R>(value)?.remove(context, key),
+            #[cfg(test)]
+            format: golden::Format::of_record::<R>(),
+        }
+    }
+
+    /// Time from which an encoded record may be removed.
+    pub(crate) fn expires(&self, value: &[u8]) -> Result<Option<Timestamp>, StorageError> {
+        (self.expires)(value)
+    }
+
+    /// Removes an encoded record and what depends on it.
+    pub(crate) fn remove(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        key: &[u8],
+        value: &[u8],
+    ) -> Result<(), ApplyError> {
+        (self.remove)(context, key, value)
+    }
+}
+
+/// A registered payload of one-time tokens.
+pub struct TokenType {
+    /// Name of the type in tokens.
+    pub name: &'static str,
+    #[cfg(test)]
+    pub(crate) format: golden::Format,
+}
+
+impl TokenType {
+    /// Registers a payload.
+    pub const fn of<P: TokenPayload>() -> Self {
+        Self {
+            name: P::NAME,
+            #[cfg(test)]
+            format: golden::Format::of_value::<P>(),
+        }
+    }
+}
