@@ -59,7 +59,7 @@ fn a_capability_has_the_same_name_in_every_crate() {
     let decided = nouns("actors/src/capability");
     let untested: Vec<_> = decided.difference(&behaviour).cloned().collect();
     assert!(untested.is_empty(), "decisions without tests/api: {untested:?}");
-    let recorded = nouns("storage/src/capability");
+    let recorded = nouns("storage/state/src/capability");
     let decided: Vec<_> = decided.difference(&recorded).cloned().collect();
     assert!(decided.is_empty(), "actors decide on {decided:?}, which storage does not record");
 }
@@ -121,16 +121,16 @@ fn is_declared(path: &Path) -> bool {
 }
 
 /// Commands that change only records of the cluster, which have no events.
-const OF_CLUSTER: [&str; 6] =
-    ["Drain", "CreateCluster", "SetRecoveryKey", "ResetClusterId", "ResetOperator", "LaterCommand"];
+const OF_CLUSTER: [&str; 5] =
+    ["Drain", "CreateCluster", "SetRecoveryKey", "ResetClusterId", "ResetOperator"];
 
 /// These tests check that each change has an event.
 #[test]
 fn each_command_runs_in_a_test_of_the_state_machine() {
     let read = |path: PathBuf| fs::read_to_string(path).unwrap();
-    let tests = workspace().join("storage/src/state_machine/tests");
+    let tests = workspace().join("storage/state/src/state_machine/tests");
     let tests: String = sources(&tests).into_iter().map(read).collect();
-    let folder = workspace().join("storage/src/capability");
+    let folder = workspace().join("storage/state/src/capability");
     let mut missing = Vec::new();
     for path in sources(&folder) {
         let capability = path.strip_prefix(&folder).unwrap().iter().next().unwrap();

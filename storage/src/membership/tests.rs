@@ -12,18 +12,34 @@ use super::join::{JoinError, join};
 use super::lobby::{ExpectedNode, Lobby};
 use super::*;
 use crate::capability::cluster::Join;
-use crate::capability::test_commands::LaterCommand;
+use crate::command::ApplyError;
 use crate::command::Command;
 use crate::engine::link::ProcessInfo;
 use crate::engine::{ClusterListener, Options, Overrides};
+use crate::expiry::RemoveExpired;
 use crate::node_clock::NodeClock;
 use crate::secret::{Secret, SecretHash};
-use crate::version::{OLDEST, TooNew, TooOld};
+use crate::state_machine::ApplyContext;
+use crate::version::{NEWEST, OLDEST, TooNew, TooOld};
 
 const CLUSTER: [u8; 16] = [1; 16];
 /// The version of `LaterCommand`.
 const LATER: u16 = LaterCommand::SINCE;
 const WAIT_LIMIT: Duration = Duration::from_secs(60);
+
+/// A command that the version after the newest one introduces. It is applied as a removal of no records.
+#[derive(serde::Serialize, serde::Deserialize)]
+struct LaterCommand(RemoveExpired);
+
+impl Command for LaterCommand {
+    const NAME: &'static str = RemoveExpired::NAME;
+    const SINCE: u16 = NEWEST + 1;
+    type Reply = Vec<bool>;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
+        self.0.apply(context)
+    }
+}
 
 fn now() -> Timestamp {
     let since = UNIX_EPOCH.elapsed().expect("a clock");
@@ -170,7 +186,8 @@ async fn a_newer_command_waits_until_every_node_supports_it() {
     .await;
     for node in [&first, &second] {
         assert_eq!(node.membership.inner.check_supported::<LaterCommand>(), Ok(()));
-        node.membership.inner.propose(&LaterCommand).await.expect("an accepted command");
+        let later = LaterCommand(RemoveExpired { entries: Vec::new() });
+        node.membership.inner.propose(&later).await.expect("an accepted command");
     }
     // A node that was away meanwhile learns of it before it starts.
     let returning = identity(2, BTreeMap::from([(1, first.address.clone())]));

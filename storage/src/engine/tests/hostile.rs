@@ -10,7 +10,7 @@ use crate::engine::link::wire::{Hello, Incoming, Outgoing, SnapshotHead, Welcome
 use crate::engine::raft::Entry;
 use crate::event::Event;
 
-const GOLDEN: &str = include_str!("../../../golden/v1.txt");
+const GOLDEN: &str = include_str!("../../../state/golden/v1.txt");
 /// Memory that one byte of input may cost: the size of the largest element that one byte can encode.
 const BYTES_PER_BYTE: u64 = 1024;
 

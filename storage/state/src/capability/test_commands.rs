@@ -6,27 +6,10 @@ use super::{Capability, CommandType};
 use crate::capability::users::{RegisteredUser, Registration};
 use crate::command::{ApplyError, Command};
 use crate::state_machine::ApplyContext;
-use crate::version::NEWEST;
 
 /// Registration of the commands.
-pub const CAPABILITY: Capability = Capability {
-    commands: &[CommandType::of::<Register>(), CommandType::of::<LaterCommand>()],
-    ..Capability::EMPTY
-};
-
-/// A command that the version after the newest one introduces.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct LaterCommand;
-
-impl Command for LaterCommand {
-    const NAME: &'static str = "test.later";
-    const SINCE: u16 = NEWEST + 1;
-    type Reply = ();
-
-    fn apply(self, _: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        Ok(())
-    }
-}
+pub const CAPABILITY: Capability =
+    Capability { commands: &[CommandType::of::<Register>()], ..Capability::EMPTY };
 
 /// Registers a user without a mail.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -175,7 +175,7 @@ fn an_event_is_found_by_its_id() {
 
 #[test]
 fn the_documented_events_are_valid() {
-    let page = include_str!("../../../../docs/behaviour/audit.md");
+    let page = include_str!("../../../../../docs/behaviour/audit.md");
     let lines = exported(&chain_of_three());
     for line in &lines[1..4] {
         assert!(
