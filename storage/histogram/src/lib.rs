@@ -1,7 +1,7 @@
-//! Replacement for the `histogram` crate, which openraft uses for internal statistics that Janua
-//! does not read. The original fills tables for every precision at its first use. They take 27 MB,
-//! more than the rest of an idle node, and a third of its start time. `metrics` measures the node
-//! instead.
+//! Replacement for the crate `base2histogram`, which openraft uses for internal statistics that
+//! Janua does not read. The original fills tables for every precision at its first use. They take
+//! 27 MB, more than the rest of an idle node, and a third of its start time. `metrics` measures the
+//! node instead.
 //!
 //! Only the functions that openraft calls exist, and they record nothing.
 
