@@ -9,13 +9,9 @@ use janua_tests::{Session, User, wait};
 use reqwest::Method;
 use serde_json::json;
 
-/// Starts three nodes with separate hosts; returns `None` if this machine does not allow that.
-async fn three() -> Option<Cluster> {
-    let network = Network::of(3);
-    if network.is_none() {
-        eprintln!("no network namespaces can be made here: only root has shown this");
-    }
-    Some(Cluster::on_network(network?, 3).await)
+/// Starts three nodes with separate hosts.
+async fn three() -> Cluster {
+    Cluster::on_network(Network::of(3), 3).await
 }
 
 async fn expect_status(session: &Session, status: u16) {
@@ -37,7 +33,7 @@ async fn log_out(session: &Session) {
 
 #[tokio::test]
 async fn a_disconnected_leader_serves_no_stale_data() {
-    let Some(cluster) = three().await else { return };
+    let cluster = three().await;
     let network = cluster.network().expect("hosts");
     let leader = cluster.leader_of_the_default_tenant().await;
     let alice = cluster.node(leader).register("alice").await;
@@ -62,7 +58,7 @@ async fn a_disconnected_leader_serves_no_stale_data() {
 
 #[tokio::test]
 async fn a_reconnected_follower_causes_no_election() {
-    let Some(cluster) = three().await else { return };
+    let cluster = three().await;
     let network = cluster.network().expect("hosts");
     let leader = cluster.leader_of_the_default_tenant().await;
     let follower = (1..=3).find(|number| *number != leader).expect("a follower");
@@ -86,7 +82,7 @@ async fn a_reconnected_follower_causes_no_election() {
 
 #[tokio::test]
 async fn responses_are_linearizable_if_two_nodes_only_reach_a_third() {
-    let Some(cluster) = three().await else { return };
+    let cluster = three().await;
     let network = cluster.network().expect("hosts");
     let leader = cluster.leader_of_the_default_tenant().await;
     let others: Vec<_> = network.others(leader).collect();
@@ -100,7 +96,7 @@ async fn responses_are_linearizable_if_two_nodes_only_reach_a_third() {
 
 #[tokio::test]
 async fn a_leader_that_receives_nothing_steps_down() {
-    let Some(cluster) = three().await else { return };
+    let cluster = three().await;
     let network = cluster.network().expect("hosts");
     let leader = cluster.leader_of_the_default_tenant().await;
     let alice = cluster.node(leader).register("alice").await;

@@ -8,4 +8,5 @@ mod events;
 mod layout;
 mod members;
 mod reference;
+mod requirements;
 mod tenants;

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use janua_tests::requirements::{Requirement, require};
 use janua_tests::users::PASSWORD;
 use janua_tests::write_records::{self, Writers};
 use janua_tests::{Node, wait};
@@ -12,15 +13,16 @@ use janua_tests::{Node, wait};
 struct SmallDisk(tempfile::TempDir);
 
 impl SmallDisk {
-    /// Returns `None` if this process may not mount file systems.
-    fn of(megabytes: u32) -> Option<Self> {
+    fn of(megabytes: u32) -> Self {
+        require(Requirement::Mount);
         let folder = tempfile::tempdir().expect("a temporary folder");
         let size = format!("size={megabytes}m");
         let mount = Command::new("mount")
             .args(["-t", "tmpfs", "-o", &size, "tmpfs"])
             .arg(folder.path())
             .status();
-        mount.is_ok_and(|status| status.success()).then_some(Self(folder))
+        assert!(mount.expect("mount runs").success());
+        Self(folder)
     }
 
     fn path(&self) -> &Path {
@@ -48,10 +50,7 @@ impl Drop for SmallDisk {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_disk_stops_acknowledgements_and_is_reported() {
-    let Some(disk) = SmallDisk::of(256) else {
-        eprintln!("skipped: a disk of its own needs the right to mount");
-        return;
-    };
+    let disk = SmallDisk::of(256);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
     let alice = node.register("alice").await;
     let filler = disk.fill_but(512 * 1024);
@@ -82,10 +81,7 @@ async fn a_full_disk_stops_acknowledgements_and_is_reported() {
 
 #[tokio::test]
 async fn a_start_on_a_full_disk_fails_with_one_line() {
-    let Some(disk) = SmallDisk::of(16) else {
-        eprintln!("skipped: a disk of its own needs the right to mount");
-        return;
-    };
+    let disk = SmallDisk::of(16);
     disk.fill_but(0);
     let setup = Node::prepare().with_data_in(disk.path().join("data"));
     let mut process = setup.start_process();

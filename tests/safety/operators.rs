@@ -7,6 +7,7 @@ use std::time::Duration;
 use janua_tests::cluster::{Cluster, is_ready};
 use janua_tests::command::Janua;
 use janua_tests::node::client;
+use janua_tests::requirements::{Requirement, require};
 use janua_tests::users::PASSWORD;
 use janua_tests::{Node, folders, wait};
 use reqwest::Method;
@@ -120,13 +121,11 @@ async fn a_misspelled_variable_is_reported() {
 
 #[tokio::test]
 async fn commands_of_root_keep_the_owner_of_the_data_folder() {
+    require(Requirement::Chown);
     let node = Node::start().await;
     assert_eq!(node.stop().await, Some(0));
     let folder = node.data_dir();
-    if chown(&folder, Some(SERVICE), Some(SERVICE)).is_err() {
-        eprintln!("the owner of a folder cannot be changed here: only root has shown this");
-        return;
-    }
+    chown(&folder, Some(SERVICE), Some(SERVICE)).unwrap();
     let reset = Janua::command(["operator-token", "reset", "--data-dir"]).and(&folder);
     reset.run().await.expect_success();
     for file in folders::files(&folder) {

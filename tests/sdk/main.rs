@@ -8,7 +8,6 @@ use std::process::Command;
 use janua_tests::Node;
 use janua_tests::cluster::Cluster;
 use janua_tests::node::Keys;
-use janua_tests::oidc_provider::install_peers;
 
 /// Runs the tests of an SDK against a node.
 async fn pass_with_node(tests: Command) {
@@ -31,10 +30,7 @@ async fn pass(mut tests: Command, nodes: &[&Node], keys: Keys) {
     let addresses: Vec<_> = nodes.iter().map(|node| node.api.base()).collect();
     tests.env("JANUA_URL", addresses.join(","));
     tests.env("JANUA_API_KEY", keys.secret).env("JANUA_OPERATOR_TOKEN", keys.operator);
-    let running = tokio::task::spawn_blocking(move || {
-        install_peers();
-        tests.output()
-    });
+    let running = tokio::task::spawn_blocking(move || tests.output());
     let output = running.await.expect("the task ends").expect("the test runner starts");
     let text =
         [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());

@@ -3,11 +3,13 @@
 use std::process::Command;
 
 use janua_tests::program::workspace;
+use janua_tests::requirements::{Requirement, require};
 
 use crate::{pass_with_failing_cluster, pass_with_node};
 
 /// Returns a command that runs tests with the packages from `tests/peers/install`.
 fn pytest(tests: &str) -> Command {
+    require(Requirement::Pip);
     let project = workspace().join("sdk/python");
     let mut command = Command::new(workspace().join("target/peers/python/venv/bin/python"));
     command.args(["-m", "pytest", tests]).env("PYTHONPATH", project.join("src"));

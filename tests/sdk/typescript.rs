@@ -3,10 +3,12 @@
 use std::process::Command;
 
 use janua_tests::program::workspace;
+use janua_tests::requirements::{Requirement, require};
 
 use crate::{pass_with_failing_cluster, pass_with_node};
 
 fn command(program: &str, arguments: &[&str]) -> Command {
+    require(Requirement::Npm);
     let mut command = Command::new(program);
     command.args(arguments).current_dir(workspace().join("sdk/typescript"));
     command
@@ -14,6 +16,7 @@ fn command(program: &str, arguments: &[&str]) -> Command {
 
 #[tokio::test]
 async fn the_typescript_sdk_passes_its_tests() {
+    require(Requirement::Chromium);
     pass_with_node(command("npm", &["test"])).await;
 }
 

@@ -15,6 +15,7 @@ use tempfile::TempDir;
 
 use crate::node::{Node, client};
 use crate::program::workspace;
+use crate::requirements::{Requirement, require};
 use crate::wait;
 
 pub use fantoccini::key::Key;
@@ -60,6 +61,7 @@ impl Browser {
 
     /// Starts a browser in another language.
     pub async fn speaking(language: &str, node: &Node) -> Self {
+        require(Requirement::Chromium);
         let profile = tempfile::tempdir().expect("a temporary folder");
         let mut driver = Driver::start();
         let mut arguments: Vec<String> = ARGUMENTS.map(str::to_owned).into();
@@ -76,7 +78,7 @@ impl Browser {
         let capabilities = capabilities.as_object().expect("an object").clone();
         let mut builder = ClientBuilder::new(HttpConnector::new());
         let connecting = builder.capabilities(capabilities).connect(&driver.address);
-        let client = connecting.await.expect("Chromium starts (tests/run installs it)");
+        let client = connecting.await.expect("Chromium starts");
         let id = client.session_id().await.expect("a session").expect("its id");
         driver.session = id;
         // Passkeys need a domain name, and do not work with an IP address.
@@ -256,9 +258,9 @@ impl Browser {
 
     /// Returns the violations that axe-core finds in both colour schemes (WCAG 2.2, A and AA).
     pub async fn accessibility_violations(&self) -> Vec<String> {
+        require(Requirement::Npm);
         let path = workspace().join("target/peers/axe/node_modules/axe-core/axe.min.js");
-        let axe = std::fs::read_to_string(&path)
-            .unwrap_or_else(|error| panic!("{}: {error}: tests/run installs it", path.display()));
+        let axe = std::fs::read_to_string(path).expect("axe-core is installed");
         self.client.execute(&axe, Vec::new()).await.expect("axe loads");
         self.set_dark_mode(true).await;
         let mut barriers = self.find_violations("['wcag2aa', 'wcag22aa']").await;
@@ -320,7 +322,7 @@ impl Driver {
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .spawn();
-        let mut child = child.expect("chromedriver starts (tests/run installs it)");
+        let mut child = child.expect("chromedriver starts");
         let output = child.stdout.take().expect("its output is piped");
         let mut lines = BufReader::new(output).lines().map_while(Result::ok);
         let port = lines.find_map(|line| {

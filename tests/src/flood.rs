@@ -99,6 +99,7 @@ impl Flood {
                         responses.served.fetch_add(1, Relaxed);
                     } else {
                         responses.rejected.fetch_add(usize::from(status == 503), Relaxed);
+                        // Immediate retries would take the processor from the node under test.
                         tokio::time::sleep(PAUSE).await;
                     }
                 }

@@ -43,6 +43,7 @@ pub mod process;
 pub mod program;
 pub mod random;
 pub mod reference;
+pub mod requirements;
 pub mod response;
 pub mod second_factors;
 pub mod server;

@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use crate::requirements::{Requirement, require};
+
 /// Number of networks that this process has created.
 static CREATED: AtomicU32 = AtomicU32::new(0);
 
@@ -24,21 +26,18 @@ pub struct Network {
 }
 
 impl Network {
-    /// Creates `hosts` hosts. Returns `None` if this machine does not allow namespaces; any other
-    /// problem fails the test.
-    pub fn of(hosts: usize) -> Option<Self> {
+    /// Creates `hosts` hosts.
+    pub fn of(hosts: usize) -> Self {
+        require(Requirement::Namespaces);
         remove_leftovers();
         let (process, made) = (std::process::id(), CREATED.fetch_add(1, Ordering::Relaxed));
         let subnet = [10, 64 + (process % 128) as u8, ((process / 128 + made) % 256) as u8];
         // Interface names have at most 15 characters.
         let name = format!("jt{process:x}x{made:x}");
         let network = Self { name, subnet, hosts, offset: 0 };
-        if !run_command(&format!("ip netns add {}", network.namespace(1))) {
-            return None;
-        }
         network.create_hosts();
         assert!(network.can_reach(1, 2), "its hosts do not reach each other");
-        Some(network)
+        network
     }
 
     fn create_hosts(&self) {
@@ -52,8 +51,8 @@ impl Network {
             let (space, outside, inside) =
                 (self.namespace(host), format!("{bridge}h{host}"), format!("{bridge}i{host}"));
             let address = format!("{}/24", self.address(host));
-            lines.extend((host > 1).then(|| format!("ip netns add {space}")));
             lines.extend([
+                format!("ip netns add {space}"),
                 format!("ip link add {outside} type veth peer name {inside} netns {space}"),
                 format!("ip link set {outside} master {bridge} up"),
                 format!("ip -n {space} address add {address} dev {inside}"),

@@ -2,13 +2,13 @@
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
-use std::sync::OnceLock;
 
 use serde_json::{Value, json};
 
 use crate::issuer::{CLIENT, SECRET};
 use crate::node::Setup;
 use crate::program::workspace;
+use crate::requirements::{Requirement, require};
 
 /// A running issuer with a signed-in user; ended when dropped.
 pub struct OidcProvider {
@@ -20,7 +20,7 @@ pub struct OidcProvider {
 impl OidcProvider {
     /// Starts the issuer with Janua as a client, which may use these redirect URIs.
     pub fn start(redirect_uris: &[&str], person: &Value) -> Self {
-        install_peers();
+        require(Requirement::Npm);
         let client = json!({
             "client_id": CLIENT,
             "client_secret": SECRET,
@@ -55,13 +55,4 @@ impl Drop for OidcProvider {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
-}
-
-/// Installs the programs in `tests/peers` and the packages of the SDKs, if necessary.
-pub fn install_peers() {
-    static INSTALLED: OnceLock<()> = OnceLock::new();
-    INSTALLED.get_or_init(|| {
-        let status = Command::new(workspace().join("tests/peers/install")).status();
-        assert!(status.expect("bash is there").success(), "the peers cannot be installed");
-    });
 }

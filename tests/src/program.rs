@@ -33,10 +33,9 @@ fn is_stale(program: &Path) -> bool {
     let Ok(built) = program.metadata().and_then(|metadata| metadata.modified()) else {
         return true;
     };
-    ["node", "http", "actors", "storage"].iter().any(|floor| {
-        let sources = workspace().join(floor).join("src");
-        newest(&sources).is_some_and(|changed| changed > built)
-    })
+    ["node/src", "http", "actors", "storage"]
+        .iter()
+        .any(|sources| newest(&workspace().join(sources)).is_some_and(|changed| changed > built))
 }
 
 fn newest(folder: &Path) -> Option<SystemTime> {

@@ -4,6 +4,8 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::requirements::{Requirement, require};
+
 /// Response that `curl` printed.
 #[derive(Debug)]
 pub struct CurlResponse {
@@ -16,6 +18,7 @@ pub struct CurlResponse {
 /// Runs command lines in `bash`. A configuration file of curl adds `-s` and the status.
 /// `http://localhost:3000` is replaced by the address of the node under test.
 pub async fn run_commands(lines: &str, address: &str) -> CurlResponse {
+    require(Requirement::Curl);
     let lines = lines.replace("localhost:3000", address);
     let folder = tempfile::tempdir().expect("a temporary folder");
     let visible = "silent\nshow-error\nwrite-out = \"\\n%{http_code}\"\n";

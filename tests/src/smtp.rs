@@ -1,4 +1,4 @@
-//! A real mail server: aiosmtpd, which `tests/run` installs below `target/`.
+//! A real mail server: aiosmtpd, as a separate process (`tests/peers/smtp`).
 
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::program::workspace;
+use crate::requirements::{Requirement, require};
 use crate::wait;
 
 /// Options of a mail server.
@@ -90,8 +91,10 @@ impl MailServer {
             "refusals": setup.refusals,
             "refusal": setup.refusal,
         });
-        let mut process = Command::new(python())
-            .arg(workspace().join("tests/smtp/server.py"))
+        require(Requirement::Pip);
+        let peer = workspace().join("target/peers/smtp");
+        let mut process = Command::new(peer.join("venv/bin/python"))
+            .arg(peer.join("server.py"))
             .arg(arguments.to_string())
             .stdout(Stdio::piped())
             .spawn()
@@ -169,12 +172,6 @@ fn received_mail(line: &Value) -> ReceivedMail {
 
 fn text(value: &Value) -> String {
     value.as_str().expect("text").to_owned()
-}
-
-fn python() -> PathBuf {
-    let python = workspace().join("target/mail-server/bin/python");
-    assert!(python.exists(), "{} is missing: tests/run installs it", python.display());
-    python
 }
 
 /// Writes a certificate for 127.0.0.1 and its key; returns their paths.

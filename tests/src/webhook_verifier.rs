@@ -5,13 +5,14 @@ use std::process::{Command, Stdio};
 
 use serde_json::json;
 
-use crate::oidc_provider::install_peers;
 use crate::program::workspace;
+use crate::requirements::{Requirement, require};
 use crate::webhook_receiver::Received;
 
 impl Received {
     /// True if the JavaScript example of the reference accepts the delivery.
     pub fn is_valid_by_reference(&self, secret: &str) -> bool {
+        require(Requirement::Npm);
         let text = include_str!("../contract/reference.md");
         let (_, section) = text.split_once("### Webhook Security").expect("the section");
         let (_, example) = section.split_once("```javascript\n").expect("the example");
@@ -25,7 +26,8 @@ impl Received {
 
     /// True if the libraries of Standard Webhooks accept the delivery. They must agree.
     pub fn is_valid_by_standard(&self, secret: &str) -> bool {
-        install_peers();
+        require(Requirement::Npm);
+        require(Requirement::Pip);
         let folder = workspace().join("target/peers/webhooks");
         let delivery = json!({ "secret": secret, "headers": self.headers, "payload": self.text });
         let delivery = delivery.to_string();

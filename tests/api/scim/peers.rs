@@ -4,18 +4,16 @@ use std::process::{Command, Output};
 
 use janua_tests::Node;
 use janua_tests::program::workspace;
+use janua_tests::requirements::{Requirement, require};
 
 /// Runs a program that `tests/peers/install` has installed.
 async fn run(program: &str, arguments: Vec<String>, headers: String) -> Output {
+    require(Requirement::Pip);
     let program = workspace().join("target/peers/scim/venv/bin").join(program);
     let running = tokio::task::spawn_blocking(move || {
-        let command =
-            Command::new(&program).args(arguments).env("SCIM_CLI_HEADERS", headers).output();
-        command.unwrap_or_else(|error| {
-            panic!("{}: {error}; see tests/peers/install", program.display())
-        })
+        Command::new(program).args(arguments).env("SCIM_CLI_HEADERS", headers).output()
     });
-    running.await.expect("an output")
+    running.await.expect("the task ends").expect("the program starts")
 }
 
 fn text(output: &Output) -> String {
@@ -66,6 +64,7 @@ async fn run_script(name: &str, further: &[&str]) -> String {
 
 #[tokio::test]
 async fn every_difference_from_other_implementations_is_explained() {
+    require(Requirement::Npm);
     run_script("compare.py", &[]).await;
 }
 

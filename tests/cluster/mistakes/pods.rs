@@ -44,10 +44,7 @@ async fn has_three_voters(node: &Node) {
 
 #[tokio::test]
 async fn pods_find_each_other_by_the_name_of_their_service() {
-    let Some(mut network) = Network::of(3) else {
-        eprintln!("no network namespaces can be made here: only root has shown this");
-        return;
-    };
+    let mut network = Network::of(3);
     network.set_name(SERVICE);
     let pods = [1, 2, 3].map(|number| pod(&network, number));
     let init = Janua::command(["cluster", "init", "--data-dir"]).and(pods[0].data_dir());

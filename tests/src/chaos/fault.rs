@@ -45,13 +45,12 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// Chooses a random fault that this cluster supports, mostly at the leader.
+    /// Chooses a random fault, mostly at the leader.
     pub async fn random(random: &mut SeededRandom, cluster: &Cluster) -> Self {
         let leader = cluster.leader_of_the_default_tenant().await;
         let any = 1 + random.below(3) as usize;
         let node = if random.below(3) == 0 { any } else { leader };
-        let kinds = if cluster.network().is_some() { 16 } else { 11 };
-        match random.below(kinds) {
+        match random.below(16) {
             0 => Self::Killed(node),
             1 => Self::Stopped(node),
             2 => Self::Replaced(node),

@@ -32,7 +32,7 @@ pub async fn run_faults(
     choose: impl AsyncFn(&mut SeededRandom, &Cluster, u64) -> Option<Fault>,
 ) {
     let mut random = SeededRandom::from_seed(seed);
-    let mut cluster = Cluster::with_faults(Network::of(4), 3).await;
+    let mut cluster = Cluster::with_faults(Some(Network::of(4)), 3).await;
     let nodes: Vec<Api> = cluster.nodes().iter().map(|node| node.api.clone()).collect();
     let mut work = Workload::start(&nodes, seed, 4).await;
     let mut injected = Vec::new();
