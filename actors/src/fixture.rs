@@ -3,7 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use janua_storage::engine::{self, Overrides, Shards};
+use janua_storage::engine::{self, Components, Shards};
+use janua_storage::replication::StateMachine;
 use janua_storage::seal::Key;
 
 use crate::clock::SystemClock;
@@ -13,7 +14,7 @@ use crate::runtime::{Options, Runtime};
 /// Starts the actors of a node that leads its only shard.
 pub async fn start_runtime(folder: &Path) -> Runtime {
     let options = engine::Options { shards: 1, ..engine::Options::new(folder) };
-    let shards = Shards::open(options, Overrides::default()).await.expect("open shards");
+    let shards = Shards::open(options, Components::new(StateMachine)).await.expect("open shards");
     let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
     let options = Options { cost, ..Options::default() };
     let clock = Arc::new(SystemClock::default());

@@ -12,6 +12,7 @@ use janua_storage::capability::phones::Allowance;
 use janua_storage::effect::Effect;
 use janua_storage::engine::Shards;
 use janua_storage::ids::{SessionId, TenantId, TenantNumber, UserId};
+use janua_storage::replication;
 use janua_storage::seal::Key;
 use janua_storage::view::View;
 use parking_lot::RwLock;
@@ -238,7 +239,7 @@ impl Runtime {
         });
         for shard in node.shards.shards().iter() {
             let node = node.clone();
-            shard.observe(Arc::new(move |effects| node.apply_effects(effects)));
+            replication::observe(shard, move |effects| node.apply_effects(effects));
         }
         let supervisor = Supervisor::start(node.clone(), options.is_offline).await?;
         let inner = Inner { node, supervisor, tenants: DashMap::new(), numbers: DashMap::new() };

@@ -8,6 +8,7 @@ use janua_storage::command::{Outcome, Proposal};
 use janua_storage::engine::backup::LocalPart;
 use janua_storage::engine::{Cause, Leadership, Shard, Shards, Unavailable, View};
 use janua_storage::ids::{ShardId, TenantNumber};
+use janua_storage::replication;
 use tokio::sync::watch;
 
 use crate::error::{NotLeader, RequestError};
@@ -71,7 +72,7 @@ impl ShardHandle {
     /// if the caller is cancelled.
     pub async fn write(&self, proposal: Proposal) -> Result<Outcome, RequestError> {
         // Boxed to keep the futures of all requests small.
-        let written = Box::pin(self.0.write(proposal)).await;
+        let written = Box::pin(replication::write(&self.0, proposal)).await;
         written.map_err(|unavailable| self.write_error(&unavailable))
     }
 

@@ -7,8 +7,9 @@ use janua_actors::capability::tenants::cluster_exists;
 use janua_actors::clock::{SharedClock, SystemClock};
 use janua_actors::runtime::{self, Runtime};
 use janua_storage::cluster_key;
-use janua_storage::engine::{Options, Overrides, Shards, shards_of};
+use janua_storage::engine::{Components, Options, Shards, shards_of};
 use janua_storage::membership::node_identity::NodeIdentity;
+use janua_storage::replication::StateMachine;
 use janua_storage::secret_file::WrappingKeys;
 
 use crate::config::Config;
@@ -33,7 +34,8 @@ impl OfflineNode {
         let node_identity = NodeIdentity::read(folder).map_err(failed)?;
         let options = wiring::storage_options(config, node_identity.as_ref());
         let options = Options { data_dir: folder.into(), shards, ..options };
-        let shards = Arc::new(Shards::open(options, Overrides::default()).await.map_err(failed)?);
+        let shards =
+            Arc::new(Shards::open(options, Components::new(StateMachine)).await.map_err(failed)?);
         let clock: SharedClock = Arc::new(SystemClock::default());
         let opened = async {
             if !cluster_exists(&shards).await.map_err(failed)? {

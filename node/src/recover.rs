@@ -20,6 +20,7 @@ use janua_storage::engine::{Options, shards_of};
 use janua_storage::ids::ShardId;
 use janua_storage::membership::liveness::{self, LiveMember};
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
+use janua_storage::replication::StateMachine;
 use janua_storage::secret_file::WrappingKeys;
 use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
@@ -80,7 +81,7 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
     // Incomplete files of an earlier run.
     drop(fs::remove_dir_all(folder.join(INCOMPLETE)));
     let done = block_on(async {
-        let source = RecoverySource::open(&options).map_err(failed)?;
+        let source = RecoverySource::open(&options, StateMachine).map_err(failed)?;
         let survived = inspect_shards(&source, options.shards).await?;
         let node_identity = NodeIdentity::read(folder).map_err(failed)?;
         let wrapping = wiring::wrapping_keys(&config)?;
@@ -170,7 +171,7 @@ async fn recover(
     let unfinished = folder.join(INCOMPLETE);
     serve::make_private(&unfinished)?;
     let revived = Options { data_dir: unfinished.clone(), ..options.clone() };
-    let target = RecoveryTarget::begin(&revived).map_err(failed)?;
+    let target = RecoveryTarget::begin(&revived, StateMachine).map_err(failed)?;
     let mut reached = Vec::new();
     for shard in (0..options.shards).map(ShardId) {
         let shard = source.recover(shard, &target).map_err(failed)?;

@@ -7,15 +7,17 @@ use std::fs::{self, File};
 use std::io::{BufReader, Write};
 use std::path::Path;
 
-use super::ArchiveError;
-use super::archive::{ClusterHead, Item, Position, Reader, ShardEnd, ShardHead};
-use super::recovery_key::RecoveryKey;
-use super::stream::Opener;
-use crate::engine::recovery::{CutOff, RecoveredShard, RecoveringShard, RecoveryTarget};
-use crate::engine::{DATA_VERSION, OpenError, Options};
-use crate::error::StorageError;
-use crate::ids::ShardId;
-use crate::timestamp::Timestamp;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+use janua_base::timestamp::Timestamp;
+use janua_engine::backup::ArchiveError;
+use janua_engine::backup::archive::{ClusterHead, Item, Position, Reader, ShardEnd, ShardHead};
+use janua_engine::backup::recovery_key::RecoveryKey;
+use janua_engine::backup::stream::Opener;
+use janua_engine::recovery::{CutOff, RecoveredShard, RecoveringShard, RecoveryTarget};
+use janua_engine::{DATA_VERSION, OpenError, Options};
+
+use crate::replication::StateMachine;
 
 /// Number of bytes copied at once.
 const BLOCK: usize = 256 * 1024;
@@ -162,7 +164,7 @@ pub async fn unpack(
     restore_point: &RestorePoint,
     options: &Options,
 ) -> Result<Vec<RecoveredShard>, RestoreError> {
-    let target = RecoveryTarget::begin(options)?;
+    let target = RecoveryTarget::begin(options, StateMachine)?;
     let received = options.data_dir.join("received");
     let unpacked = unpack_shards(file, key, restore_point, &target, &received).await;
     // The file does not exist if no shard had a snapshot.

@@ -3,12 +3,13 @@
 use std::path::Path;
 
 use janua_storage::capability::audit;
-use janua_storage::engine::{Options, Overrides, Shards};
+use janua_storage::engine::{Components, Options, Shards};
 use janua_storage::ids::TenantNumber;
+use janua_storage::replication::StateMachine;
 
 /// Returns every event of the default tenant as a line of an export.
 pub async fn export(data_dir: &Path) -> Vec<String> {
-    let shards = Shards::open(Options::new(data_dir), Overrides::default()).await;
+    let shards = Shards::open(Options::new(data_dir), Components::new(StateMachine)).await;
     let shards = shards.unwrap_or_else(|error| panic!("{error}"));
     let records = shards.of(TenantNumber::DEFAULT).read().await.expect("the shard serves");
     let mut lines = Vec::new();
@@ -30,7 +31,7 @@ pub async fn verify_member_chain(data_dir: &Path, shards: u64) -> u64 {
 }
 
 async fn verified(options: Options) -> u64 {
-    let shards = Shards::open(options, Overrides::default()).await;
+    let shards = Shards::open(options, Components::new(StateMachine)).await;
     let shards = shards.unwrap_or_else(|error| panic!("{error}"));
     let shard = shards.of(TenantNumber::DEFAULT);
     // A stopped cluster's member leads nothing alone, but its replica must be complete too.

@@ -26,9 +26,10 @@ use janua_http::pipeline;
 use janua_http::settings::Settings;
 use janua_storage::capability::cluster::{Node, NodeState};
 use janua_storage::engine::link::ProcessInfo;
-use janua_storage::engine::{self, ClusterListener, Overrides, Shards};
+use janua_storage::engine::{self, ClusterListener, Components, Shards};
 use janua_storage::ids::ShardId;
 use janua_storage::membership::version;
+use janua_storage::replication::StateMachine;
 use janua_storage::seal::Key;
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;
@@ -80,8 +81,8 @@ impl Member {
             agreed: NEWEST,
             ..engine::Options::new(folder.path())
         };
-        let overrides = Overrides { cluster: Some(cluster), ..Overrides::default() };
-        let shards = Arc::new(Shards::open(options, overrides).await.unwrap());
+        let components = Components { cluster: Some(cluster), ..Components::new(StateMachine) };
+        let shards = Arc::new(Shards::open(options, components).await.unwrap());
         for other in others {
             other.shards.link().unwrap().learn(id, &address);
         }

@@ -15,6 +15,7 @@ use janua_storage::command::{EncodedCommand, Proposal};
 use janua_storage::event::Origin;
 use janua_storage::ids::TenantNumber;
 use janua_storage::outbox::Channel;
+use janua_storage::replication;
 use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
@@ -66,7 +67,8 @@ impl TestServer {
             secrets: None,
             command: EncodedCommand::new(&create).unwrap(),
         };
-        let written = self.shards.of(TenantNumber::DEFAULT).write(proposal).await.unwrap();
+        let written =
+            replication::write(self.shards.of(TenantNumber::DEFAULT), proposal).await.unwrap();
         written.result.unwrap();
         id.to_string()
     }

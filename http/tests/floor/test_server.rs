@@ -10,7 +10,8 @@ use janua_actors::hashing::Cost;
 use janua_actors::runtime::{Options, Runtime};
 use janua_http::app::App;
 use janua_http::settings::Settings;
-use janua_storage::engine::{self, Overrides, Shards};
+use janua_storage::engine::{self, Components, Shards};
+use janua_storage::replication::StateMachine;
 use janua_storage::seal::Key;
 use janua_storage::version::NEWEST;
 use serde_json::{Value, json};
@@ -50,7 +51,7 @@ impl TestServer {
         let data = tempfile::tempdir().unwrap();
         let options = engine::Options::new(data.path());
         let storage = engine::Options { shards: 1, agreed: NEWEST, ..options };
-        let shards = Arc::new(Shards::open(storage, Overrides::default()).await.unwrap());
+        let shards = Arc::new(Shards::open(storage, Components::new(StateMachine)).await.unwrap());
         let clock: SharedClock = Arc::new(clock);
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
         let options = Options { cost, ..Options::default() };

@@ -22,8 +22,9 @@ use janua_http::app::{App, Services};
 use janua_http::settings::TlsFiles;
 use janua_storage::cluster_key::{self, ClusterKeyError};
 use janua_storage::engine::files::RealDisk;
-use janua_storage::engine::{Claim, Overrides, Shards};
+use janua_storage::engine::{Claim, Components, Shards};
 use janua_storage::membership::{Membership, NodeOptions, TimeAndSeed};
+use janua_storage::replication::StateMachine;
 use janua_storage::seal::Key;
 use janua_storage::secret::Secret;
 use janua_storage::secret_file::{self, WrappingKeys};
@@ -169,12 +170,12 @@ async fn open(
     let identity = cluster_port.identify(config, &wrapping, &clock).await?;
     let options = wiring::storage_options(config, identity.node_identity.as_ref());
     let secrets = identity.cluster_listener.secrets.clone();
-    let overrides = Overrides {
+    let components = Components {
         claim: Some(claim),
         cluster: Some(identity.cluster_listener),
-        ..Overrides::default()
+        ..Components::new(StateMachine)
     };
-    let shards = Shards::open(options, overrides).await.map_err(failed)?;
+    let shards = Shards::open(options, components).await.map_err(failed)?;
     let shards = storage.get_or_init(|| Arc::new(shards)).clone();
     let started = async {
         // Rewrap only after all checks: a rejected start must leave the files unchanged.

@@ -141,7 +141,7 @@ impl TenantNumber {
 
     /// The shard that holds the tenant.
     pub fn shard(self, shards: u16) -> ShardId {
-        ShardId((self.0 % u32::from(shards.max(1))) as u16)
+        ShardKey::from(self).shard(shards)
     }
 }
 
@@ -212,6 +212,23 @@ impl FromStr for TenantId {
             return Err(InvalidId);
         }
         Ok(Self(text.into()))
+    }
+}
+
+/// The number by which data is assigned to a shard.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ShardKey(pub u32);
+
+impl ShardKey {
+    /// The shard that holds the data, in a cluster with this number of shards.
+    pub fn shard(self, shards: u16) -> ShardId {
+        ShardId((self.0 % u32::from(shards.max(1))) as u16)
+    }
+}
+
+impl From<TenantNumber> for ShardKey {
+    fn from(tenant: TenantNumber) -> Self {
+        Self(tenant.0)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::version::TooNew;
+use janua_base::version::TooNew;
 
 /// Reasons why a data folder cannot be opened.
 #[derive(Debug, thiserror::Error)]

@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use janua_base::version::{NEWEST, OLDEST};
+
 use super::error::OpenError;
 use super::files::{Disk, read_all, write_durably};
-use crate::version::{NEWEST, OLDEST};
 
 /// Newest version of data folders that this program reads. A folder starts with the oldest version,
 /// and follows the version that its cluster agrees on. An older program refuses to open it.
@@ -20,7 +21,7 @@ const ALL: &[u8] = b"clean\n";
 /// Content of the marker if the state may have been written since the stop.
 const LOG_ALONE: &[u8] = b"log\n";
 const FORMAT: &str = "janua data ";
-/// Line with the number of shards. Tenants are assigned to shards by it, so it never changes.
+/// Line with the number of shards. Keys are assigned to shards by it, so it never changes.
 const SHARDS: &str = "shards ";
 
 /// Data folder that this process has locked, before its number of shards is known.
@@ -205,7 +206,7 @@ fn foreign(dir: &Path, problem: &str) -> OpenError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::files::RealDisk;
+    use crate::files::RealDisk;
 
     #[test]
     fn a_folder_contains_the_agreed_version() {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use janua_base::ids::ShardId;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::metrics::RaftServerMetrics;
@@ -23,7 +24,6 @@ use super::lease::{self, LEASE};
 use super::link::Link;
 use super::raft::{ELECTION_MAX, ELECTION_MIN, HEARTBEAT, IDLE_HEARTBEAT, Types};
 use super::shard::{Running, Shard};
-use crate::ids::ShardId;
 
 /// Pause between the candidates after the loss of a leader whose connection is down.
 const CANDIDATE_INTERVAL: Duration = Duration::from_millis(40);

@@ -70,7 +70,7 @@ mod tests {
     use openraft::metrics::SerdeInstant;
 
     use super::*;
-    use crate::engine::raft::{LogId, Membership};
+    use crate::raft::{LogId, Membership};
 
     /// Creates a leader of these voters in term 3, which has applied an entry of `applied_term`.
     fn leader(voters: &[u64], applied_term: u64) -> RaftMetrics<Types> {

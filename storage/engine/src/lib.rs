@@ -1,7 +1,6 @@
 //! Replication engine: durable writes and linearizable reads. Raft groups (`raft`) share one log
 //! with group commit (`log`). Their materialized state is in sled (`tree`), with snapshots beside
-//! it (`snapshot`). The engine does not depend on tenants, users or sessions: `Logic` applies the
-//! commands.
+//! it (`snapshot`). Entries and replies are bytes: only the `Logic` of the caller decodes them.
 //!
 //! Invariant: log and snapshots are the source of truth; the tree can always be rebuilt from them.
 
@@ -17,8 +16,10 @@ mod leader_liveness;
 mod lease;
 pub mod link;
 mod log;
+mod logic;
 mod members;
 mod opening;
+mod payload;
 mod proposals;
 mod raft;
 pub mod recovery;
@@ -44,19 +45,17 @@ use std::sync::Arc;
 pub use self::error::{Cause, OpenError, Unavailable};
 pub use self::folder::{Claim, VERSION as DATA_VERSION, is_in_use, shards_of};
 pub use self::health::Health;
+pub use self::logic::{Change, Logic, Observer, ReadRecord, Timeline};
 pub use self::members::Members;
+pub use self::payload::Payload;
 pub use self::shard::{Leadership, Shard, View};
 pub use self::shards::Shards;
 
+use janua_base::node_clock::NodeClock;
+use janua_base::version;
+
 use self::files::{Disk, RealDisk};
 use self::link::{ProcessInfo, Secrets};
-use crate::command::{Outcome, Proposal};
-use crate::effect::Effect;
-use crate::error::StorageError;
-use crate::node_clock::NodeClock;
-use crate::state_machine;
-use crate::transaction::Transaction;
-use crate::version;
 
 const MIB: u64 = 1024 * 1024;
 
@@ -109,8 +108,8 @@ impl Options {
     }
 }
 
-/// Components that replace the defaults.
-pub struct Overrides {
+/// Components that the caller provides when it opens storage.
+pub struct Components {
     /// Locked data folder, if it was locked before.
     pub claim: Option<Claim>,
     /// Disk for log, snapshots and markers.
@@ -139,35 +138,9 @@ pub struct ClusterListener {
     pub seeds: Vec<String>,
 }
 
-impl Default for Overrides {
-    /// Uses the disk of the operating system and the state machine.
-    fn default() -> Self {
-        let logic = Arc::new(StateMachine);
-        Self { claim: None, disk: Arc::new(RealDisk), logic, cluster: None }
+impl Components {
+    /// Returns the components of a single node on the disk of the operating system.
+    pub fn new(logic: impl Logic) -> Self {
+        Self { claim: None, disk: Arc::new(RealDisk), logic: Arc::new(logic), cluster: None }
     }
 }
-
-/// Application of entries to the records: a deterministic function of both.
-pub trait Logic: Send + Sync + 'static {
-    /// Applies one proposal. An error stops the shard.
-    fn apply(
-        &self,
-        transaction: &mut Transaction<'_>,
-        proposal: Proposal,
-    ) -> Result<Outcome, StorageError>;
-}
-
-struct StateMachine;
-
-impl Logic for StateMachine {
-    fn apply(
-        &self,
-        transaction: &mut Transaction<'_>,
-        proposal: Proposal,
-    ) -> Result<Outcome, StorageError> {
-        state_machine::apply(transaction, proposal)
-    }
-}
-
-/// Callback that receives the effects of applied entries.
-pub type Observer = Arc<dyn Fn(&[Effect]) + Send + Sync>;

@@ -5,6 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use futures::future::join_all;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+use janua_base::version::DataVersions;
 use parking_lot::{Mutex, RwLock};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc, watch};
@@ -26,15 +29,12 @@ use super::snapshot::Snapshots;
 use super::supervise::{self, Start};
 use super::threads::Threads;
 use super::tree::store::Store;
-use super::{ClusterListener, Options, Overrides};
-use crate::error::StorageError;
-use crate::ids::ShardId;
-use crate::version::DataVersions;
+use super::{ClusterListener, Components, Options};
 
 /// Data folder that is being opened, with the components that its shards share.
 pub struct Opening {
     pub options: Options,
-    pub overrides: Overrides,
+    pub components: Components,
     pub folder: Folder,
     pub log: Arc<Log>,
     pub store: Arc<Store>,
@@ -46,13 +46,13 @@ pub struct Opening {
 
 impl Opening {
     /// Locks the folder and opens its log, snapshots and state. Blocks.
-    pub fn begin(options: Options, mut overrides: Overrides) -> Result<Self, OpenError> {
+    pub fn begin(options: Options, mut components: Components) -> Result<Self, OpenError> {
         let dir = options.data_dir.clone();
-        let claim = match overrides.claim.take() {
+        let claim = match components.claim.take() {
             Some(claim) => claim,
-            None => Claim::take(&*overrides.disk, &dir)?,
+            None => Claim::take(&*components.disk, &dir)?,
         };
-        let folder = claim.open(&overrides.disk, options.shards)?;
+        let folder = claim.open(&components.disk, options.shards)?;
         let unusable = |path: PathBuf| {
             move |error: std::io::Error| OpenError::Folder { path, problem: error.to_string() }
         };
@@ -63,11 +63,11 @@ impl Opening {
             purge_bytes: options.log_purge_bytes,
             clean: folder.clean_log,
         };
-        overrides.disk.create_dir(&log_options.dir).map_err(unusable(dir.join("log")))?;
-        let log = Arc::new(Log::open(log_options, &overrides.disk, &fatal_state)?);
-        let snapshots = Snapshots::open(&overrides.disk, dir.join("snapshots"));
+        components.disk.create_dir(&log_options.dir).map_err(unusable(dir.join("log")))?;
+        let log = Arc::new(Log::open(log_options, &components.disk, &fatal_state)?);
+        let snapshots = Snapshots::open(&components.disk, dir.join("snapshots"));
         let snapshots = Arc::new(snapshots.map_err(unusable(dir.join("snapshots")))?);
-        overrides.disk.sync_dir(&dir).map_err(unusable(dir.clone()))?;
+        components.disk.sync_dir(&dir).map_err(unusable(dir.clone()))?;
         folder.begin_state().map_err(unusable(dir.clone()))?;
         let state = dir.join("state");
         let store = Store::open(&state, options.cache_bytes).map_err(unusable(state.clone()))?;
@@ -76,7 +76,7 @@ impl Opening {
         data_versions.record_agreed(options.agreed);
         Ok(Self {
             options,
-            overrides,
+            components,
             folder,
             log,
             store,
@@ -99,7 +99,7 @@ impl Opening {
             snapshots: self.snapshots.clone(),
             log: ShardLog::open(&self.log, id).map_err(log_damaged)?,
             fatal_state: self.fatal_state.clone(),
-            logic: self.overrides.logic.clone(),
+            logic: self.components.logic.clone(),
             tree: RwLock::default(),
             observers: RwLock::default(),
             stopped: Mutex::default(),

@@ -15,8 +15,8 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
-use super::raft::{Proposed, Raft, Types};
-use crate::command::Proposal;
+use super::raft::{Raft, Types};
+use crate::Payload;
 
 /// Maximum number of waiting proposals.
 const QUEUE: usize = 4_096;
@@ -24,7 +24,7 @@ const QUEUE: usize = 4_096;
 const MAX_WAIT: Duration = Duration::from_millis(3);
 
 struct QueuedProposal {
-    proposal: Box<Proposal>,
+    payload: Payload,
     responder: WriteResponderOf<Types>,
     /// Channel that closes when the writer has received its result or is cancelled.
     finished: oneshot::Receiver<()>,
@@ -43,10 +43,10 @@ impl ProposalQueue {
 
     /// Returns the result of a proposal; `None` if the instance has ended. A queued proposal
     /// continues if the caller is cancelled.
-    pub async fn propose(&self, proposal: Box<Proposal>) -> Option<ClientWriteResult<Types>> {
+    pub async fn propose(&self, payload: Payload) -> Option<ClientWriteResult<Types>> {
         let (responder, result) = ProgressResponder::complete_only();
         let (_waiting, finished) = oneshot::channel();
-        self.0.send(QueuedProposal { proposal, responder, finished }).await.ok()?;
+        self.0.send(QueuedProposal { payload, responder, finished }).await.ok()?;
         result.await.ok()
     }
 }
@@ -55,8 +55,8 @@ async fn submit_batches(raft: Raft, mut queue: mpsc::Receiver<QueuedProposal>) {
     let mut batch = Vec::new();
     while queue.recv_many(&mut batch, QUEUE).await > 0 {
         let mut last = None;
-        for QueuedProposal { proposal, responder, finished } in batch.drain(..) {
-            if raft.client_write_ff(Proposed(*proposal), Some(responder)).await.is_err() {
+        for QueuedProposal { payload, responder, finished } in batch.drain(..) {
+            if raft.client_write_ff(payload, Some(responder)).await.is_err() {
                 return;
             }
             last = Some(finished);

@@ -14,30 +14,28 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
 use openraft::EntryPayload;
 use openraft::storage::RaftLogStorage;
 
-use super::backup::{position, time_after, time_of};
 use super::error::OpenError;
 use super::fatal_state::FatalState;
 use super::files::{Disk, RealDisk};
 use super::folder::Folder;
 use super::log::store::ShardLog;
 use super::log::{Log, LogOptions};
-use super::raft::{Entry, LogId, Membership, Proposed, Vote};
-use super::snapshot::{SnapshotFile, Snapshots};
+use super::payload::payload_of;
+use super::raft::{Entry, LogId, Membership, Vote, position};
+use super::snapshot::{SnapshotFile, Snapshots, snapshot_timeline};
 use super::tree::Tree;
 use super::tree::store::Store;
-use super::{Logic, Options, StateMachine};
+use super::{Logic, Options, Timeline};
 use crate::backup::archive::Position;
-use crate::capability::cluster::{self, Node};
-use crate::codec;
-use crate::error::StorageError;
-use crate::ids::{ShardId, TenantNumber};
-use crate::record;
-use crate::state_machine::ShardTime;
-use crate::timestamp::Timestamp;
-use crate::transaction::Transaction;
 
 /// Maximum number of entries in one batch.
 const RUN: usize = 512;
@@ -56,6 +54,7 @@ pub enum CutOff {
 /// Data folder that is being created.
 pub struct RecoveryTarget {
     node: u64,
+    logic: Arc<dyn Logic>,
     disk: Arc<dyn Disk>,
     folder: Folder,
     log: Arc<Log>,
@@ -65,7 +64,7 @@ pub struct RecoveryTarget {
 
 impl RecoveryTarget {
     /// Starts in a folder, which must be empty.
-    pub fn begin(options: &Options) -> Result<Self, OpenError> {
+    pub fn begin(options: &Options, logic: impl Logic) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
         let dir = &options.data_dir;
         let unusable = |path: PathBuf| {
@@ -77,7 +76,8 @@ impl RecoveryTarget {
         let snapshots = Arc::new(snapshots.map_err(unusable(dir.join("snapshots")))?);
         let state = dir.join("state");
         let store = Store::open(&state, options.cache_bytes).map_err(unusable(state.clone()))?;
-        Ok(Self { node: options.node, disk, folder, log, store: Arc::new(store), snapshots })
+        let (logic, store) = (Arc::new(logic), Arc::new(store));
+        Ok(Self { node: options.node, logic, disk, folder, log, store, snapshots })
     }
 
     /// Starts a shard with its snapshot, if it has one.
@@ -90,8 +90,9 @@ impl RecoveryTarget {
         if let Some(path) = snapshot {
             SnapshotFile::open(&*self.disk, path)?.load(shard, &tree)?;
         }
-        let time = ShardTime::load(&*tree)?;
-        Ok(RecoveringShard { shard, tree, time, run: Vec::new(), is_cut: false })
+        let timeline = self.logic.timeline(&|key| tree.get(key))?;
+        let (logic, time) = (self.logic.clone(), timeline.now());
+        Ok(RecoveringShard { shard, logic, tree, timeline, time, run: Vec::new(), is_cut: false })
     }
 
     /// Finishes a shard: the new node is its only member, and its log begins after the recovered
@@ -106,15 +107,13 @@ impl RecoveryTarget {
         let last = last.ok_or_else(|| StorageError::Damaged(format!("shard {shard} is empty")))?;
         let voters = vec![BTreeSet::from([self.node])];
         let alone = openraft::Membership::new_with_defaults(voters, []);
-        let nodes = cluster::nodes(&*tree)?;
-        let key = |node: &Node| record::key::<Node>(TenantNumber::CLUSTER, node.id);
-        let deleted = nodes.iter().map(|node| (key(node), None)).collect();
+        let deleted = self.logic.node_keys(&*tree)?.into_iter().map(|key| (key, None)).collect();
         tree.commit(&deleted, None, Some(Membership::new(Some(last), alone)))?;
         self.snapshots.take(shard, &tree, None, &AtomicBool::new(false), || true)?;
         let mut log = ShardLog::open(&self.log, shard)?;
         log.save_vote(&Vote::new(last.leader_id.term + 1, self.node)).await?;
         log.purge(last).await?;
-        Ok(RecoveredShard { shard, last: position(&last), time: target.time.now })
+        Ok(RecoveredShard { shard, last: position(&last), time: target.time })
     }
 
     /// Writes everything to disk and unlocks the folder.
@@ -140,8 +139,11 @@ pub struct RecoveredShard {
 /// Shard that is being recovered.
 pub struct RecoveringShard {
     shard: ShardId,
+    logic: Arc<dyn Logic>,
     tree: Arc<Tree>,
-    time: ShardTime,
+    timeline: Box<dyn Timeline>,
+    /// Shard time at the last entry before the cut.
+    time: Timestamp,
     run: Vec<Entry>,
     is_cut: bool,
 }
@@ -153,10 +155,13 @@ impl RecoveringShard {
     }
 
     fn take(&mut self, entry: Entry, until: CutOff) -> Result<(), StorageError> {
-        let time = time_after(self.time, &entry);
+        if let Some(payload) = payload_of(&entry) {
+            self.timeline.advance(payload)?;
+        }
+        let time = self.timeline.now();
         self.is_cut |= match until {
             CutOff::End => false,
-            CutOff::Time(latest) => time.now > latest,
+            CutOff::Time(latest) => time > latest,
             CutOff::Index(last) => entry.log_id.index() > last,
         };
         if self.is_cut {
@@ -178,9 +183,9 @@ impl RecoveringShard {
         }
         let mut transaction = Transaction::new(&*self.tree);
         for entry in self.run.drain(..) {
-            if let EntryPayload::Normal(Proposed(proposal)) = entry.payload {
+            if let Some(payload) = payload_of(&entry) {
                 // The replies are not needed.
-                drop(StateMachine.apply(&mut transaction, proposal)?);
+                drop(self.logic.apply(&mut transaction, &payload.content)?);
             }
         }
         self.tree.commit(&transaction.finish().writes, Some(last), None)
@@ -213,6 +218,7 @@ impl RecoverableShard {
 
 /// Data folder of a stopped node, opened for reading.
 pub struct RecoverySource {
+    logic: Box<dyn Logic>,
     log: Arc<Log>,
     snapshots: Snapshots,
     _folder: Folder,
@@ -220,14 +226,14 @@ pub struct RecoverySource {
 
 impl RecoverySource {
     /// Locks and opens the folder. A torn last write is truncated from the log, as at any start.
-    pub fn open(options: &Options) -> Result<Self, OpenError> {
+    pub fn open(options: &Options, logic: impl Logic) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
         let folder = Folder::open_present(&disk, &options.data_dir, options.shards)?;
         let log = open_log(&disk, options, &Arc::default())?;
         let dir = options.data_dir.join("snapshots");
         let snapshots = Snapshots::open(&disk, dir.clone())
             .map_err(|error| OpenError::Folder { path: dir, problem: error.to_string() })?;
-        Ok(Self { log, snapshots, _folder: folder })
+        Ok(Self { logic: Box::new(logic), log, snapshots, _folder: folder })
     }
 
     /// Returns the data of a shard; `None` if this node is not a member of its group.
@@ -237,20 +243,21 @@ impl RecoverySource {
         if log.is_removal_pending() {
             return Ok(None);
         }
-        let (mut covered, mut summary) = (None, ShardSummary::default());
-        if let Some(snapshot) = self.snapshots.current(shard)? {
+        let snapshot = self.snapshots.current(shard)?;
+        let timeline = snapshot_timeline(&*self.logic, shard, snapshot.as_ref())?;
+        let (mut covered, mut summary) = (None, ShardSummary { timeline, voters: Vec::new() });
+        if let Some(snapshot) = snapshot {
             let meta = snapshot.meta(shard)?;
             covered = meta.last_log_id;
-            summary.time = time_of(shard, &snapshot)?;
             summary.voters = meta.last_membership.membership().get_joint_config().clone();
         }
         let committed = log.read_committed().await?.max(covered);
         let Some(last) = log.last().max(covered) else { return Ok(None) };
         summary.read_log(&log, covered.map_or(0, |covered| covered.index() + 1))?;
-        let ShardSummary { time, voters } = summary;
+        let ShardSummary { timeline, voters } = summary;
         let held = log.held().filter(|held| *held > last);
         let (committed, held) = (committed.as_ref().map(position), held.as_ref().map(position));
-        let (last, time) = (position(&last), time.now);
+        let (last, time) = (position(&last), timeline.now());
         Ok(Some(RecoverableShard { shard, committed, last, time, held, voters }))
     }
 
@@ -283,9 +290,8 @@ impl RecoverySource {
 }
 
 /// Time and voters of a shard, read from its snapshot and log.
-#[derive(Default)]
 struct ShardSummary {
-    time: ShardTime,
+    timeline: Box<dyn Timeline>,
     voters: Vec<BTreeSet<u64>>,
 }
 
@@ -301,9 +307,12 @@ impl ShardSummary {
             }
             next += entries.len() as u64;
             for entry in entries {
-                self.time = time_after(self.time, &entry);
-                if let EntryPayload::Membership(members) = entry.payload {
-                    self.voters = members.get_joint_config().clone();
+                match entry.payload {
+                    EntryPayload::Blank => {}
+                    EntryPayload::Normal(payload) => self.timeline.advance(&payload)?,
+                    EntryPayload::Membership(members) => {
+                        self.voters = members.get_joint_config().clone();
+                    }
                 }
             }
         }

@@ -5,11 +5,12 @@
 use std::fmt::Display;
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+
 use super::error::OpenError;
 use super::raft::LogId;
 use super::raft::machine::Core;
 use super::snapshot::SnapshotFile;
-use crate::error::StorageError;
 
 /// Number of entries read at once.
 const CHUNK: u64 = 256;

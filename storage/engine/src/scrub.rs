@@ -7,10 +7,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+
 use super::raft::machine::Core;
 use super::restore;
 use super::shard::Shard;
-use crate::error::StorageError;
 
 /// Pause after each step, which takes a fraction of it.
 const PAUSE: Duration = Duration::from_millis(2);

@@ -1,9 +1,15 @@
-//! Shard: one Raft group with its log and tree, and the interface for the actors.
+//! Shard: one Raft group with its log and tree, and the interface for reads and writes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+use janua_base::node_clock::NodeClock;
+use janua_base::records::{Records, Visit};
+use janua_base::timestamp::Timestamp;
+use janua_base::version::DataVersions;
 use openraft::alias::WatchReceiverOf;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::ClientWriteError;
@@ -22,14 +28,7 @@ use super::raft::machine::Core;
 use super::raft::{Raft, Types};
 use super::replica_removal::ReplicaRemoval;
 use super::tree::Tree;
-use super::{Observer, lease};
-use crate::command::{Outcome, Proposal};
-use crate::error::StorageError;
-use crate::ids::ShardId;
-use crate::node_clock::NodeClock;
-use crate::records::{Records, Visit};
-use crate::timestamp::Timestamp;
-use crate::version::DataVersions;
+use super::{Observer, Payload, lease};
 
 /// Interval at which a waiting proposal checks whether this node still leads.
 const LEADERSHIP_POLL: Duration = Duration::from_millis(250);
@@ -128,23 +127,23 @@ impl Shard {
         self.core.shard
     }
 
-    /// Proposes a command, and returns its outcome once it is durable on a quorum and applied here.
+    /// Proposes an entry, and returns its reply once it is durable on a quorum and applied here.
     /// After `Unavailable` the outcome is unknown, and a retry must use the same operation id. Two
     /// causes exclude that anything was proposed: this node does not lead, or some node does not
-    /// support the command.
+    /// support its data version.
     ///
     /// Decision: the answer arrives on a separate channel, and the end of the instance is
     /// monitored. openraft neither answers nor drops a request that reaches its queue while its
     /// core ends.
-    pub async fn write(&self, proposal: Proposal) -> Result<Outcome, Unavailable> {
-        self.data_versions.check_version(proposal.command.since)?;
+    pub async fn write(&self, payload: Payload) -> Result<Vec<u8>, Unavailable> {
+        self.data_versions.check_version(payload.data_version)?;
         let running = self.serving()?;
-        running.check_time(proposal.proposed)?;
+        running.check_time(payload.proposed)?;
         // The instance may have replicated the proposal before its end.
         let ended = || Unavailable::new(self.unavailable().reason);
         let answer = tokio::select! {
             biased;
-            answer = running.proposals.propose(Box::new(proposal)) => answer.ok_or_else(ended)?,
+            answer = running.proposals.propose(payload) => answer.ok_or_else(ended)?,
             () = running.over.cancelled() => return Err(ended()),
             () = self.leadership_lost(&running) => {
                 return Err(Unavailable::new("the quorum was lost before the proposal was committed"));

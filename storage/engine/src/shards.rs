@@ -7,6 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all};
+use janua_base::ids::{ShardId, ShardKey};
+use janua_base::version::DataVersions;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
@@ -24,9 +26,7 @@ use super::shard::{Leadership, Shard};
 use super::supervise::Start;
 use super::threads::Threads;
 use super::tree::store::Store;
-use super::{ClusterListener, Options, Overrides, blocking, raft, rejection, scrub};
-use crate::ids::{ShardId, TenantNumber};
-use crate::version::DataVersions;
+use super::{ClusterListener, Components, Options, blocking, raft, rejection, scrub};
 
 /// Time limit for leadership transfers when a node stops, and the pause when no other node can
 /// lead.
@@ -60,16 +60,16 @@ impl Shards {
     /// Decision: the future is boxed. Each calling crate would otherwise compile OpenRaft again.
     pub fn open(
         options: Options,
-        overrides: Overrides,
+        components: Components,
     ) -> BoxFuture<'static, Result<Self, OpenError>> {
-        Box::pin(Self::open_folder(options, overrides))
+        Box::pin(Self::open_folder(options, components))
     }
 
-    async fn open_folder(options: Options, mut overrides: Overrides) -> Result<Self, OpenError> {
+    async fn open_folder(options: Options, mut components: Components) -> Result<Self, OpenError> {
         let dir = options.data_dir.clone();
         let failed = move |problem: String| OpenError::Folder { path: dir.clone(), problem };
-        let cluster = overrides.cluster.take();
-        let opening = blocking::run(move || Opening::begin(options, overrides)).await;
+        let cluster = components.cluster.take();
+        let opening = blocking::run(move || Opening::begin(options, components)).await;
         let opening = opening.map_err(|error| failed(error.to_string()))??;
         let threads = Threads::start().map_err(|error| failed(error.to_string()))?;
         let runtime = threads.handle().clone();
@@ -201,9 +201,9 @@ impl Shards {
         &self.shards[usize::from(id.0)]
     }
 
-    /// Returns the shard of a tenant.
-    pub fn of(&self, tenant: TenantNumber) -> &Arc<Shard> {
-        self.shard(tenant.shard(self.shards.len() as u16))
+    /// Returns the shard to which a key is assigned.
+    pub fn of(&self, key: impl Into<ShardKey>) -> &Arc<Shard> {
+        self.shard(key.into().shard(self.shards.len() as u16))
     }
 
     /// Returns all shards.

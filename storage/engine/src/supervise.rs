@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use janua_base::error::StorageError;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::metrics::RaftServerMetrics;
 use openraft::raft::linearizable_read::LinearizerOption;
@@ -21,7 +22,6 @@ use super::raft::{Raft, Types};
 use super::replica_removal::{self, ReplicaRemoval};
 use super::restore::{self, StartAttempts, StartFailure};
 use super::shard::{Confirmation, Leadership, Phase, Running, Shard};
-use crate::error::StorageError;
 
 /// Time limit for a quorum to confirm a read.
 const READ_DEADLINE: Duration = Duration::from_secs(1);

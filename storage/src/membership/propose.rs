@@ -18,6 +18,7 @@ use crate::error::StorageError;
 use crate::event::Origin;
 use crate::ids::{ShardId, TenantNumber};
 use crate::outbox::Channel;
+use crate::replication;
 
 /// Time limit for a proposal, including changes of the leader.
 const DEADLINE: Duration = Duration::from_secs(8);
@@ -93,7 +94,7 @@ impl Inner {
             let leader = leader.map(|(_, leader)| leader).filter(|leader| *leader != self.me());
             return Err(Unavailable::not_leader(leader));
         }
-        shard.write(self.proposal(command)).await
+        replication::write(shard, self.proposal(command)).await
     }
 
     /// A proposal for the records of the cluster.

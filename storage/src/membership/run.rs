@@ -16,6 +16,7 @@ use super::{Inner, set_time};
 use crate::capability::cluster::{Node, NodeState, Remove};
 use crate::effect::Effect;
 use crate::ids::{ShardId, TenantNumber};
+use crate::replication;
 
 /// Time until the next check, while something is in progress and otherwise.
 pub(super) const SOON: Duration = Duration::from_millis(100);
@@ -56,7 +57,7 @@ async fn run_tasks(inner: &Arc<Inner>) {
 /// Registers an observer that signals changes of the nodes' records.
 pub(super) fn watch(inner: &Arc<Inner>) {
     let observer = Arc::downgrade(inner);
-    inner.shards.shard(ShardId(0)).observe(Arc::new(move |effects| {
+    replication::observe(inner.shards.shard(ShardId(0)), move |effects| {
         let of_nodes = |effect: &Effect| match effect {
             Effect::Tenant(tenant) => *tenant == TenantNumber::CLUSTER,
             Effect::Everything => true,
@@ -65,7 +66,7 @@ pub(super) fn watch(inner: &Arc<Inner>) {
         if let Some(observer) = observer.upgrade().filter(|_| effects.iter().any(of_nodes)) {
             observer.records_changed.notify_one();
         }
-    }));
+    });
 }
 
 /// Follows the nodes' records.

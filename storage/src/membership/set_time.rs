@@ -15,6 +15,7 @@ use super::control::{ControlRequest, ControlResponse};
 use crate::capability::cluster::SetTime;
 use crate::command::EncodedCommand;
 use crate::ids::ShardId;
+use crate::replication;
 use crate::state_machine::ShardTime;
 use crate::timestamp::Timestamp;
 
@@ -126,7 +127,7 @@ impl Inner {
         let led = self.shards.iter().filter(|shard| shard.is_leader());
         let set = led.map(|shard| {
             let proposal = self.proposal(command.clone());
-            async move { shard.write(proposal).await.map(|_| shard.id()) }
+            async move { replication::write(shard, proposal).await.map(|_| shard.id()) }
         });
         match try_join_all(set).await {
             Ok(set) => {

@@ -15,9 +15,10 @@ use crate::capability::cluster::Join;
 use crate::command::ApplyError;
 use crate::command::Command;
 use crate::engine::link::ProcessInfo;
-use crate::engine::{ClusterListener, Options, Overrides};
+use crate::engine::{ClusterListener, Components, Options};
 use crate::expiry::RemoveExpired;
 use crate::node_clock::NodeClock;
+use crate::replication::StateMachine;
 use crate::secret::{Secret, SecretHash};
 use crate::state_machine::ApplyContext;
 use crate::version::{NEWEST, OLDEST, TooNew, TooOld};
@@ -97,8 +98,9 @@ impl Member {
             supported,
             ..Options::new(folder.path())
         };
-        let overrides = Overrides { cluster: Some(listener), ..Overrides::default() };
-        let shards = Arc::new(Shards::open(options, overrides).await.expect("an open data folder"));
+        let components = Components { cluster: Some(listener), ..Components::new(StateMachine) };
+        let shards =
+            Arc::new(Shards::open(options, components).await.expect("an open data folder"));
         let options = NodeOptions {
             name: format!("node-{}", identity.node),
             http_address: String::new(),

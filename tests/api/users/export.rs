@@ -2,9 +2,10 @@
 
 use janua_storage::capability::audit;
 use janua_storage::capability::users::Erasure;
-use janua_storage::engine::{Options, Overrides, Shards};
+use janua_storage::engine::{Components, Options, Shards};
 use janua_storage::event::Event;
 use janua_storage::ids::TenantNumber;
+use janua_storage::replication::StateMachine;
 use janua_storage::view::View;
 use janua_tests::Node;
 use janua_tests::response::has_exactly;
@@ -103,7 +104,7 @@ async fn many_events_are_exported_in_pages_and_none_is_skipped() {
 
 /// Returns the events of a stopped node, and true if an erasure is still pending.
 async fn events_at_rest(node: &Node) -> (Vec<Event>, usize) {
-    let shards = Shards::open(Options::new(node.data_dir()), Overrides::default()).await;
+    let shards = Shards::open(Options::new(node.data_dir()), Components::new(StateMachine)).await;
     let shards = shards.unwrap_or_else(|error| panic!("{error}"));
     let records = shards.of(TenantNumber::DEFAULT).read().await.expect("the shard serves");
     let verified = audit::verify(&records, TenantNumber::DEFAULT).expect("events");

@@ -5,15 +5,15 @@
 
 use std::io::Read;
 
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::ArchiveError;
 use super::stream::{Opener, Sealer};
-use crate::codec;
-use crate::error::StorageError;
-use crate::ids::ShardId;
-use crate::timestamp::Timestamp;
 
 /// Maximum length of an item; a greater length means damage.
 const MAX_ITEM_BYTES: u32 = 1 << 20;

@@ -6,27 +6,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use openraft::EntryPayload;
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::seal::Key;
+use janua_base::timestamp::Timestamp;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
-use super::error::Unavailable;
-use super::raft::{Entry, LogId, Proposed};
-use super::shard::Shard;
-use super::snapshot::SnapshotFile;
-use crate::backup::archive::{
+use super::archive::{
     ClusterHead, Encryption, Item, Plaintext, Position, ShardEnd, ShardHead, Writer,
 };
-use crate::backup::recovery_key::Recipient;
-use crate::backup::stream::Sealer;
-use crate::codec;
-use crate::error::StorageError;
-use crate::ids::ShardId;
-use crate::record;
-use crate::seal::Key;
-use crate::state_machine::ShardTime;
-use crate::timestamp::Timestamp;
+use super::recovery_key::Recipient;
+use super::stream::Sealer;
+use crate::error::Unavailable;
+use crate::payload::payload_of;
+use crate::raft::{Entry, LogId, position};
+use crate::shard::Shard;
+use crate::snapshot::{SnapshotFile, snapshot_timeline};
 
 /// Number of entries read at once.
 const CHUNK: u64 = 256;
@@ -243,14 +240,11 @@ where
     let snapshot = sound_snapshot(shard)?;
     let base = snapshot.as_ref().map(|snapshot| snapshot.meta(shard.id())).transpose()?;
     let base = base.and_then(|meta| meta.last_log_id);
-    let mut time = match &snapshot {
-        Some(snapshot) => time_of(shard.id(), snapshot)?,
-        None => ShardTime::default(),
-    };
+    let mut timeline = snapshot_timeline(&*shard.core.logic, shard.id(), snapshot.as_ref())?;
     archive.item(&Item::Shard(ShardHead {
         shard: shard.id(),
         snapshot: base.as_ref().map(position),
-        time: time.now,
+        time: timeline.now(),
     }))?;
     if let Some(snapshot) = &snapshot {
         write_snapshot(snapshot, archive)?;
@@ -269,10 +263,12 @@ where
             return Ok(ControlFlow::Continue(()));
         }
         next += entries.len() as u64;
-        time = entries.iter().fold(time, time_after);
+        for payload in entries.iter().filter_map(payload_of) {
+            timeline.advance(payload)?;
+        }
         write_entries(&entries, archive)?;
     }
-    Ok(ControlFlow::Break(ShardEnd { last: position(&last), time: time.now }))
+    Ok(ControlFlow::Break(ShardEnd { last: position(&last), time: timeline.now() }))
 }
 
 /// Checks whether an entry was purged from the log.
@@ -291,20 +287,6 @@ fn sound_snapshot(shard: &Shard) -> Result<Option<SnapshotFile>, StorageError> {
             Ok(Some(taken))
         }
         Err(error) => Err(error),
-    }
-}
-
-/// Returns the shard time at a snapshot.
-pub(super) fn time_of(shard: ShardId, snapshot: &SnapshotFile) -> Result<ShardTime, StorageError> {
-    let record = snapshot.first_record_under(shard, &ShardTime::key())?;
-    record.map(|bytes| record::decode(&bytes)).transpose().map(Option::unwrap_or_default)
-}
-
-/// Returns the shard time after an entry.
-pub(super) fn time_after(time: ShardTime, entry: &Entry) -> ShardTime {
-    match &entry.payload {
-        EntryPayload::Normal(Proposed(proposal)) => time.after(proposal),
-        _ => time,
     }
 }
 
@@ -344,16 +326,4 @@ where
     }
     archive.item(&Item::Entries(bytes.len() as u64))?;
     archive.content(&bytes)
-}
-
-/// Returns the proposer's clock in an entry.
-pub(super) fn proposed(entry: &Entry) -> Option<Timestamp> {
-    match &entry.payload {
-        EntryPayload::Normal(Proposed(proposal)) => Some(proposal.proposed),
-        _ => None,
-    }
-}
-
-pub(super) fn position(id: &LogId) -> Position {
-    Position { term: id.leader_id.term, index: id.index() }
 }

@@ -1,19 +1,20 @@
 //! Backups: the archive format (`archive`), its encryption (`stream`) and the recovery key
-//! (`recovery_key`). The engine writes archives (`engine::backup`) and creates data folders from
-//! them (`engine::recovery`).
+//! (`recovery_key`). A running node writes archives (`creation`), and `recovery`
+//! creates data folders from them.
 //!
 //! Decision: an archive is encrypted to the public half of the recovery key, and authenticated by a
 //! key derived from it. A node never has the private half, so an attacker who controls a node
 //! cannot read backups.
 
 pub mod archive;
+mod creation;
 pub mod recovery_key;
-pub mod restore;
 pub mod stream;
 
+use janua_base::error::StorageError;
 use sha2::{Digest, Sha256};
 
-use crate::error::StorageError;
+pub use self::creation::{Archive, BackupOptions, FetchPart, LocalPart, Part, PartChunk};
 
 /// SHA-256 checksum of a file, computed while the file is written.
 #[derive(Debug, Clone, Default)]

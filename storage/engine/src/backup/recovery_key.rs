@@ -12,11 +12,10 @@ use std::str::FromStr;
 use aws_lc_rs::agreement::{PrivateKey, UnparsedPublicKey, X25519, agree};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::error::StorageError;
+use janua_base::seal::{Key, mac};
 use sha2::{Digest, Sha256};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
-
-use crate::error::StorageError;
-use crate::seal::{Key, mac};
 
 /// Prefix of a recovery key in text form.
 const PREFIX: &str = "jrk_";

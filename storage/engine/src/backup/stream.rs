@@ -8,12 +8,12 @@ use std::io::{self, Read};
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use aws_lc_rs::constant_time::verify_slices_are_equal;
+use janua_base::error::StorageError;
+use janua_base::seal::Key;
 use sha2::{Digest, Sha256};
 
 use super::ArchiveError;
 use super::recovery_key::{Recipient, RecoveryKey, RecoveryPublicKey};
-use crate::error::StorageError;
-use crate::seal::Key;
 
 const MAGIC: &[u8; 8] = b"JANUABAK";
 const VERSION: u32 = 1;

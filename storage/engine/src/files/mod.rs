@@ -2,7 +2,7 @@
 //! that fails, fills up, tears writes, is slow, or loses power. sled accesses its files directly:
 //! it is never the only copy of any data.
 
-#[cfg(any(test, feature = "faults"))]
+#[cfg(test)]
 pub mod memory;
 mod real;
 

@@ -198,9 +198,9 @@ async fn authenticate(link: &Link, stream: TcpStream) -> io::Result<(Stream, Cha
     stream.set_nodelay(true)?;
     let stream = TlsAcceptor::from(link.identity().server()).accept(stream).await?;
     let (certificate, channel) = {
-        let (_, session) = stream.get_ref();
-        let shown = session.peer_certificates().and_then(|chain| chain.first().cloned());
-        (shown, Channel::agreed(session.alpn_protocol()))
+        let (_, connection) = stream.get_ref();
+        let shown = connection.peer_certificates().and_then(|chain| chain.first().cloned());
+        (shown, Channel::agreed(connection.alpn_protocol()))
     };
     let channel = channel.ok_or_else(|| io::Error::other("it has negotiated no ALPN protocol"))?;
     let is_of = |node| certificate.is_some_and(|certificate| is_of(&certificate, node));

@@ -7,10 +7,11 @@
 //! Invariant: only one process connects with a node's number, and only with all the data that this
 //! node once had.
 
+use janua_base::version::TooOld;
+
 use super::Link;
 use super::refusal::Refusal;
 use super::wire::{Hello, Welcome};
-use crate::version::TooOld;
 
 impl Link {
     /// Returns the hello of this node as a member.

@@ -12,6 +12,9 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::seal::mac;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer};
 use rcgen::{KeyPair, KeyUsagePurpose, PKCS_ED25519};
 use rustls::client::verify_server_name;
@@ -20,10 +23,6 @@ use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{ClientConfig, CommonState, RootCertStore, ServerConfig, SupportedProtocolVersion};
 use time::OffsetDateTime;
 use zeroize::Zeroizing;
-
-use crate::seal::mac;
-use crate::secret::Secret;
-use crate::timestamp::Timestamp;
 
 /// Protocol version between nodes.
 pub const PROTOCOL: u16 = 1;
@@ -98,8 +97,8 @@ pub struct Authority(Vec<u8>);
 impl Authority {
     /// Returns the authority that issued the peer's certificate. Without a certificate the name is
     /// empty, and no node trusts it.
-    pub fn of_peer(session: &CommonState) -> Self {
-        let certificate = session.peer_certificates().and_then(|chain| chain.first());
+    pub fn of_peer(connection: &CommonState) -> Self {
+        let certificate = connection.peer_certificates().and_then(|chain| chain.first());
         certificate.and_then(Self::of).unwrap_or(Self(Vec::new()))
     }
 
@@ -147,7 +146,7 @@ impl Identity {
             .with_single_cert(vec![chain.clone()], key.clone_key())
             .map_err(failed)?;
         server.alpn_protocols = Channel::ALL.into_iter().flat_map(Channel::protocols).collect();
-        // Sessions are not resumed, so a revoked peer cannot continue one.
+        // TLS sessions are not resumed, so a revoked peer cannot continue one.
         server.send_tls13_tickets = 0;
         let client = |channel: Channel| {
             let mut client = ClientConfig::builder_with_provider(provider.clone())

@@ -14,9 +14,9 @@ use tokio::sync::mpsc;
 
 use super::wire::{self, Answer, Incoming, Outgoing, Read, Reader, Request};
 use super::{Link, Stream};
-use crate::engine::heartbeat_scheduler::has_idle_leader;
-use crate::engine::raft::Types;
-use crate::engine::shard::Shard;
+use crate::heartbeat_scheduler::has_idle_leader;
+use crate::raft::Types;
+use crate::shard::Shard;
 
 /// Maximum number of requests of one node in progress; beyond it, its connection is not read.
 const UNDER_WAY: usize = 1024;

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Weak;
 use std::sync::atomic::Ordering;
 
+use janua_base::ids::ShardId;
 use tokio::sync::watch;
 
 use super::Link;
 use super::wire::Outgoing;
-use crate::engine::members::LOST;
-use crate::engine::shard::Shard;
-use crate::ids::ShardId;
+use crate::members::LOST;
+use crate::shard::Shard;
 
 impl Link {
     /// Checks whether the clock and the disk of this node allow it to lead groups of several nodes.

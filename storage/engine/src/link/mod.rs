@@ -42,12 +42,13 @@ pub use self::peer::{Peer, PeerError};
 pub use self::processes::ProcessInfo;
 use self::processes::SeenProcesses;
 pub use self::refusal::{Refusal, Rejected};
+use janua_base::ids::ShardId;
+use janua_base::node_clock::NodeClock;
+use janua_base::timestamp::Timestamp;
+use janua_base::version::DataVersions;
+
 use self::wire::Hello;
 use super::shard::Shard;
-use crate::ids::ShardId;
-use crate::node_clock::NodeClock;
-use crate::timestamp::Timestamp;
-use crate::version::DataVersions;
 
 /// Authenticated, encrypted connection to another node.
 #[cfg(not(test))]

@@ -12,6 +12,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::BytesMut;
+use janua_base::ids::ShardId;
+use janua_base::version::TooOld;
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
@@ -21,8 +23,6 @@ use tokio_util::sync::CancellationToken;
 use super::identity::Channel;
 use super::wire::{self, Answer, Incoming, Outgoing, Read, Reader, Request};
 use super::{Link, Refusal, Rejected, authority_of};
-use crate::ids::ShardId;
-use crate::version::TooOld;
 
 /// Maximum number of requests that wait to be written to one peer.
 const WAITING: usize = 1024;

@@ -11,13 +11,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use janua_base::codec;
 use parking_lot::RwLock;
 
 use super::Link;
 use super::refusal::Refusal;
 use super::wire::{Answer, Hello, Incoming, KnownPeer};
-use crate::codec;
-use crate::engine::log::progress::Progress;
+use crate::log::progress::Progress;
 
 /// Maximum number of nodes in a hello.
 const MAX_KNOWN: usize = 64;
@@ -114,7 +114,7 @@ impl Link {
     }
 
     /// Restores the log writes of the other nodes from this node's log, and keeps them there.
-    pub(in crate::engine) fn remember_peers(&self, stored: Option<&[u8]>, progress: &Progress) {
+    pub(crate) fn remember_peers(&self, stored: Option<&[u8]>, progress: &Progress) {
         let stored = stored.and_then(|stored| codec::decode::<Vec<(u64, u64, u64)>>(stored).ok());
         for (node, run, writes) in stored.unwrap_or_default() {
             self.seen.record_writes(node, run, writes);

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use janua_base::version::TooOld;
 use serde::{Deserialize, Serialize};
-
-use crate::version::TooOld;
 
 /// Time for which other nodes may take the process that a node has replaced for a running one.
 const REPLACED_PROCESS: Duration = Duration::from_secs(5);

@@ -12,8 +12,8 @@ use tokio_rustls::{client, server};
 
 use super::identity::{Authority, Channel};
 use super::{Link, REACH, accept};
-use crate::engine::tests::simulation::host;
-use crate::engine::tests::simulation::network::{End, Network, Port};
+use crate::tests::simulation::host;
+use crate::tests::simulation::network::{End, Network, Port};
 
 /// Real or simulated connection.
 #[derive(Debug)]

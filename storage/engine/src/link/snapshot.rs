@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::ids::ShardId;
 use openraft::alias::SnapshotOf;
 use openraft::raft::SnapshotResponse;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -13,11 +14,10 @@ use tokio::time::timeout;
 
 use super::wire::{self, SnapshotHead};
 use super::{Channel, Link, Peer, Stream, authority_of};
-use crate::engine::blocking;
-use crate::engine::raft::{SnapshotMeta, Types, Vote};
-use crate::engine::shard::Shard;
-use crate::engine::snapshot::{Received, SnapshotFile};
-use crate::ids::ShardId;
+use crate::blocking;
+use crate::raft::{SnapshotMeta, Types, Vote};
+use crate::shard::Shard;
+use crate::snapshot::{Received, SnapshotFile};
 
 /// Number of bytes read and written at once.
 const PIECE: usize = 256 * 1024;

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use futures::FutureExt;
+use janua_base::codec;
+use janua_base::secret::Secret;
 use openraft::raft::AppendEntriesRequest;
 use openraft::{BasicNode, EntryPayload};
 use serde::Serialize;
@@ -11,9 +13,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::*;
-use crate::codec;
-use crate::engine::raft::{Entry, LogId, Membership, SnapshotMeta, Vote};
-use crate::secret::Secret;
+use crate::raft::{Entry, LogId, Membership, SnapshotMeta, Vote};
 
 /// Newest data version that the nodes of these tests support.
 const DATA: u16 = 2;

@@ -6,6 +6,8 @@
 use std::io;
 
 use bytes::{Buf, BufMut, BytesMut};
+use janua_base::codec;
+use janua_base::timestamp::Timestamp;
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, TransferLeaderResponse,
     VoteRequest, VoteResponse,
@@ -15,9 +17,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 use super::refusal::Refusal;
-use crate::codec;
-use crate::engine::raft::{SnapshotMeta, Types, Vote};
-use crate::timestamp::Timestamp;
+use crate::raft::{SnapshotMeta, Types, Vote};
 
 /// Variant index of messages without an id, in both directions: pings and pongs.
 const UNANSWERED: u32 = 1;

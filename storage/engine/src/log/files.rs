@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use raft_engine::env::{FileSystem, Handle, Permission, WriteExt};
 
 use super::tail;
-use crate::engine::files::{Disk, DiskFile};
+use crate::files::{Disk, DiskFile};
 
 /// File system of the log's folder.
 pub struct LogFiles {

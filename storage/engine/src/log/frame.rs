@@ -1,14 +1,14 @@
 //! Encoding of a log entry: index, checksum, content. raft-engine requires protobuf messages, so
 //! the bytes are wrapped in a `BytesValue`. They begin with the index, which raft-engine reads.
 
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
 use protobuf::well_known_types::BytesValue;
 use raft_engine::MessageExt;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use crate::codec;
-use crate::engine::raft::Entry;
-use crate::error::StorageError;
-use crate::ids::ShardId;
+use crate::raft::Entry;
 
 const HEAD: usize = 16;
 

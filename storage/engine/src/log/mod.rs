@@ -15,6 +15,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
 use parking_lot::{Mutex, RwLock};
 use raft_engine::{Config, ReadableSize, RecoveryMode};
 use tokio::sync::mpsc::error::TrySendError;
@@ -28,8 +30,6 @@ use super::error::OpenError;
 use super::fatal_state::FatalState;
 use super::files::Disk;
 use super::raft::Entry;
-use crate::error::StorageError;
-use crate::ids::ShardId;
 
 /// Log of a node.
 pub struct Log {

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::engine::raft::Entry;
+use crate::raft::Entry;
 
 /// Maximum number of entries kept after they are on disk.
 const KEPT: usize = 256;

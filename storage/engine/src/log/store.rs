@@ -13,6 +13,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use parking_lot::Mutex;
@@ -21,10 +24,7 @@ use serde::Serialize;
 use super::recent::{OnDisk, RecentEntries};
 use super::writer::{Item, Request, Waiting};
 use super::{Log, frame, region};
-use crate::codec;
-use crate::engine::raft::{Entry, LogId, Types, Vote};
-use crate::error::StorageError;
-use crate::ids::ShardId;
+use crate::raft::{Entry, LogId, Types, Vote};
 
 const VOTE: &[u8] = b"vote";
 const COMMITTED: &[u8] = b"committed";

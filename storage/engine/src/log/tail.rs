@@ -6,7 +6,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::engine::files::{Disk, DiskFile, read_all};
+use crate::files::{Disk, DiskFile, read_all};
 
 /// Length of a batch's header: length and compression, then the offset of the footer.
 const HEAD: usize = 16;

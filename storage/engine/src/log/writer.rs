@@ -22,12 +22,13 @@ use super::frame::Frames;
 use super::progress::{PEER_WRITES, Progress, WRITES};
 use super::recent::OnDisk;
 use super::region;
-use crate::engine::fatal_state::FatalState;
-use crate::engine::raft::Types;
+use crate::fatal_state::FatalState;
+use crate::raft::Types;
 #[cfg(test)]
-use crate::engine::tests::simulation::host as simulated;
-use crate::engine::threads::raise_priority;
-use crate::ids::ShardId;
+use crate::tests::simulation::host as simulated;
+use janua_base::ids::ShardId;
+
+use crate::threads::raise_priority;
 
 /// Size after which a batch accepts no more requests.
 const BATCH_BYTES: usize = 4 * 1024 * 1024;
@@ -181,7 +182,7 @@ impl Writer {
 
     fn free(&self, report: Box<dyn FnOnce(Vec<u64>) + Send>) {
         #[cfg(test)]
-        crate::engine::tests::simulation::blocks::forget();
+        crate::tests::simulation::blocks::forget();
         let mut held_up = Vec::new();
         let freed = self.guarded(|| {
             held_up = self.engine.purge_expired_files()?;

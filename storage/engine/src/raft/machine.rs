@@ -11,26 +11,25 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures::{Stream, StreamExt};
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+use janua_base::transaction::Transaction;
 use openraft::alias::SnapshotOf;
 use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 use parking_lot::{Mutex, RwLock};
 
-use super::{Entry, LogId, Membership, Proposed, SnapshotMeta, Types};
-use crate::command::Outcome;
-use crate::effect::Effect;
-use crate::engine::backup::proposed;
-use crate::engine::fatal_state::FatalState;
-use crate::engine::link::Link;
-use crate::engine::log::store::ShardLog;
-use crate::engine::log::writer::panic_text;
-use crate::engine::snapshot::{SnapshotFile, Snapshots};
-use crate::engine::tree::Tree;
-use crate::engine::tree::store::Store;
-use crate::engine::{Logic, Observer, blocking};
-use crate::error::StorageError;
-use crate::ids::ShardId;
-use crate::transaction::Transaction;
+use super::{Entry, LogId, Membership, SnapshotMeta, Types};
+use crate::Change;
+use crate::fatal_state::FatalState;
+use crate::link::Link;
+use crate::log::store::ShardLog;
+use crate::log::writer::panic_text;
+use crate::payload::payload_of;
+use crate::snapshot::{SnapshotFile, Snapshots};
+use crate::tree::Tree;
+use crate::tree::store::Store;
+use crate::{Logic, Observer, blocking};
 
 /// Maximum number of entries in one batch.
 const RUN: usize = 512;
@@ -166,13 +165,14 @@ impl Core {
                 return Err(StorageError::Damaged("a log entry has an unexpected index".into()));
             }
             last = Some(entry.log_id);
-            let outcome = self.apply_entry(&mut transaction, entry, &mut membership)?;
-            replies.push((responder, outcome));
+            let reply = self.apply_entry(&mut transaction, entry, &mut membership)?;
+            replies.push((responder, reply));
         }
         let changes = transaction.finish();
         tree.commit(&changes.writes, last, membership)?;
-        let effects = changes.effects.iter().filter_map(|effect| effect.downcast_ref().copied());
-        self.report(&effects.collect::<Vec<Effect>>());
+        if !changes.effects.is_empty() {
+            self.report(Change::Applied(&changes.effects));
+        }
         answer(replies);
         Ok(())
     }
@@ -182,11 +182,11 @@ impl Core {
         transaction: &mut Transaction<'_>,
         entry: Entry,
         membership: &mut Option<Membership>,
-    ) -> Result<Option<Outcome>, StorageError> {
+    ) -> Result<Option<Vec<u8>>, StorageError> {
         match entry.payload {
             EntryPayload::Blank => Ok(None),
-            EntryPayload::Normal(Proposed(proposal)) => {
-                self.logic.apply(transaction, proposal).map(Some)
+            EntryPayload::Normal(payload) => {
+                self.logic.apply(transaction, &payload.content).map(Some)
             }
             EntryPayload::Membership(members) => {
                 *membership = Some(Membership::new(Some(entry.log_id), members));
@@ -195,10 +195,8 @@ impl Core {
         }
     }
 
-    fn report(&self, effects: &[Effect]) {
-        if !effects.is_empty() {
-            self.observers.read().iter().for_each(|observer| observer(effects));
-        }
+    fn report(&self, change: Change<'_>) {
+        self.observers.read().iter().for_each(|observer| observer(change));
     }
 
     /// Records why no further entry can be applied. A damaged tree is no reason, since it is
@@ -216,10 +214,10 @@ impl Core {
     }
 }
 
-fn answer(replies: Vec<(Option<ApplyResponder<Types>>, Option<Outcome>)>) {
-    for (responder, outcome) in replies {
+fn answer(replies: Vec<(Option<ApplyResponder<Types>>, Option<Vec<u8>>)>) {
+    for (responder, reply) in replies {
         if let Some(responder) = responder {
-            responder.send(outcome);
+            responder.send(reply);
         }
     }
 }
@@ -266,8 +264,8 @@ impl Machine {
     /// node are excluded, since its callers wait until the shard is rebuilt.
     pub fn was_missed(&self, run: &[EntryResponder<Types>]) -> bool {
         let Some(now) = self.link.as_ref().map(|link| link.clock().now()) else { return false };
-        let proposed = run.iter().rev().find_map(|(entry, _)| proposed(entry));
-        proposed.is_some_and(|proposed| now.since(proposed) > MISSED)
+        let last = run.iter().rev().find_map(|(entry, _)| payload_of(entry));
+        last.is_some_and(|payload| now.since(payload.proposed) > MISSED)
             && run.iter().all(|(_, responder)| responder.is_none())
             && !self.tree().is_of_one_voter(self.core.node)
     }
@@ -340,7 +338,7 @@ impl RaftStateMachine<Types> for Machine {
         core.exchange_from(&own, &tree).map_err(io::Error::other)?;
         *self.tree.write() = tree;
         core.store.drop_tree(&own);
-        core.report(&[Effect::Everything]);
+        core.report(Change::Replaced);
         Ok(())
     }
 

@@ -3,37 +3,20 @@
 pub mod machine;
 pub mod network;
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::alias::{EntryOf, LogIdOf, SnapshotMetaOf, StoredMembershipOf, VoteOf};
 use openraft::{Config, ConfigError, SnapshotPolicy};
-use serde::{Deserialize, Serialize};
 
-use crate::command::{Outcome, Proposal};
-
-/// Proposal in the Raft log. It is opaque and never logged.
-#[derive(Clone, Serialize, Deserialize)]
-pub struct Proposed(pub Proposal);
-
-impl fmt::Debug for Proposed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a proposal")
-    }
-}
-
-impl fmt::Display for Proposed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a proposal")
-    }
-}
+use crate::Payload;
+use crate::backup::archive::Position;
 
 openraft::declare_raft_types!(
-    /// Type configuration of openraft. `R` is `None` for entries without a proposal.
+    /// Type configuration of openraft. `R` is the reply, or `None` for entries without a payload.
     pub Types:
-        D = Proposed,
-        R = Option<Outcome>,
+        D = Payload,
+        R = Option<Vec<u8>>,
         LeaderId = openraft::impls::leader_id_std::LeaderId<Self::Term, Self::NodeId>,
 );
 
@@ -87,4 +70,9 @@ pub fn config(kept_entries: u64) -> Result<Arc<Config>, ConfigError> {
         ..Config::default()
     };
     config.validate().map(Arc::new)
+}
+
+/// Returns the position of an entry, as archives contain it.
+pub fn position(id: &LogId) -> Position {
+    Position { term: id.leader_id.term, index: id.index() }
 }

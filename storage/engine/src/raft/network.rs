@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures::stream::{self, FuturesOrdered};
 use futures::{Stream, StreamExt};
+use janua_base::ids::ShardId;
 use openraft::alias::{SnapshotOf, VoteOf};
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
@@ -20,10 +21,9 @@ use openraft::{BasicNode, OptionalSend};
 use tokio::sync::oneshot;
 
 use super::{LogId, Types};
-use crate::engine::link::wire::{Answer, Request};
-use crate::engine::link::{Link, Peer, PeerError, snapshot};
-use crate::engine::snapshot::SnapshotFile;
-use crate::ids::ShardId;
+use crate::link::wire::{Answer, Request};
+use crate::link::{Link, Peer, PeerError, snapshot};
+use crate::snapshot::SnapshotFile;
 
 /// Maximum number of append requests in flight to one peer.
 const PIPELINE: usize = 16;

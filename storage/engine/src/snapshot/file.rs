@@ -3,15 +3,15 @@
 
 use std::io;
 
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3;
 
-use crate::codec;
-use crate::engine::files::DiskFile;
-use crate::engine::raft::{LogId, Membership, SnapshotMeta};
-use crate::engine::tree::{Meta, Record};
-use crate::error::StorageError;
-use crate::ids::ShardId;
+use crate::files::DiskFile;
+use crate::raft::{LogId, Membership, SnapshotMeta};
+use crate::tree::{Meta, Record};
 
 const MAGIC: &[u8; 8] = b"JANUASNP";
 const VERSION: u32 = 1;

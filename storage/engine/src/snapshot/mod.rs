@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
 use parking_lot::Mutex;
 
 use self::file::{Reader, Writer};
@@ -17,8 +19,8 @@ use super::files::{Disk, DiskFile, put_in_place};
 use super::raft::{LogId, SnapshotMeta};
 use super::tree::Tree;
 use super::tree::digest::Digest;
-use crate::error::StorageError;
-use crate::ids::ShardId;
+use crate::Logic;
+use crate::Timeline;
 
 /// Open snapshot file. The handle remains valid when a newer snapshot replaces the file.
 #[derive(Clone)]
@@ -255,4 +257,13 @@ impl Snapshots {
     pub fn remove(&self, shard: ShardId) -> io::Result<()> {
         self.disk.remove(&self.path(shard))
     }
+}
+
+/// Returns the timeline that starts at a snapshot, or at an empty shard.
+pub fn snapshot_timeline(
+    logic: &dyn Logic,
+    shard: ShardId,
+    snapshot: Option<&SnapshotFile>,
+) -> Result<Box<dyn Timeline>, StorageError> {
+    logic.timeline(&|key| snapshot.map_or(Ok(None), |file| file.first_record_under(shard, key)))
 }

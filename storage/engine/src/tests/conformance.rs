@@ -4,6 +4,7 @@ use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use futures::{Stream, StreamExt};
+use janua_base::ids::ShardId;
 use openraft::alias::SnapshotOf;
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::testing::log::{StoreBuilder, Suite};
@@ -11,14 +12,13 @@ use openraft::{EntryPayload, OptionalSend, StorageError};
 use parking_lot::{Mutex, RwLock};
 
 use super::*;
-use crate::engine::fatal_state::FatalState;
-use crate::engine::log::store::ShardLog;
-use crate::engine::log::{Log, LogOptions};
-use crate::engine::raft::machine::{Core, Machine};
-use crate::engine::raft::{Entry, LogId, Membership, SnapshotMeta, Types};
-use crate::engine::snapshot::{SnapshotFile, Snapshots};
-use crate::engine::tree::store::Store;
-use crate::ids::ShardId;
+use crate::fatal_state::FatalState;
+use crate::log::store::ShardLog;
+use crate::log::{Log, LogOptions};
+use crate::raft::machine::{Core, Machine};
+use crate::raft::{Entry, LogId, Membership, SnapshotMeta, Types};
+use crate::snapshot::{SnapshotFile, Snapshots};
+use crate::tree::store::Store;
 
 /// Creates a store for each test of the suite, in separate folders on one disk.
 struct Builder {

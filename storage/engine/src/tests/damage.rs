@@ -5,12 +5,12 @@ use openraft::storage::RaftLogStorage;
 use raft_engine::env::{FileSystem, Handle};
 
 use super::*;
-use crate::engine::log::files::LogFiles;
-use crate::engine::raft::Vote;
+use crate::log::files::LogFiles;
+use crate::raft::Vote;
 
 async fn refused(dir: &Path) -> String {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-    let refused = Shards::open(options(dir, 2), overrides(&disk)).await;
+    let refused = Shards::open(options(dir, 2), components(&disk)).await;
     refused.err().expect("a refusal").to_string()
 }
 
@@ -96,7 +96,7 @@ async fn a_record_that_is_missing_after_a_clean_stop_is_noticed_soon() {
     // No snapshot is taken, since it would also detect the damage.
     let open = || {
         let options = Options { shards: 2, ..Options::new(dir.path()) };
-        Shards::open(options, Overrides { logic: Arc::new(Pairs), ..Overrides::default() })
+        Shards::open(options, Components::new(Pairs))
     };
     let shards = open().await.expect("an open data folder");
     write(&shards, 0..1_000).await;
@@ -129,7 +129,7 @@ async fn a_damaged_log_is_reported_and_not_truncated() {
         let dir = tempfile::tempdir().expect("a folder");
         let wide = Options { shards: 2, ..Options::new(dir.path()) };
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-        let shards = Shards::open(wide, overrides(&disk)).await.expect("an open data folder");
+        let shards = Shards::open(wide, components(&disk)).await.expect("an open data folder");
         for number in 0..50 {
             write(&shards, number..number + 1).await;
         }

@@ -83,23 +83,26 @@ async fn effects_are_reported_before_the_reply() {
         fn apply(
             &self,
             transaction: &mut Transaction<'_>,
-            _: Proposal,
-        ) -> Result<Outcome, StorageError> {
-            transaction.effect(Effect::Tenant(TenantNumber(1)));
+            _: &[u8],
+        ) -> Result<Vec<u8>, StorageError> {
+            transaction.effect("an effect");
             transaction.accept();
-            Ok(done())
+            Ok(Vec::new())
         }
     }
     let dir = tempfile::tempdir().expect("a folder");
-    let overrides = Overrides { logic: Arc::new(Telling), ..Overrides::default() };
+    let components = Components::new(Telling);
     let shards =
-        Shards::open(options(dir.path(), 1), overrides).await.expect("an open data folder");
+        Shards::open(options(dir.path(), 1), components).await.expect("an open data folder");
     let notified = Arc::new(parking_lot::Mutex::new(0));
     let observer = notified.clone();
-    let observer = move |effects: &[Effect]| *observer.lock() += effects.len();
-    shard(&shards).observe(Arc::new(observer));
+    shard(&shards).observe(Arc::new(move |change| {
+        if let Change::Applied(effects) = change {
+            *observer.lock() += effects.len();
+        }
+    }));
     for number in 1..=10 {
-        shard(&shards).write(proposal(number)).await.expect("a write").result.expect("a reply");
+        shard(&shards).write(proposal(number)).await.expect("a write");
         assert_eq!(*notified.lock(), number as usize);
     }
     shards.close().await;
@@ -109,21 +112,17 @@ async fn effects_are_reported_before_the_reply() {
 async fn a_fault_in_applying_stops_its_shard_and_no_other() {
     struct Faulty;
     impl Logic for Faulty {
-        fn apply(
-            &self,
-            _: &mut Transaction<'_>,
-            proposal: Proposal,
-        ) -> Result<Outcome, StorageError> {
-            match proposal.proposed.0 {
+        fn apply(&self, _: &mut Transaction<'_>, entry: &[u8]) -> Result<Vec<u8>, StorageError> {
+            match number_of(entry) {
                 0 => panic!("a bug"),
-                _ => Ok(done()),
+                _ => Ok(Vec::new()),
             }
         }
     }
     let dir = tempfile::tempdir().expect("a folder");
-    let overrides = Overrides { logic: Arc::new(Faulty), ..Overrides::default() };
+    let components = Components::new(Faulty);
     let shards =
-        Shards::open(options(dir.path(), 2), overrides).await.expect("an open data folder");
+        Shards::open(options(dir.path(), 2), components).await.expect("an open data folder");
     let failed = shard(&shards).write(proposal(0)).await;
     assert!(failed.is_err(), "{failed:?}");
     let mut leadership = shard(&shards).leadership();
@@ -131,7 +130,7 @@ async fn a_fault_in_applying_stops_its_shard_and_no_other() {
     assert!(shard(&shards).read().await.is_err());
     let reasons = shards.health().reasons;
     assert!(matches!(reasons.as_slice(), [reason] if reason.contains("a bug")), "{reasons:?}");
-    let other = shards.of(TenantNumber(2));
-    other.write(proposal(1)).await.expect("a write").result.expect("a reply");
+    let other = shards.of(ShardKey(2));
+    other.write(proposal(1)).await.expect("a write");
     shards.close().await;
 }

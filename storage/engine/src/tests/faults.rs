@@ -27,7 +27,7 @@ async fn nothing_is_acknowledged_before_its_sync() {
     assert_eq!(numbers(&view(&shards).await), BTreeSet::new());
     disk.faults().stuck_sync.store(false, Ordering::SeqCst);
     for write in futures::future::join_all(writes).await {
-        write.expect("a task").expect("a write").result.expect("a reply");
+        write.expect("a task").expect("a write");
     }
     let used = disk.syncs() - syncs;
     assert!(used < 32, "64 writes took {used} syncs");
@@ -96,13 +96,13 @@ impl Logic for Stuck {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        proposal: Proposal,
-    ) -> Result<Outcome, StorageError> {
+        entry: &[u8],
+    ) -> Result<Vec<u8>, StorageError> {
         self.reached.store(true, Ordering::SeqCst);
-        while proposal.proposed.0 == 0 && !self.released.load(Ordering::SeqCst) {
+        while number_of(entry) == 0 && !self.released.load(Ordering::SeqCst) {
             std::thread::yield_now();
         }
-        Pairs.apply(transaction, proposal)
+        Pairs.apply(transaction, entry)
     }
 }
 
@@ -110,10 +110,10 @@ impl Logic for Stuck {
 async fn a_write_is_answered_although_its_raft_instance_has_ended() {
     let dir = tempfile::tempdir().expect("a folder");
     let (disk, logic) = (MemoryDisk::default(), Arc::new(Stuck::default()));
-    let overrides =
-        Overrides { disk: Arc::new(disk.clone()), logic: logic.clone(), ..Overrides::default() };
+    let components =
+        Components { disk: Arc::new(disk.clone()), logic: logic.clone(), ..Components::new(Pairs) };
     let shards =
-        Shards::open(options(dir.path(), 1), overrides).await.expect("an open data folder");
+        Shards::open(options(dir.path(), 1), components).await.expect("an open data folder");
     let writer = shard(&shards).clone();
     let waiting =
         tokio::runtime::Handle::current().spawn(async move { writer.write(proposal(0)).await });

@@ -4,7 +4,7 @@ use super::*;
 
 async fn refused(dir: &Path) -> String {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-    let refused = Shards::open(options(dir, 2), overrides(&disk)).await;
+    let refused = Shards::open(options(dir, 2), components(&disk)).await;
     let text = refused.err().expect("a refusal").to_string();
     assert!(!text.contains('\n'), "{text}");
     text

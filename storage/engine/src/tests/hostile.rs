@@ -1,16 +1,16 @@
 //! Random bytes in the place of everything that comes from other nodes, from archives and from the disk.
 
+use janua_base::codec::{self, VERSION};
+use openraft::EntryPayload;
 use serde::de::DeserializeOwned;
 
-use super::Dice;
+use super::truncation::id;
+use super::{Dice, proposal};
+use crate::Payload;
 use crate::backup::archive::Item;
-use crate::codec::{self, VERSION};
-use crate::command::{EncodedCommand, Outcome, Proposal};
-use crate::engine::link::wire::{Hello, Incoming, Outgoing, SnapshotHead, Welcome};
-use crate::engine::raft::Entry;
-use crate::event::Event;
+use crate::link::wire::{Hello, Incoming, Outgoing, SnapshotHead, Welcome};
+use crate::raft::Entry;
 
-const GOLDEN: &str = include_str!("../../../state/golden/v1.txt");
 /// Memory that one byte of input may cost: the size of the largest element that one byte can encode.
 const BYTES_PER_BYTE: u64 = 1024;
 
@@ -22,17 +22,22 @@ fn cost<T: DeserializeOwned>(input: &[u8]) -> u64 {
     allocation_counter::measure(|| drop(codec::decode::<T>(input))).bytes_max
 }
 
-fn golden() -> Vec<Vec<u8>> {
-    let digits = |text: &str, at| u8::from_str_radix(&text[at..at + 2], 16).expect("hex digits");
-    let values = GOLDEN.lines().filter_map(|line| line.rsplit_once(' '));
-    values.map(|(_, hex)| (0..hex.len()).step_by(2).map(|at| digits(hex, at)).collect()).collect()
+/// Returns encoded payloads, and entries that contain them.
+fn valid_values() -> Vec<Vec<u8>> {
+    let encode = |number: u64| {
+        let log_id = id(number, number);
+        let entry = Entry { log_id, payload: EntryPayload::Normal(proposal(number)) };
+        [codec::encode(&proposal(number)), codec::encode(&entry)]
+    };
+    let values = [0, 251, 1 << 16, 1 << 40].into_iter().flat_map(encode);
+    values.map(|bytes| bytes.expect("an encoding")).collect()
 }
 
 /// Random bytes, or a valid value with a few random bytes in it.
-fn hostile(dice: &mut Dice, golden: &[Vec<u8>]) -> Vec<u8> {
+fn hostile(dice: &mut Dice, valid: &[Vec<u8>]) -> Vec<u8> {
     let mut input = match dice.roll(2) {
         0 => (0..dice.roll(300)).map(|_| dice.roll(256) as u8).collect(),
-        _ => golden[dice.roll(golden.len() as u64) as usize].clone(),
+        _ => valid[dice.roll(valid.len() as u64) as usize].clone(),
     };
     for _ in 0..dice.roll(4) {
         let at = dice.roll(input.len() as u64) as usize;
@@ -47,13 +52,10 @@ fn hostile(dice: &mut Dice, golden: &[Vec<u8>]) -> Vec<u8> {
 
 #[test]
 fn random_bytes_neither_panic_nor_cost_more_than_their_size() {
-    let (mut dice, golden) = (Dice(1), golden());
-    let costs: [(&str, Cost); 12] = [
-        ("Proposal", cost::<Proposal>),
-        ("EncodedCommand", cost::<EncodedCommand>),
-        ("Outcome", cost::<Outcome>),
+    let (mut dice, valid) = (Dice(1), valid_values());
+    let costs: [(&str, Cost); 9] = [
+        ("Payload", cost::<Payload>),
         ("Entry", cost::<Entry>),
-        ("Event", cost::<Vec<Event>>),
         ("Outgoing", cost::<Outgoing>),
         ("Incoming", cost::<Incoming>),
         ("Hello", cost::<Hello>),
@@ -63,7 +65,7 @@ fn random_bytes_neither_panic_nor_cost_more_than_their_size() {
         ("Bytes", cost::<Vec<u8>>),
     ];
     for _ in 0..20_000 {
-        let input = hostile(&mut dice, &golden);
+        let input = hostile(&mut dice, &valid);
         for (name, cost) in &costs {
             let memory = cost(&input);
             let most = BYTES_PER_BYTE * (input.len() as u64 + 1);

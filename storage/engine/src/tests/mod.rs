@@ -7,19 +7,16 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardKey;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+
 use super::files::memory::MemoryDisk;
 use super::files::{Disk, RealDisk};
 use super::*;
-use crate::authorization::Principal;
-use crate::capability::users::{Changes, UpdateAccount};
-use crate::codec;
-use crate::command::EncodedCommand;
-use crate::event::Origin;
-use crate::expiry::RemoveExpired;
-use crate::ids::{TenantNumber, UserId};
-use crate::outbox::Channel;
-use crate::records::Records;
-use crate::timestamp::Timestamp;
 
 mod cluster;
 mod conformance;
@@ -52,48 +49,33 @@ impl Logic for Pairs {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        proposal: Proposal,
-    ) -> Result<Outcome, StorageError> {
-        let number = proposal.proposed.0;
+        entry: &[u8],
+    ) -> Result<Vec<u8>, StorageError> {
+        let number = number_of(entry);
         transaction.put(left(number), codec::encode(&number)?);
         transaction.put(right(number), codec::encode(&number)?);
         transaction.accept();
-        Ok(done())
+        Ok(Vec::new())
     }
 }
 
-fn proposal(number: u64) -> Proposal {
-    Proposal {
-        tenant: TenantNumber(1),
-        proposed: Timestamp(number),
-        seed: [0; 32],
-        mail_channel: Channel::Mail,
-        origin: Origin::default(),
-        authorization: Principal::System.into(),
-        idempotency_keys: Vec::new(),
-        secrets: None,
-        command: EncodedCommand::new(&RemoveExpired { entries: Vec::new() }).expect("a command"),
-    }
+/// Size of a proposal that is not large, which is about that of a short command.
+const PROPOSAL_BYTES: usize = 64;
+
+/// Returns a proposal that contains a number, which is also its time.
+fn proposal(number: u64) -> Payload {
+    large_proposal(number, PROPOSAL_BYTES)
 }
 
-/// A proposal of at least this size, which leaves nothing in the state: the user does not exist.
-fn large_proposal(number: u64, bytes: usize) -> Proposal {
-    let changes = Changes { metadata: Some("x".repeat(bytes)), ..Changes::default() };
-    let update_account = UpdateAccount {
-        user: UserId::new(0, 0),
-        changes,
-        email: None,
-        email_verified: None,
-        phone_verified: None,
-        password: None,
-    };
-    let command = EncodedCommand::new(&update_account).expect("a command");
-    Proposal { command, ..proposal(number) }
+/// Returns a proposal of this size.
+fn large_proposal(number: u64, bytes: usize) -> Payload {
+    let mut content = number.to_be_bytes().to_vec();
+    content.resize(bytes, b'x');
+    Payload { proposed: Timestamp(number), data_version: version::OLDEST, content: content.into() }
 }
 
-/// Returns the outcome of a command without a reply.
-fn done() -> Outcome {
-    Outcome::new(Ok(Vec::new()))
+fn number_of(entry: &[u8]) -> u64 {
+    u64::from_be_bytes(*entry.first_chunk().expect("a number"))
 }
 
 /// Returns options with small files and frequent snapshots, so that few writes are needed to reach
@@ -109,32 +91,32 @@ fn options(dir: &Path, shards: u16) -> Options {
     }
 }
 
-fn overrides(disk: &Arc<dyn Disk>) -> Overrides {
-    Overrides { disk: disk.clone(), logic: Arc::new(Pairs), ..Overrides::default() }
+fn components(disk: &Arc<dyn Disk>) -> Components {
+    Components { disk: disk.clone(), ..Components::new(Pairs) }
 }
 
 /// Opens a node on the real disk.
 async fn open(dir: &Path, shards: u16) -> Shards {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-    Shards::open(options(dir, shards), overrides(&disk)).await.expect("an open data folder")
+    Shards::open(options(dir, shards), components(&disk)).await.expect("an open data folder")
 }
 
 /// Opens a node on a disk with fault injection.
 async fn open_on(disk: &MemoryDisk, dir: &Path) -> Shards {
     let disk: Arc<dyn Disk> = Arc::new(disk.clone());
-    Shards::open(options(dir, 2), overrides(&disk)).await.expect("an open data folder")
+    Shards::open(options(dir, 2), components(&disk)).await.expect("an open data folder")
 }
 
 /// Returns the shard to which the tests write.
 fn shard(shards: &Shards) -> &Arc<Shard> {
-    shards.of(TenantNumber(1))
+    shards.of(ShardKey(1))
 }
 
 async fn write(shards: &Shards, numbers: std::ops::Range<u64>) {
     let shard = shard(shards);
     let writes = numbers.map(|number| shard.write(proposal(number)));
     for written in futures::future::join_all(writes).await {
-        written.expect("a write").result.expect("a reply");
+        written.expect("a write");
     }
 }
 

@@ -3,7 +3,7 @@
 //! older copy. All acknowledged writes exist afterwards, and no write exists by half.
 
 use super::*;
-use crate::engine::files::read_all;
+use crate::files::read_all;
 
 /// Number of data folders, each of which goes through many cuts.
 const LIVES: u64 = 100;
@@ -36,7 +36,7 @@ impl Life {
     /// Opens the node; returns `None` if the power fails meanwhile.
     async fn open(&self) -> Option<Shards> {
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
-        match Shards::open(options(self.dir.path(), 2), overrides(&disk)).await {
+        match Shards::open(options(self.dir.path(), 2), components(&disk)).await {
             Ok(shards) => Some(shards),
             Err(error) => {
                 assert!(self.disk.is_dark(), "{error}");

@@ -9,9 +9,9 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 
 use super::*;
-use crate::engine::raft::{Membership, Types};
-use crate::engine::shard::Running;
-use crate::engine::tree::Tree;
+use crate::raft::{Membership, Types};
+use crate::shard::Running;
+use crate::tree::Tree;
 
 const COUNT: &[u8] = b"count";
 /// Number whose proposal has an effect for the observer.
@@ -24,15 +24,15 @@ impl Logic for Counting {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        proposal: Proposal,
-    ) -> Result<Outcome, StorageError> {
-        if proposal.proposed.0 == MARKER {
-            transaction.effect(Effect::Tenant(TenantNumber(1)));
+        entry: &[u8],
+    ) -> Result<Vec<u8>, StorageError> {
+        if number_of(entry) == MARKER {
+            transaction.effect("an effect");
         }
         let count: Option<u64> =
             transaction.get(COUNT)?.map(|count| codec::decode(&count)).transpose()?;
         transaction.put(COUNT.to_vec(), codec::encode(&(count.unwrap_or(0) + 1))?);
-        Pairs.apply(transaction, proposal)
+        Pairs.apply(transaction, entry)
     }
 }
 
@@ -54,9 +54,9 @@ fn count(view: &View) -> u64 {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_an_old_instance_has_under_way_does_not_reach_the_rebuilt_tree() {
     let dir = tempfile::tempdir().expect("a folder");
-    let overrides = Overrides { logic: Arc::new(Counting), ..Overrides::default() };
+    let components = Components::new(Counting);
     let shards =
-        Shards::open(options(dir.path(), 1), overrides).await.expect("an open data folder");
+        Shards::open(options(dir.path(), 1), components).await.expect("an open data folder");
     write(&shards, 0..200).await;
     let rebuilt = shard(&shards).clone();
     let old = tree(&rebuilt);
@@ -65,7 +65,7 @@ async fn what_an_old_instance_has_under_way_does_not_reach_the_rebuilt_tree() {
         let shard = rebuilt.clone();
         tokio::runtime::Handle::current().spawn(async move { shard.write(proposal(number)).await })
     };
-    let users = Arc::strong_count(&rebuilt.core);
+    let owners = Arc::strong_count(&rebuilt.core);
     let (reached, released) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
     let barrier = (reached.clone(), released.clone());
     rebuilt.observe(Arc::new(move |_| {
@@ -89,7 +89,7 @@ async fn what_an_old_instance_has_under_way_does_not_reach_the_rebuilt_tree() {
     // Both answers are valid: the log has both entries.
     drop((held.await, queued.await));
     wait_until_it_leads(&rebuilt).await;
-    until(|| Arc::strong_count(&rebuilt.core) <= users).await;
+    until(|| Arc::strong_count(&rebuilt.core) <= owners).await;
 
     write(&shards, 200..300).await;
     let all: BTreeSet<u64> = (0..300).chain([MARKER, MARKER + 1]).collect();

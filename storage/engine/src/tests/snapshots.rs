@@ -6,8 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use openraft::EntryPayload;
 
 use super::*;
-use crate::engine::raft::Proposed;
-use crate::engine::tree::store::Store;
+use crate::tree::store::Store;
 
 /// Logic that writes, overwrites and deletes a thousand keys.
 struct Churn;
@@ -16,16 +15,16 @@ impl Logic for Churn {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        proposal: Proposal,
-    ) -> Result<Outcome, StorageError> {
-        let number = proposal.proposed.0;
+        entry: &[u8],
+    ) -> Result<Vec<u8>, StorageError> {
+        let number = number_of(entry);
         let key = format!("key-{:03}", xxhash_rust::xxh3::xxh3_64(&number.to_be_bytes()) % 1000);
         match number % 3 {
             0 => transaction.delete(key.into_bytes()),
             _ => transaction.put(key.into_bytes(), codec::encode(&number)?),
         }
         transaction.accept();
-        Ok(done())
+        Ok(Vec::new())
     }
 }
 
@@ -33,9 +32,9 @@ impl Logic for Churn {
 fn replayed(shard: &Shard, index: u64) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let mut records = BTreeMap::new();
     for entry in shard.core.log.entries(0, index + 1).expect("the log") {
-        let EntryPayload::Normal(Proposed(proposal)) = entry.payload else { continue };
+        let EntryPayload::Normal(payload) = entry.payload else { continue };
         let mut transaction = Transaction::new(&records);
-        Churn.apply(&mut transaction, proposal).expect("no fault").result.expect("a reply");
+        Churn.apply(&mut transaction, &payload.content).expect("no fault");
         for (key, value) in transaction.finish().writes {
             match value {
                 Some(value) => records.insert(key, value),
@@ -60,7 +59,7 @@ impl Writer {
             let mut written = 0;
             while !has_ended.load(Ordering::SeqCst) {
                 let number = 10_000 + written;
-                shard.write(proposal(number)).await.expect("a write").result.expect("a reply");
+                shard.write(proposal(number)).await.expect("a write");
                 written += 1;
             }
             written
@@ -79,9 +78,9 @@ impl Writer {
 async fn an_audit_during_writes_is_consistent() {
     let dir = tempfile::tempdir().expect("a folder");
     let disk: Arc<dyn Disk> = Arc::new(MemoryDisk::default());
-    let overrides = Overrides { logic: Arc::new(Churn), ..overrides(&disk) };
+    let components = Components { logic: Arc::new(Churn), ..components(&disk) };
     let options = Options { shards: 1, ..Options::new(dir.path()) };
-    let shards = Shards::open(options, overrides).await.expect("an open data folder");
+    let shards = Shards::open(options, components).await.expect("an open data folder");
     write(&shards, 0..2_000).await;
     let writer = Writer::start(shard(&shards));
     let tree = shard(&shards).core.tree().expect("a tree");
@@ -108,9 +107,9 @@ async fn an_audit_during_writes_is_consistent() {
 async fn a_snapshot_under_writes_is_the_state_at_its_log_id() {
     let dir = tempfile::tempdir().expect("a folder");
     let disk: Arc<dyn Disk> = Arc::new(MemoryDisk::default());
-    let overrides = Overrides { logic: Arc::new(Churn), ..overrides(&disk) };
+    let components = Components { logic: Arc::new(Churn), ..components(&disk) };
     let options = Options { shards: 1, ..Options::new(dir.path()) };
-    let shards = Shards::open(options, overrides).await.expect("an open data folder");
+    let shards = Shards::open(options, components).await.expect("an open data folder");
     let churned = shard(&shards).clone();
     write(&shards, 0..2_000).await;
     let writer = Writer::start(&churned);

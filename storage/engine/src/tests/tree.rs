@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use janua_base::ids::ShardId;
+
 use super::*;
-use crate::engine::raft::LogId;
-use crate::engine::tree::store::Store;
-use crate::engine::tree::{Tree, Writes};
-use crate::ids::ShardId;
+use crate::raft::LogId;
+use crate::tree::store::Store;
+use crate::tree::{Tree, Writes};
 
 const CACHE: u64 = 1024 * 1024;
 
@@ -77,12 +78,12 @@ fn a_scan_finds_the_first_record_of_a_kind() {
     let (_dir, store) = store();
     let tree = store.fresh(ShardId(0)).expect("a tree");
     for index in [0, 2] {
-        assert_eq!(texts(&tree, "kind-/user/", None), [""; 0]);
-        commit(&tree, index, &[("kind-/user/1", Some("x"))]);
-        assert_eq!(texts(&tree, "kind-/user/", None), ["kind-/user/1=x"]);
+        assert_eq!(texts(&tree, "kind-/item/", None), [""; 0]);
+        commit(&tree, index, &[("kind-/item/1", Some("x"))]);
+        assert_eq!(texts(&tree, "kind-/item/", None), ["kind-/item/1=x"]);
         tree.flush().expect("it is written");
-        assert_eq!(texts(&tree, "kind-/user/", None), ["kind-/user/1=x"]);
-        commit(&tree, index + 1, &[("kind-/user/1", None)]);
+        assert_eq!(texts(&tree, "kind-/item/", None), ["kind-/item/1=x"]);
+        commit(&tree, index + 1, &[("kind-/item/1", None)]);
         tree.flush().expect("it is written");
     }
 }

@@ -2,15 +2,15 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use janua_base::ids::ShardId;
 use openraft::EntryPayload;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
 
 use super::*;
-use crate::engine::fatal_state::FatalState;
-use crate::engine::log::store::ShardLog;
-use crate::engine::log::{Log, LogOptions};
-use crate::engine::raft::{Entry, LogId};
-use crate::ids::ShardId;
+use crate::fatal_state::FatalState;
+use crate::log::store::ShardLog;
+use crate::log::{Log, LogOptions};
+use crate::raft::{Entry, LogId};
 
 pub(super) fn open(dir: &Path) -> (Arc<Log>, ShardLog) {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);

@@ -10,8 +10,8 @@ use super::simulation::host::Host;
 use super::simulation::network::Network;
 use super::truncation::{id, open};
 use super::*;
-use crate::engine::log::store::ShardLog;
-use crate::engine::raft::{Entry, Proposed};
+use crate::log::store::ShardLog;
+use crate::raft::Entry;
 
 /// Size of an entry. Two of them exceed the memory of the log.
 const ENTRY_BYTES: usize = 700_000;
@@ -32,7 +32,7 @@ fn on_a_simulated_host(test: impl AsyncFnOnce(ShardLog)) {
 
 fn large(term: u64, indexes: std::ops::Range<u64>) -> Vec<Entry> {
     let entry = |index| {
-        let payload = EntryPayload::Normal(Proposed(large_proposal(index, ENTRY_BYTES)));
+        let payload = EntryPayload::Normal(large_proposal(index, ENTRY_BYTES));
         Entry { log_id: id(term, index), payload }
     };
     indexes.map(entry).collect()

@@ -4,9 +4,10 @@
 
 use std::ops::{Bound, ControlFlow};
 
+use janua_base::error::StorageError;
+
 use super::digest::{self, Digest};
 use super::{META, Tree};
-use crate::error::StorageError;
 
 /// Number of records read under one lock, small enough not to delay writes.
 const CHUNK: usize = 256;

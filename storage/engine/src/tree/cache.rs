@@ -8,11 +8,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use janua_base::error::StorageError;
 use quick_cache::Weighter;
 use quick_cache::sync::{Cache, GuardResult};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
-
-use crate::error::StorageError;
 
 /// Memory that a record takes besides its key and value, in bytes.
 const OVERHEAD: usize = 80;

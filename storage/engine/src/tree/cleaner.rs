@@ -11,12 +11,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{Builder, JoinHandle};
 
+use janua_base::error::StorageError;
 use parking_lot::Mutex;
 
 use super::block;
 use super::store::guarded;
-use crate::engine::threads::reset_priority;
-use crate::error::StorageError;
+use crate::threads::reset_priority;
 
 /// Name of the tree with the tiny page.
 const TREE: &str = "cleaner";

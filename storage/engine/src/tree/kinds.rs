@@ -1,21 +1,22 @@
-//! Cache of the kinds of records that a tenant has. Many tenants have no organizations, for example,
-//! and each request looks for those of its user. One entry replaces those of all their absent records.
+//! Cache of the kinds of records that exist. A kind is the first five bytes of a key. Many reads look
+//! for a kind that has no records. One entry replaces those of all its absent records.
 //!
 //! Invariant: a kind without records is cached under the same conditions as a record (see `cache`).
 
 use std::ops::{Bound, ControlFlow};
 
-use super::Tree;
-use crate::error::StorageError;
+use janua_base::error::StorageError;
 
-/// Length of the first part of a key: tenant and kind.
+use super::Tree;
+
+/// Length of the kind in a key.
 const KIND: usize = 5;
 
 const ABSENT: &[u8] = &[0];
 const PRESENT: &[u8] = &[1];
 
 impl Tree {
-    /// Returns `true` if no record has the tenant and the kind of this prefix. May return `false` after
+    /// Returns `true` if no record has the kind of this prefix. May return `false` after
     /// the last of them was removed.
     pub(super) fn lacks_kind(&self, prefix: &[u8]) -> Result<bool, StorageError> {
         let Some(kind) = prefix.get(..KIND) else { return Ok(false) };

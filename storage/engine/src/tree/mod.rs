@@ -40,10 +40,11 @@ use self::pending::Pending;
 use self::store::guarded;
 use self::stored::ChangedBlocks;
 pub use self::walk::Walk;
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+
 use super::raft::{LogId, Membership, SnapshotMeta};
-use crate::codec;
-use crate::error::StorageError;
-use crate::ids::ShardId;
 
 /// Key of the tree's metadata; the key of each record is greater.
 const META: &[u8] = b"\0";

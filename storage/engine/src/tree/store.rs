@@ -11,15 +11,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
 use parking_lot::Mutex;
 
 use super::Tree;
 use super::cache::RecordCache;
 use super::cleaner::Cleaner;
-use crate::engine::files::private_dir;
-use crate::engine::log::writer::panic_text;
-use crate::error::StorageError;
-use crate::ids::ShardId;
+use crate::files::private_dir;
+use crate::log::writer::panic_text;
 
 /// Time limit for sled to open, plus an allowance for each GiB. After it the files count as
 /// damaged, and the state is rebuilt, which also takes time.

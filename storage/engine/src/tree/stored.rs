@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 use std::ops::{Bound, RangeBounds};
 
+use janua_base::error::StorageError;
 use sled::{Batch, IVec};
 
 use super::block::{self, Block};
 use super::{META, Tree};
-use crate::error::StorageError;
 
 /// Number of further accesses to a page when a single record is read.
 ///

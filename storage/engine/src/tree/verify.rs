@@ -3,13 +3,13 @@
 use std::ops::{Bound, RangeBounds};
 use std::thread;
 
+use janua_base::error::StorageError;
 use parking_lot::Mutex;
 use sled::IVec;
 
 use super::Tree;
 use super::digest::{self, Digest};
-use crate::engine::log::writer::panic_text;
-use crate::error::StorageError;
+use crate::log::writer::panic_text;
 
 /// Keys of the blocks that no thread has added yet.
 type Gap = (Bound<IVec>, Bound<IVec>);

@@ -2,11 +2,12 @@
 
 use std::ops::{Bound, ControlFlow};
 
+use janua_base::error::StorageError;
+use janua_base::records::{Records, Visit};
+
 use super::Tree;
 use super::pending::Write;
 use super::stored::includes;
-use crate::error::StorageError;
-use crate::records::{Records, Visit};
 
 impl Tree {
     /// Visits the records whose keys have a prefix, from `start` on, until the callback breaks.

@@ -5,9 +5,10 @@
 use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow};
 
+use janua_base::error::StorageError;
+
 use super::digest::{self, Digest};
 use super::{META, Meta, Record, Tree};
-use crate::error::StorageError;
 
 /// Number of records read under one lock, small enough not to delay writes.
 const CHUNK: usize = 256;

@@ -3,6 +3,8 @@
 //!
 //! To add the lines of a new type, run the test: it prints them. Before the first release, lines may change.
 
+#[cfg(test)]
+mod hostile;
 mod sampler;
 
 use serde::Serialize;

@@ -3,8 +3,8 @@
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::*;
-use crate::engine::lease;
-use crate::engine::raft::ELECTION_MAX;
+use crate::lease;
+use crate::raft::ELECTION_MAX;
 
 fn has_lease(node: &Linked) -> bool {
     let running = shard(&node.shards).running().expect("a Raft instance");

@@ -9,20 +9,20 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
 
 use futures::FutureExt;
+use janua_base::ids::ShardId;
+use janua_base::secret::Secret;
 use openraft::raft::{TransferLeaderRequest, VoteRequest};
 use openraft::storage::{RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine};
 use tempfile::TempDir;
 use tokio::time::sleep;
 
 use super::*;
-use crate::engine::link::wire::{Answer, Request};
-use crate::engine::link::{PeerError, ProcessInfo};
-use crate::engine::raft::machine::Machine;
-use crate::engine::raft::{LogId, Types, Vote};
-use crate::engine::recovery::{RecoverableShard, RecoverySource};
-use crate::engine::snapshot::SnapshotFile;
-use crate::ids::ShardId;
-use crate::secret::Secret;
+use crate::link::wire::{Answer, Request};
+use crate::link::{PeerError, ProcessInfo};
+use crate::raft::machine::Machine;
+use crate::raft::{LogId, Types, Vote};
+use crate::recovery::{RecoverableShard, RecoverySource};
+use crate::snapshot::SnapshotFile;
 
 /// Time limit for any step on a busy machine.
 const WAIT_LIMIT: Duration = Duration::from_secs(60);
@@ -63,8 +63,8 @@ async fn linked_on(disk: &Arc<dyn Disk>, id: u64, others: &[&Linked]) -> Linked 
         seeds: Vec::new(),
     };
     let options = Options { node: id, founds: id == 1, ..options(folder.path(), 2) };
-    let overrides = Overrides { cluster: Some(cluster), ..overrides(disk) };
-    let shards = Shards::open(options, overrides).await.expect("an open data folder");
+    let components = Components { cluster: Some(cluster), ..components(disk) };
+    let shards = Shards::open(options, components).await.expect("an open data folder");
     for other in others {
         other.shards.link().expect("links").learn(id, &address);
     }
@@ -155,7 +155,7 @@ async fn an_interrupted_snapshot_installation_is_not_damage() {
         let open = || {
             let disk: Arc<dyn Disk> = Arc::new(RealDisk);
             let options = Options { node: 2, founds: false, ..options(folder.path(), 2) };
-            Shards::open(options, overrides(&disk))
+            Shards::open(options, components(&disk))
         };
         let shards = open().await.expect("an open data folder");
         if heard {
@@ -219,7 +219,7 @@ async fn a_leader_remains_while_its_successor_lacks_entries() {
     write(&first.shards, 0..5).await;
     let leader = shard(&first.shards);
     leader.transfer_leadership(3).await.expect_err("a node without the entries");
-    leader.write(proposal(5)).await.expect("a write").result.expect("a reply");
+    leader.write(proposal(5)).await.expect("a write");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -247,7 +247,7 @@ async fn a_node_with_a_failed_disk_gives_up_all_leaderships() {
     let next = || [&second, &third].into_iter().find(|node| quiet(node).is_leader());
     until("another one leads", || next().is_some()).await;
     let next = quiet(next().expect("it did a moment ago"));
-    next.write(proposal(1)).await.expect("a write").result.expect("a reply");
+    next.write(proposal(1)).await.expect("a write");
     next.read().await.expect("a leader");
     until("it has ended", || quiet(&first).leadership().borrow().stopped).await;
     assert!(!quiet(&first).is_leader());

@@ -133,7 +133,8 @@ async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
 /// Returns the data that a stopped node has of the tests' shard.
 async fn survived(node: &Linked) -> Option<RecoverableShard> {
     node.shards.close().await;
-    let source = RecoverySource::open(&options(node.folder.path(), 2)).expect("a data folder");
+    let source =
+        RecoverySource::open(&options(node.folder.path(), 2), Pairs).expect("a data folder");
     source.inspect(shard(&node.shards).id()).await.expect("a sound folder")
 }
 
@@ -166,7 +167,7 @@ async fn a_removed_replica_stays_deleted_after_a_restart() {
     drop((second, third.shards));
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let options = Options { node: 3, founds: false, ..options(third.folder.path(), 2) };
-    let opened = Shards::open(options, overrides(&disk)).await.expect("an open data folder");
+    let opened = Shards::open(options, components(&disk)).await.expect("an open data folder");
     assert!(shard(&opened).core.log.last().is_none());
     assert!(shard(&opened).core.log.lacks_earlier_entries());
     assert!(!shard(&opened).is_member());

@@ -9,11 +9,11 @@ use protobuf::well_known_types::BytesValue;
 use raft_engine::{Config, LogBatch};
 
 use super::host;
-use crate::engine::files::Disk;
-use crate::engine::files::memory::MemoryDisk;
-use crate::engine::log::files::LogFiles;
-use crate::engine::log::frame::Frames;
-use crate::engine::log::writer::LogEngine;
+use crate::files::Disk;
+use crate::files::memory::MemoryDisk;
+use crate::log::files::LogFiles;
+use crate::log::frame::Frames;
+use crate::log::writer::LogEngine;
 
 /// Block length that no other block has.
 const LENGTH: usize = 7_777;

@@ -4,17 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use janua_base::codec;
+use janua_base::records::Records;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
 
-use super::clients::operation;
 use super::history::History;
 use super::logic::{MARKS, mark};
 use super::machine::{Directory, Machine, Node};
-use crate::codec;
-use crate::engine::Shard;
-use crate::engine::raft::LogId;
-use crate::records::Records;
+use crate::Shard;
+use crate::raft::LogId;
 
 /// Observations so far.
 #[derive(Default)]
@@ -122,11 +121,11 @@ fn same_logs(shards: &[&Arc<Shard>]) {
 fn marked_once(shard: &Shard, history: &History) {
     let tree = shard.core.tree().expect("a tree");
     for value in history.written() {
-        let marked = tree.get(&mark(&operation(value))).expect("a read");
+        let marked = tree.get(&mark(value)).expect("a read");
         assert!(marked.is_some(), "write {value} was acknowledged, and is lost");
     }
     let visited = tree.scan(MARKS, None, &mut |key, times| {
-        let times: u32 = codec::decode(times).expect("a number");
+        let times: u64 = codec::decode(times).expect("a number");
         assert_eq!(times, 1, "an operation was carried out {times} times: {key:?}");
         ControlFlow::Continue(())
     });

@@ -1,34 +1,25 @@
-//! Clients of the simulation. They write and read the profiles of a few users, and record all
+//! Clients of the simulation. They write and read a few registers, and record all
 //! answers. They retry with the same operation id until the outcome of a write is known.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use janua_base::error::StorageError;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::history::{Event, History};
+use super::logic::{Write, register};
 use super::machine::{Directory, Node};
-use crate::authorization::Principal;
-use crate::capability::users::{Changes, Create, NewUser, UpdateAccount, User};
-use crate::command::{EncodedCommand, Outcome, Proposal};
-use crate::engine::tests::Dice;
-use crate::engine::{Shard, Unavailable};
-use crate::error::StorageError;
-use crate::event::Origin;
-use crate::idempotency::{IdempotencyKey, Retention};
-use crate::ids::{TenantNumber, UserId};
-use crate::outbox::Channel;
-use crate::timestamp::Timestamp;
-use crate::view::View;
+use crate::tests::Dice;
+use crate::{Shard, Unavailable};
 
-/// Number of users whose profiles are written and read.
+/// Number of registers.
 pub const KEYS: u64 = 3;
 /// Number of clients.
 pub const CLIENTS: u64 = 4;
 
-const TENANT: TenantNumber = TenantNumber(1);
 /// Time limit of a client for one answer.
 const WAIT_LIMIT: Duration = Duration::from_millis(1_500);
 /// Time after which a client gives up a read, or one write in `RESIGNED`.
@@ -51,53 +42,6 @@ where
     });
     drop(node);
     timeout(WAIT_LIMIT, answered).await.ok()?.ok()
-}
-
-/// Returns the id of the operation that writes a value.
-pub fn operation(value: u64) -> [u8; 32] {
-    let mut operation = [0; 32];
-    operation[..8].copy_from_slice(&value.to_be_bytes());
-    operation
-}
-
-fn user(key: u64) -> UserId {
-    UserId::new(1, key.into())
-}
-
-fn proposal(proposed: Timestamp, value: u64, command: EncodedCommand) -> Proposal {
-    Proposal {
-        tenant: TENANT,
-        proposed,
-        seed: [7; 32],
-        mail_channel: Channel::Mail,
-        origin: Origin::default(),
-        authorization: Principal::Operator.into(),
-        idempotency_keys: vec![IdempotencyKey {
-            digest: operation(value),
-            request: operation(value),
-            retention: Retention::Client,
-        }],
-        secrets: None,
-        command,
-    }
-}
-
-fn create(key: u64) -> EncodedCommand {
-    let email = format!("user{key}@example.com");
-    let user = NewUser { metadata: "0".into(), ..NewUser::with_email(user(key), email) };
-    EncodedCommand::new(&Create { user }).expect("a command")
-}
-
-fn update(key: u64, value: u64) -> EncodedCommand {
-    let update_account = UpdateAccount {
-        user: user(key),
-        changes: Changes { metadata: Some(value.to_string()), ..Changes::default() },
-        email: None,
-        email_verified: None,
-        phone_verified: None,
-        password: None,
-    };
-    EncodedCommand::new(&update_account).expect("a command")
 }
 
 /// State shared by the clients.
@@ -127,10 +71,10 @@ impl Client {
         Self { shared: shared.clone(), dice, leader: None }
     }
 
-    /// Creates the users.
+    /// Sets all registers to 0.
     pub async fn prepare(&mut self) {
         for key in 0..KEYS {
-            self.propose(u64::MAX - key, create(key), None).await;
+            self.propose(Write { operation: u64::MAX - key, key, value: 0 }, None).await;
         }
     }
 
@@ -151,7 +95,7 @@ impl Client {
         for key in 0..KEYS {
             let value = self.shared.questions.fetch_add(1, Ordering::Relaxed) + 1;
             self.shared.history.note(Event::Writes { key, value });
-            self.propose(value, update(key, value), None).await;
+            self.propose(Write { operation: value, key, value }, None).await;
             self.shared.history.note(Event::Written { key, value });
         }
     }
@@ -170,26 +114,23 @@ impl Client {
         let value = self.shared.questions.fetch_add(1, Ordering::Relaxed) + 1;
         self.shared.history.note(Event::Writes { key, value });
         let resigns = (self.dice.roll(RESIGNED) == 0).then(|| Instant::now() + RESIGNATION);
-        if self.propose(value, update(key, value), resigns).await {
+        if self.propose(Write { operation: value, key, value }, resigns).await {
             self.shared.history.note(Event::Written { key, value });
         }
     }
 
-    /// Proposes a command; returns `false` if the client gives up before the outcome is known.
-    async fn propose(
-        &mut self,
-        value: u64,
-        command: EncodedCommand,
-        resigns: Option<Instant>,
-    ) -> bool {
+    /// Proposes a write; returns `false` if the client gives up before the outcome is known.
+    async fn propose(&mut self, write: Write, resigns: Option<Instant>) -> bool {
         while resigns.is_none_or(|at| Instant::now() < at) {
             if let Some(node) = self.choose(8) {
-                let (clock, command) = (node.clock.clone(), command.clone());
-                let result = run_on(node, |shard| async move {
-                    shard.write(proposal(clock.now(), value, command)).await
-                });
+                let clock = node.clock.clone();
+                let result =
+                    run_on(
+                        node,
+                        |shard| async move { shard.write(write.proposal(clock.now())).await },
+                    );
                 match result.await {
-                    Some(Ok(outcome)) => return done(value, &outcome),
+                    Some(Ok(_)) => return true,
                     Some(Err(problem)) => self.follow_hint(&problem),
                     None => self.leader = None,
                 }
@@ -209,12 +150,11 @@ impl Client {
                 let result = run_on(node, |shard| async move {
                     let view = shard.read().await?;
                     let failed = |fault: StorageError| Unavailable::new(fault.to_string());
-                    let found = View::new(&view, TENANT).get::<User>(user(key)).map_err(failed)?;
-                    found.ok_or_else(|| Unavailable::new("there is no such user"))
+                    let found = register(&view, key).map_err(failed)?;
+                    found.ok_or_else(|| Unavailable::new("the register is empty"))
                 });
                 match result.await {
-                    Some(Ok(user)) => {
-                        let value = user.profile.metadata.parse().expect("a number");
+                    Some(Ok(value)) => {
                         return self.shared.history.note(Event::Read { key, question, value });
                     }
                     Some(Err(problem)) => self.follow_hint(&problem),
@@ -243,9 +183,4 @@ impl Client {
     async fn rest(&mut self, longest_ms: u64) {
         sleep(Duration::from_millis(1 + self.dice.roll(longest_ms))).await;
     }
-}
-
-fn done(value: u64, outcome: &Outcome) -> bool {
-    assert!(outcome.result.is_ok(), "write {value} was refused: {outcome:?}");
-    true
 }

@@ -2,9 +2,11 @@
 
 use std::sync::atomic::Ordering;
 
+use janua_base::timestamp::Timestamp;
+
+use super::logic::shard_time;
 use super::machine::{self, Directory};
 use super::world::World;
-use crate::state_machine::ShardTime;
 
 /// Maximum length of a jump in minutes: four weeks.
 const LONGEST: u64 = 4 * 7 * 24 * 60;
@@ -50,7 +52,7 @@ pub fn check(nodes: &[machine::Node], now: u64) {
     }
 }
 
-fn time_of(node: &machine::Node) -> crate::timestamp::Timestamp {
-    let time = node.shard().core.tree().and_then(|tree| ShardTime::load(&*tree));
-    time.map(|time| time.now).unwrap_or_default()
+fn time_of(node: &machine::Node) -> Timestamp {
+    let time = node.shard().core.tree().and_then(|tree| shard_time(&*tree));
+    time.unwrap_or_default()
 }

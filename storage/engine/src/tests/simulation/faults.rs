@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use super::operator::Order;
 use super::trace;
 use super::world::World;
-use crate::engine::tests::Dice;
+use crate::tests::Dice;
 
 /// Minimum pause between two faults and maximum addition, in milliseconds.
 const REST: (u64, u64) = (100, 1_100);

@@ -9,7 +9,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use super::network::Network;
-use crate::engine::tests::Dice;
+use crate::tests::Dice;
 
 /// Maximum duration of a sync or another blocking operation on a healthy disk, in milliseconds.
 const USUAL: u64 = 3;

@@ -1,43 +1,102 @@
-//! State machine of the simulation: the production code, with a counter for each operation.
+//! State machine of the simulation: registers, a counter for each operation, and the shard time.
 
-use crate::codec;
-use crate::command::{Outcome, Proposal};
-use crate::engine::Logic;
-use crate::error::StorageError;
-use crate::idempotency;
-use crate::records::Records;
-use crate::state_machine;
-use crate::transaction::Transaction;
-use crate::view::View;
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+use janua_base::version::OLDEST;
+use serde::{Deserialize, Serialize};
 
-/// State machine that counts the applications of each operation.
-pub struct CountingStateMachine;
-
-/// Returns the key of an operation's counter.
-pub fn mark(operation: &[u8; 32]) -> Vec<u8> {
-    [b"\xffmark".as_slice(), operation].concat()
-}
+use crate::{Logic, Payload};
 
 /// Prefix of all counters.
-pub const MARKS: &[u8] = b"\xffmark";
+pub const MARKS: &[u8] = b"mark/";
+/// Key of the latest time of an applied entry.
+const TIME: &[u8] = b"time";
+/// Size of an ordinary entry and of a register. A seed then writes enough for snapshots.
+const PADDING: usize = 200;
 
-impl Logic for CountingStateMachine {
+/// Entry of the simulation. It is padded with bytes that are ignored.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+struct Command {
+    proposed: Timestamp,
+    write: Option<Write>,
+}
+
+/// Write of a register.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub struct Write {
+    /// Id of the operation. A retried write has the same one.
+    pub operation: u64,
+    pub key: u64,
+    pub value: u64,
+}
+
+impl Write {
+    /// Returns the proposal of the write at a time.
+    pub fn proposal(self, proposed: Timestamp) -> Payload {
+        payload(Command { proposed, write: Some(self) }, PADDING)
+    }
+}
+
+/// Returns a proposal of this size that changes no register.
+pub fn filler(proposed: Timestamp, bytes: usize) -> Payload {
+    payload(Command { proposed, write: None }, bytes)
+}
+
+fn payload(command: Command, bytes: usize) -> Payload {
+    let mut content = codec::encode(&command).expect("an encoding");
+    content.resize(bytes.max(content.len()), b'x');
+    Payload { proposed: command.proposed, data_version: OLDEST, content: content.into() }
+}
+
+/// State machine that skips retried writes, and counts the applications of each operation.
+pub struct Registers;
+
+impl Logic for Registers {
     fn apply(
         &self,
         transaction: &mut Transaction<'_>,
-        proposal: Proposal,
-    ) -> Result<Outcome, StorageError> {
-        let view = View::new(transaction, proposal.tenant);
-        let is_repeated = idempotency::find(&view, &proposal.idempotency_keys)?.is_some();
-        let operation =
-            proposal.idempotency_keys.first().map(|idempotency_key| mark(&idempotency_key.digest));
-        let outcome = state_machine::apply(transaction, proposal)?;
-        if let Some(mark) = operation.filter(|_| outcome.result.is_ok() && !is_repeated) {
-            let times: Option<u32> =
-                transaction.get(&mark)?.map(|times| codec::decode(&times)).transpose()?;
-            transaction.put(mark, codec::encode(&(times.unwrap_or_default() + 1))?);
-            transaction.accept();
+        entry: &[u8],
+    ) -> Result<Vec<u8>, StorageError> {
+        let Command { proposed, write } = codec::decode_front(entry).expect("a command");
+        let time = shard_time(transaction)?.max(proposed);
+        transaction.put(TIME.to_vec(), codec::encode(&time)?);
+        if let Some(Write { operation, key, value }) = write
+            && transaction.get(&key_of(b"done/", operation))?.is_none()
+        {
+            let times = number(transaction, &mark(operation))?.unwrap_or_default();
+            let mut register = codec::encode(&value)?;
+            register.resize(PADDING, b'x');
+            transaction.put(key_of(b"done/", operation), codec::encode(&time)?);
+            transaction.put(key_of(b"register/", key), register);
+            transaction.put(mark(operation), codec::encode(&(times + 1))?);
         }
-        Ok(outcome)
+        transaction.accept();
+        Ok(Vec::new())
     }
+}
+
+/// Returns the key of an operation's counter.
+pub fn mark(operation: u64) -> Vec<u8> {
+    key_of(MARKS, operation)
+}
+
+/// Returns the value of a register, if it was written.
+pub fn register(records: &dyn Records, key: u64) -> Result<Option<u64>, StorageError> {
+    number(records, &key_of(b"register/", key))
+}
+
+/// Returns the latest time of an applied entry.
+pub fn shard_time(records: &dyn Records) -> Result<Timestamp, StorageError> {
+    Ok(Timestamp(number(records, TIME)?.unwrap_or_default()))
+}
+
+fn key_of(prefix: &[u8], number: u64) -> Vec<u8> {
+    [prefix, &number.to_be_bytes()].concat()
+}
+
+fn number(records: &dyn Records, key: &[u8]) -> Result<Option<u64>, StorageError> {
+    Ok(records.get(key)?.map(|value| codec::decode_front(&value).expect("a number")))
 }

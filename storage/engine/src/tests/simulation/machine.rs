@@ -9,24 +9,24 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
+use janua_base::ids::ShardId;
+use janua_base::node_clock::NodeClock;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use parking_lot::Mutex;
 use tempfile::TempDir;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::time::{advance, sleep};
 
 use super::host::Host;
-use super::logic::CountingStateMachine;
+use super::logic::Registers;
 use super::network::Network;
-use crate::engine::files::Disk;
-use crate::engine::files::memory::{DiskImage, MemoryDisk};
-use crate::engine::link::ProcessInfo;
-use crate::engine::shard::Phase;
-use crate::engine::tests::{Dice, options};
-use crate::engine::{ClusterListener, Health, Options, Overrides, Shard, Shards};
-use crate::ids::ShardId;
-use crate::node_clock::NodeClock;
-use crate::secret::Secret;
-use crate::timestamp::Timestamp;
+use crate::files::Disk;
+use crate::files::memory::{DiskImage, MemoryDisk};
+use crate::link::ProcessInfo;
+use crate::shard::Phase;
+use crate::tests::{Dice, options};
+use crate::{ClusterListener, Components, Health, Options, Shard, Shards};
 
 /// Time of day at the start of a simulation.
 const BEGIN: u64 = 1_736_937_000_000;
@@ -236,14 +236,10 @@ impl Machine {
         let options =
             Options { node: self.node, founds: self.founds, ..options(self.dir.path(), 1) };
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
-        let overrides = Overrides {
-            claim: None,
-            disk,
-            logic: Arc::new(CountingStateMachine),
-            cluster: Some(cluster),
-        };
+        let components =
+            Components { claim: None, disk, logic: Arc::new(Registers), cluster: Some(cluster) };
         runtime.spawn(async move {
-            let shards = Shards::open(options, overrides).await;
+            let shards = Shards::open(options, components).await;
             *opening.lock() = Some(shards.map(Arc::new).map_err(|error| error.to_string()));
         });
         self.hung_until = 0;

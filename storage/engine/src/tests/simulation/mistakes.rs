@@ -12,7 +12,7 @@ use super::machine::{Machine, Node};
 use super::operator::{self, Order};
 use super::trace;
 use super::world::World;
-use crate::engine::files::memory::DiskImage;
+use crate::files::memory::DiskImage;
 
 /// Time in milliseconds after which the other nodes have stored the log writes of a node.
 const STORED: u64 = 2_000;

@@ -1,4 +1,4 @@
-//! Deterministic simulation of Raft, log and state machine. Several nodes run in one thread, with
+//! Deterministic simulation of Raft, log and tree. Several nodes run in one thread, with
 //! the production code from `Shards` down. They use virtual time, a simulated network, and disks in
 //! memory. A seed determines the faults; the clients' answers are verified.
 //!

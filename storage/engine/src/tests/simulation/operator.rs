@@ -11,7 +11,7 @@ use tokio::time::sleep;
 
 use super::clients::run_on;
 use super::machine::{COPY, Directory, Node};
-use crate::engine::{Members, Shard, Unavailable};
+use crate::{Members, Shard, Unavailable};
 
 /// Polling interval.
 const GLANCE: Duration = Duration::from_millis(50);

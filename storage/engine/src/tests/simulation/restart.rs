@@ -3,10 +3,11 @@
 use std::sync::atomic::Ordering;
 
 use futures::FutureExt;
+use janua_base::timestamp::Timestamp;
 
+use super::logic::filler;
 use super::machine::{Environment, Machine, Node};
-use crate::engine::Shard;
-use crate::engine::tests::proposal;
+use crate::Shard;
 
 /// Single machine and its time.
 struct Alone {
@@ -60,7 +61,7 @@ fn the_next_instance_waits_for_what_the_last_one_has_appended() {
     let last = shard.core.log.last();
     alone.machine.host.slow_ms.store(4_000, Ordering::Relaxed);
     let (writer, remover) = (shard.clone(), shard.clone());
-    node.handle.spawn(async move { writer.write(proposal(1)).await });
+    node.handle.spawn(async move { writer.write(filler(Timestamp(1), 0)).await });
     alone.run_until(|shard| shard.core.log.last() > last);
     node.handle.spawn(async move { remover.remove_replica(async { false }.boxed()).await });
     alone.run_until(|shard| shard.running().is_none());

@@ -20,7 +20,7 @@ use super::machine::{Environment, Machine, Node};
 use super::network::Network;
 use super::operator::{self, Order};
 use super::{clocks, trace, young};
-use crate::engine::tests::Dice;
+use crate::tests::Dice;
 
 /// Time limit for any step after all repairs, in milliseconds.
 const WAIT_LIMIT: u64 = 60_000;

@@ -6,9 +6,8 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use super::clients::run_on;
+use super::logic::filler;
 use super::machine::Directory;
-use crate::command::Proposal;
-use crate::engine::tests::large_proposal;
 
 /// Two of these entries exceed the memory that the log keeps.
 const ENTRY_BYTES: usize = 600_000;
@@ -21,8 +20,7 @@ pub async fn write_large_entries(directory: Directory) {
     while written < ENTRIES {
         let founder = directory.lock().get(&1).cloned();
         if let Some(founder) = founder {
-            let time = founder.clock.now();
-            let large = Proposal { proposed: time, ..large_proposal(written, ENTRY_BYTES) };
+            let large = filler(founder.clock.now(), ENTRY_BYTES);
             let answer = run_on(founder, |shard| async move { shard.write(large).await }).await;
             written += u64::from(matches!(answer, Some(Ok(_))));
         }

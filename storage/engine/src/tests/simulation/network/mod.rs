@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 
 pub use self::end::End;
-use crate::engine::link::Channel;
-use crate::engine::tests::Dice;
+use crate::link::Channel;
+use crate::tests::Dice;
 
 /// Number of bytes in flight after which the sender waits.
 const WINDOW: usize = 256 * 1024;

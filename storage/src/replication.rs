@@ -1,0 +1,83 @@
+//! Connection of the state machine to the engine. The engine replicates bytes: this module encodes
+//! proposals, and decodes outcomes and effects.
+
+use std::sync::Arc;
+
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+use janua_engine::{Change, Logic, Payload, ReadRecord, Shard, Timeline, Unavailable};
+use janua_state::capability::cluster::{self, Node};
+use janua_state::command::{Outcome, Proposal};
+use janua_state::effect::Effect;
+use janua_state::record;
+use janua_state::state_machine::{self, ShardTime};
+
+/// The state machine, as the logic of the engine.
+pub struct StateMachine;
+
+impl Logic for StateMachine {
+    fn apply(
+        &self,
+        transaction: &mut Transaction<'_>,
+        entry: &[u8],
+    ) -> Result<Vec<u8>, StorageError> {
+        codec::encode(&state_machine::apply(transaction, codec::decode(entry)?)?)
+    }
+
+    fn timeline(&self, read: ReadRecord<'_>) -> Result<Box<dyn Timeline>, StorageError> {
+        let time = read(&ShardTime::key())?.map(|bytes| record::decode(&bytes)).transpose()?;
+        Ok(Box::new(ShardTimeline(time.unwrap_or_default())))
+    }
+
+    fn node_keys(&self, records: &dyn Records) -> Result<Vec<Vec<u8>>, StorageError> {
+        let key = |node: &Node| record::key::<Node>(TenantNumber::CLUSTER, node.id);
+        Ok(cluster::nodes(records)?.iter().map(key).collect())
+    }
+}
+
+struct ShardTimeline(ShardTime);
+
+impl Timeline for ShardTimeline {
+    fn now(&self) -> Timestamp {
+        self.0.now
+    }
+
+    fn advance(&mut self, payload: &Payload) -> Result<(), StorageError> {
+        self.0 = self.0.after(&codec::decode(&payload.content)?);
+        Ok(())
+    }
+}
+
+/// Proposes a command and returns its outcome, with the guarantees of `Shard::write`.
+pub async fn write(shard: &Shard, proposal: Proposal) -> Result<Outcome, Unavailable> {
+    let reply = shard.write(encode(proposal)?).await?;
+    decode(&reply)
+}
+
+fn encode(proposal: Proposal) -> Result<Payload, Unavailable> {
+    let content = codec::encode(&proposal).map_err(unavailable)?.into();
+    Ok(Payload { proposed: proposal.proposed, data_version: proposal.command.since, content })
+}
+
+fn decode(reply: &[u8]) -> Result<Outcome, Unavailable> {
+    codec::decode(reply).map_err(unavailable)
+}
+
+fn unavailable(error: StorageError) -> Unavailable {
+    Unavailable::new(error.to_string())
+}
+
+/// Registers an observer of a shard's effects, with the guarantees of `Shard::observe`.
+pub fn observe(shard: &Shard, observer: impl Fn(&[Effect]) + Send + Sync + 'static) {
+    shard.observe(Arc::new(move |change| match change {
+        Change::Applied(effects) => {
+            let effects = effects.iter().filter_map(|effect| effect.downcast_ref::<Effect>());
+            observer(&effects.copied().collect::<Vec<_>>());
+        }
+        Change::Replaced => observer(&[Effect::Everything]),
+    }));
+}
