@@ -68,8 +68,9 @@ pub fn publish<'a>(endpoints: impl Iterator<Item = &'a Endpoint>, public_url: &s
 
 fn document<'a>(endpoints: impl Iterator<Item = &'a Endpoint>, public_url: &str) -> OpenApi {
     let mut schemas: Schemas = vec![("Error".into(), error()), ("ScimError".into(), scim_error())];
+    let endpoints: Vec<_> = endpoints.collect();
     let mut paths = PathsBuilder::new();
-    for endpoint in endpoints {
+    for endpoint in &endpoints {
         let Some(method) = method(&endpoint.method) else { continue };
         paths = paths.path(endpoint.path, PathItem::new(method, operation(endpoint, &mut schemas)));
     }
