@@ -3,6 +3,10 @@
 use std::fmt;
 use std::time::Duration;
 
+use janua_services::dns::DnsError;
+use janua_services::fair::PoolError;
+use janua_services::hashing::HashingError;
+use janua_services::upstream::UpstreamError;
 use janua_storage::command::{ApplyError, Rejection};
 use janua_storage::engine::Unavailable;
 use janua_storage::error::StorageError;
@@ -207,5 +211,42 @@ impl From<Unavailable> for RequestError {
 impl From<StorageError> for RequestError {
     fn from(error: StorageError) -> Self {
         Self::unavailable(error.to_string())
+    }
+}
+
+impl From<PoolError> for RequestError {
+    fn from(error: PoolError) -> Self {
+        match error {
+            PoolError::Overloaded { retry_after } => Self::Overloaded { retry_after },
+            PoolError::Thread(reason) => Self::Unavailable { reason },
+        }
+    }
+}
+
+impl From<HashingError> for RequestError {
+    fn from(error: HashingError) -> Self {
+        match error {
+            HashingError::Pool(error) => error.into(),
+            HashingError::Invalid(_) => Self::unavailable(error.to_string()),
+        }
+    }
+}
+
+impl From<DnsError> for RequestError {
+    fn from(error: DnsError) -> Self {
+        Self::unavailable(error.to_string())
+    }
+}
+
+impl From<UpstreamError> for RequestError {
+    fn from(error: UpstreamError) -> Self {
+        match error {
+            UpstreamError::LoginRejected(reason) => {
+                let details = reason.map(|reason| Detail::new("provider", reason));
+                Self::Rejected(Rejection::InvalidCredentials, details.into_iter().collect())
+            }
+            UpstreamError::Unavailable(reason) => Self::Unavailable { reason },
+            UpstreamError::Pool(error) => error.into(),
+        }
     }
 }

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use janua_services::clock::SystemClock;
+use janua_services::hashing::Cost;
 use janua_storage::engine::{self, Components, Shards};
 use janua_storage::replication::StateMachine;
 use janua_storage::seal::Key;
 
-use crate::clock::SystemClock;
-use crate::hashing::Cost;
 use crate::runtime::{Options, Runtime};
 
 /// Starts the actors of a node that leads its only shard.

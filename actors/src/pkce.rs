@@ -7,10 +7,6 @@ use janua_storage::pkce::{Challenge, Proof};
 
 use crate::error::RequestError;
 
-/// The only supported method (RFC 7636 §4.2). `plain` does not protect against an attacker who can
-/// read the request.
-pub const METHOD: &str = "S256";
-
 /// Parses the challenge of an authorization request, if it has one (RFC 7636 §4.3).
 pub fn challenge(
     text: Option<&str>,
@@ -38,18 +34,13 @@ fn read(
             None => Ok(None),
         };
     };
-    if method != Some(METHOD) {
+    if method != Some(Challenge::METHOD) {
         return Err(RequestError::field(method_field, "must be S256"));
     }
     let bytes = URL_SAFE_NO_PAD.decode(text).ok().and_then(|bytes| bytes.try_into().ok());
-    let challenge = bytes.map(Challenge).filter(|challenge| written(challenge) == text);
+    let challenge = bytes.map(Challenge).filter(|challenge| challenge.encode() == text);
     let rule = "must be the SHA-256 of a verifier, base64url without padding";
     challenge.map(Some).ok_or_else(|| RequestError::field(text_field, rule))
-}
-
-/// Encodes a challenge for URLs.
-pub fn written(challenge: &Challenge) -> String {
-    URL_SAFE_NO_PAD.encode(challenge.0)
 }
 
 /// Converts the verifier that a client sends with a code. An invalid one (RFC 7636 §4.1) fails like
@@ -76,7 +67,7 @@ mod tests {
     #[test]
     fn the_example_of_rfc_7636_verifies() {
         let parsed = challenge(Some(CHALLENGE), Some("S256")).unwrap().unwrap();
-        assert_eq!(written(&parsed), CHALLENGE);
+        assert_eq!(parsed.encode(), CHALLENGE);
         assert!(proof(Some(VERIFIER)).answers(Some(&parsed)));
         assert!(!proof(Some(CHALLENGE)).answers(Some(&parsed)));
     }

@@ -2,7 +2,8 @@
 //! own entry. Thus no spelling (`//evil`, `/\evil`, a tab, a user before the host) can redirect to
 //! another site.
 
-use url::{Host, Url};
+use janua_services::outbound::is_loopback;
+use url::Url;
 
 use crate::error::RequestError;
 use crate::settings::Settings;
@@ -82,23 +83,6 @@ pub fn is_listable(text: &str) -> bool {
 /// domain may use (RFC 8252 §7.1).
 fn is_reverse_domain(scheme: &str) -> bool {
     scheme.contains('.') && scheme.split('.').all(|label| !label.is_empty())
-}
-
-/// True if a text is an `https` or `http` URL. A browser that opens another scheme may run a script or a program.
-pub fn is_web_url(text: &str) -> bool {
-    // Parsers tolerate other characters in different ways.
-    let is_plain = !text.contains(|letter: char| letter.is_control() || letter.is_whitespace());
-    is_plain && Url::parse(text).is_ok_and(|url| matches!(url.scheme(), "https" | "http"))
-}
-
-/// True if the URL refers to the loopback interface.
-pub fn is_loopback(url: &Url) -> bool {
-    match url.host() {
-        Some(Host::Domain(name)) => name == "localhost",
-        Some(Host::Ipv4(address)) => address.is_loopback(),
-        Some(Host::Ipv6(address)) => address.is_loopback(),
-        None => false,
-    }
 }
 
 #[cfg(test)]

@@ -8,6 +8,12 @@ use std::time::Duration;
 
 use dashmap::DashMap;
 use futures::future::join_all;
+use janua_services::breaches::BreachClient;
+use janua_services::clock::SharedClock;
+use janua_services::geoip::GeoIp;
+use janua_services::hashing::{Cost, HashingPool};
+use janua_services::outbound::{DeliveryClient, DeliverySettings, Outbound, OutboundSettings};
+use janua_services::upstream::{DeploymentProvider, UpstreamClient};
 use janua_storage::capability::phones::Allowance;
 use janua_storage::effect::Effect;
 use janua_storage::engine::Shards;
@@ -22,14 +28,10 @@ use crate::cache_versions::CacheVersions;
 use crate::capability::api_keys::KeyUses;
 use crate::capability::audit::OpenStreams;
 use crate::capability::webhooks::{DeliveryOptions, Webhooks};
-use crate::clock::SharedClock;
 use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
 use crate::gateway::{Gateway, Links};
-use crate::geoip::GeoIp;
-use crate::hashing::{Cost, HashingPool};
 use crate::mail::{self, MailLimits, MailWarning};
-use crate::outbound::Outbound;
 use crate::outbox::OutboxSenderMessage;
 use crate::routing::RemoteTenants;
 use crate::session::ActiveSession;
@@ -38,7 +40,6 @@ use crate::shard::ShardHandles;
 use crate::supervisor::{Supervisor, SupervisorMessage};
 use crate::tenant::{Scans, TenantInner, TenantRef};
 use crate::tokens::TokenCache;
-use crate::upstream::{DeploymentProvider, Upstream};
 
 /// Configuration of the actors.
 #[derive(Debug, Clone)]
@@ -113,7 +114,7 @@ pub(crate) struct LocalNode {
     pub key_uses: KeyUses,
     pub tokens: TokenCache,
     pub remote_tenants: RemoteTenants,
-    pub upstream: Upstream,
+    pub upstream: UpstreamClient,
     pub defaults: Settings,
     pub issuer: String,
     pub mail: mail::Options,
@@ -125,7 +126,8 @@ pub(crate) struct LocalNode {
     pub sessions_per_user: u32,
     pub signing_key_ttl: Duration,
     pub outbound: Arc<Outbound>,
-    pub breaches: String,
+    pub deliveries: DeliveryClient,
+    pub breaches: BreachClient,
     pub phone_allowance: Allowance,
     pub geoip: GeoIp,
     pub dns: Option<SocketAddr>,
@@ -200,10 +202,14 @@ impl Runtime {
         options: Options,
     ) -> Result<Self, RequestError> {
         let hashing = HashingPool::new(options.cost, clock.clone());
-        let outbound = Outbound::new(options.allow_private_addresses)
-            .map_err(|error| RequestError::unavailable(error.to_string()))?;
+        let settings =
+            OutboundSettings { allows_private_addresses: options.allow_private_addresses };
+        let outbound = Outbound::new(settings).map_err(RequestError::unavailable)?;
+        let settings = DeliverySettings { pool: "webhooks", slow_pool: "slow_webhooks" };
+        let deliveries =
+            DeliveryClient::new(&outbound, settings).map_err(RequestError::unavailable)?;
         let outbound = Arc::new(outbound);
-        let upstream = Upstream::new(options.providers, outbound.clone(), clock.clone());
+        let upstream = UpstreamClient::new(options.providers, outbound.clone(), clock.clone());
         let cache_versions = Arc::new(CacheVersions::new());
         let shards = ShardHandles::new(shards);
         let node = Arc::new(LocalNode {
@@ -227,8 +233,9 @@ impl Runtime {
             sessions_per_user: options.sessions_per_user,
             fresh_for: options.fresh_for,
             signing_key_ttl: options.signing_key_ttl,
+            breaches: BreachClient::new(options.breaches, outbound.clone()),
             outbound,
-            breaches: options.breaches,
+            deliveries,
             phone_allowance: options.phone_allowance,
             geoip: GeoIp::new(options.geoip),
             dns: options.dns,

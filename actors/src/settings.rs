@@ -74,7 +74,7 @@ pub struct Settings {
     /// Configuration of passkeys.
     pub webauthn: Webauthn,
     /// Identity providers by name.
-    pub oauth: BTreeMap<String, Provider>,
+    pub oauth: BTreeMap<String, UpstreamProvider>,
     /// Appearance of mails.
     pub mail: Mail,
     /// Appearance of hosted pages.
@@ -150,7 +150,7 @@ pub struct Webauthn {
 /// An identity provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
-pub struct Provider {
+pub struct UpstreamProvider {
     /// Client id at the provider.
     pub client_id: String,
     /// Client secret at the provider, encrypted. It is never returned.
@@ -168,7 +168,7 @@ pub struct Provider {
     pub require_nonce: bool,
 }
 
-impl Default for Provider {
+impl Default for UpstreamProvider {
     fn default() -> Self {
         Self {
             client_id: String::new(),
@@ -209,7 +209,8 @@ pub struct Branding {
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Sms {
     /// URL that is called for each message.
-    pub webhook_url: String,
+    #[serde(rename = "webhookUrl")]
+    pub relay_url: String,
     /// Key that signs the calls, encrypted. It is never returned.
     #[serde(skip_serializing)]
     pub secret: Option<String>,

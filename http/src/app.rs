@@ -8,10 +8,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use http::{HeaderValue, Method};
-use janua_actors::clock::SharedClock;
 use janua_actors::context::Operation;
 use janua_actors::gateway::Gateway;
 use janua_actors::runtime::Runtime;
+use janua_services::clock::SharedClock;
 use janua_storage::ids::RequestId;
 use janua_storage::membership::Membership;
 use metrics::Gauge;

@@ -5,10 +5,10 @@ use std::net::IpAddr;
 use std::str::FromStr;
 
 use ipnet::IpNet;
-use janua_actors::email::{EmailAddress, EmailDomain, InvalidEmail};
 use janua_actors::error::REQUIRED;
 use janua_actors::phone::PhoneNumber;
 use janua_storage::capability::roles::RoleId;
+use janua_storage::email::{EmailAddress, EmailDomain, InvalidEmail};
 use janua_storage::permission::{Permission, Permissions};
 use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Deserializer};

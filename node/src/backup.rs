@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use janua_actors::clock::{Clock, SystemClock};
+use janua_services::clock::{Clock, SystemClock};
 use janua_storage::backup::Checksum;
 use janua_storage::backup::recovery_key::{Recipient, RecoveryKey, RecoveryPublicKey};
 use reqwest::Method;

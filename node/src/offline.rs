@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use janua_actors::capability::tenants::cluster_exists;
-use janua_actors::clock::{SharedClock, SystemClock};
 use janua_actors::runtime::{self, Runtime};
+use janua_services::clock::{SharedClock, SystemClock};
 use janua_storage::cluster_key;
 use janua_storage::engine::{Components, Options, Shards, shards_of};
 use janua_storage::membership::node_identity::NodeIdentity;

@@ -3,7 +3,7 @@
 //! makes the change.
 
 use clap::{Args, Subcommand};
-use janua_actors::clock::{Clock, SystemClock};
+use janua_services::clock::{Clock, SystemClock};
 use janua_storage::cluster_key;
 use janua_storage::engine::is_in_use;
 use janua_storage::ids::TenantNumber;

@@ -10,7 +10,7 @@ use std::path::Path;
 
 use clap::Args;
 use janua_actors::capability::tenants::ResetReport;
-use janua_actors::clock::{Clock, SystemClock};
+use janua_services::clock::{Clock, SystemClock};
 use janua_storage::capability::cluster::FOUNDER;
 use janua_storage::capability::tenants::Cause;
 use janua_storage::engine::recovery::{

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use janua_actors::capability::tenants::ResetReport;
-use janua_actors::clock::{Clock, SystemClock};
+use janua_services::clock::{Clock, SystemClock};
 use janua_storage::backup::archive::ClusterHead;
 use janua_storage::backup::recovery_key::RecoveryKey;
 use janua_storage::capability::tenants::Cause;

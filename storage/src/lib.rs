@@ -10,8 +10,8 @@ pub mod secret_file;
 
 // Former paths.
 pub use janua_base::{
-    codec, error, ids, node_clock, pkce, rate, records, seal, secret, timestamp, transaction,
-    version,
+    codec, email, error, ids, node_clock, pkce, rate, records, seal, secret, timestamp,
+    transaction, version,
 };
 pub use janua_engine::{self as engine, backup};
 pub use janua_state::{

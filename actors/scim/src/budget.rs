@@ -3,21 +3,18 @@
 //! Invariant: each part of the work is paid from the budget before it starts. The budget counts values, not time, so that
 //! a request has the same result on every node.
 //!
-//! Decision: work starts on the runtime with a small allowance, which most requests do not exceed. The others start again
-//! on a thread for long reads, where they stop as soon as their client is gone.
+//! Decision: work starts inline, in the task of its request, with a small allowance. Most requests do not exceed it.
+//! The others start again on a thread for long reads, where they stop as soon as their client disconnects.
 
 use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use janua_storage::records::Records;
 use serde_json::Value;
 
-use super::ScimService;
-use super::error::{TOO_MANY, scim_error};
-use super::normalize::invalid;
-use super::path::Attributes;
-use crate::error::RequestError;
+use crate::error::{ScimError, TOO_MANY};
+use crate::normalize::invalid;
+use crate::path::Attributes;
 
 /// Maximum size of a resource as JSON, without the members of a group.
 pub const MAX_RESOURCE_BYTES: usize = 65_536;
@@ -28,8 +25,8 @@ pub const MAX_OPERATION_VALUES: usize = 1_000_000;
 /// Maximum product of the terms of a filter and the resources that it reads.
 pub const MAX_COMPARISONS: usize = 500_000;
 
-/// The number of values that a request may process on the runtime.
-const MAX_VALUES_ON_RUNTIME: usize = 20_000;
+/// The number of values that a request may process inline.
+const MAX_INLINE_VALUES: usize = 20_000;
 
 /// The number of bytes that cost as much as one value.
 const BYTES_PER_VALUE: usize = 16;
@@ -81,14 +78,14 @@ pub fn weight(resource: &Attributes) -> usize {
 }
 
 /// Creates the error of a resource that exceeds [`MAX_RESOURCE_BYTES`].
-pub fn too_large() -> RequestError {
+pub fn too_large() -> ScimError {
     invalid("body", &format!("a resource has at most {MAX_RESOURCE_BYTES} bytes as JSON"))
 }
 
 /// The work that one request has done.
 #[derive(Debug, Default)]
 pub struct Budget {
-    is_on_runtime: bool,
+    is_inline: bool,
     is_cancelled: Arc<AtomicBool>,
     values: Cell<usize>,
     operation_values: Cell<usize>,
@@ -96,36 +93,47 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// Counts work that is linear in the request or in its response. Ends work that must leave the runtime, or whose client
+    /// Creates the budget of work that runs in the task of its request.
+    pub fn inline() -> Self {
+        Self { is_inline: true, ..Self::default() }
+    }
+
+    /// Returns a guard that stops the work of this budget when it is dropped.
+    pub fn cancel_on_drop(&self) -> CancelOnDrop {
+        CancelOnDrop(self.is_cancelled.clone())
+    }
+
+    /// Counts work that is linear in the request or in its response. Ends work that needs a thread, or whose client
     /// is gone.
-    pub fn count(&self, values: usize) -> Result<(), RequestError> {
+    pub fn count(&self, values: usize) -> Result<(), ScimError> {
         add(&self.values, values);
         if self.needs_thread() || self.is_cancelled.load(Ordering::Relaxed) {
-            return Err(RequestError::unavailable("the work of a request was stopped"));
+            return Err(ScimError::Stopped);
         }
         Ok(())
     }
 
     /// Pays for the values that operations process.
-    pub fn spend_on_operations(&self, values: usize) -> Result<(), RequestError> {
+    pub fn spend_on_operations(&self, values: usize) -> Result<(), ScimError> {
         if add(&self.operation_values, values) > MAX_OPERATION_VALUES {
             let bound = format!("operations times values must be at most {MAX_OPERATION_VALUES}");
-            return Err(scim_error(TOO_MANY, "Operations", bound + "; send several requests"));
+            return Err(ScimError::new(TOO_MANY, "Operations", bound + "; send several requests"));
         }
         self.count(values)
     }
 
     /// Pays for comparisons of a filter.
-    pub fn spend_on_filter(&self, comparisons: usize) -> Result<(), RequestError> {
+    pub fn spend_on_filter(&self, comparisons: usize) -> Result<(), ScimError> {
         if add(&self.comparisons, comparisons) > MAX_COMPARISONS {
             let bound = format!("terms times resources must be at most {MAX_COMPARISONS}");
-            return Err(scim_error(TOO_MANY, "filter", bound + "; use fewer terms"));
+            return Err(ScimError::new(TOO_MANY, "filter", bound + "; use fewer terms"));
         }
         self.count(comparisons)
     }
 
-    fn needs_thread(&self) -> bool {
-        self.is_on_runtime && self.values.get() > MAX_VALUES_ON_RUNTIME
+    /// True if inline work has exceeded its allowance, and must start again on a thread.
+    pub fn needs_thread(&self) -> bool {
+        self.is_inline && self.values.get() > MAX_INLINE_VALUES
     }
 }
 
@@ -135,32 +143,11 @@ fn add(counter: &Cell<usize>, amount: usize) -> usize {
 }
 
 /// Cancels the work of a budget when its request is dropped.
-struct CancelOnDrop(Arc<AtomicBool>);
+pub struct CancelOnDrop(Arc<AtomicBool>);
 
 impl Drop for CancelOnDrop {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Relaxed);
-    }
-}
-
-impl ScimService {
-    /// Runs work that reads the records of the shard. It may run twice.
-    pub(super) async fn run<T: Send + 'static>(
-        &self,
-        work: impl Fn(&dyn Records, &Budget) -> Result<T, RequestError> + Send + 'static,
-    ) -> Result<T, RequestError> {
-        let records = self.tenant.0.shard.read().await?;
-        {
-            let budget = Budget { is_on_runtime: true, ..Budget::default() };
-            let result = work(&records, &budget);
-            if !budget.needs_thread() {
-                return result;
-            }
-        }
-        let budget = Budget::default();
-        let _cancel = CancelOnDrop(budget.is_cancelled.clone());
-        let read = move || work(&records, &budget);
-        self.tenant.scan(self.party(), read).await
     }
 }
 
@@ -171,16 +158,16 @@ mod tests {
     #[test]
     fn work_stops_when_its_request_is_dropped() {
         let budget = Budget::default();
-        let request = CancelOnDrop(budget.is_cancelled.clone());
-        assert_eq!(budget.count(10 * MAX_VALUES_ON_RUNTIME), Ok(()));
+        let request = budget.cancel_on_drop();
+        assert_eq!(budget.count(10 * MAX_INLINE_VALUES), Ok(()));
         drop(request);
         assert!(budget.count(1).is_err());
     }
 
     #[test]
-    fn large_work_leaves_the_runtime_before_it_starts() {
-        let budget = Budget { is_on_runtime: true, ..Budget::default() };
-        assert_eq!(budget.spend_on_filter(MAX_VALUES_ON_RUNTIME), Ok(()));
+    fn large_work_moves_to_a_thread_before_it_starts() {
+        let budget = Budget::inline();
+        assert_eq!(budget.spend_on_filter(MAX_INLINE_VALUES), Ok(()));
         assert!(budget.spend_on_operations(1).is_err() && budget.needs_thread());
     }
 }

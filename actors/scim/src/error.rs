@@ -1,9 +1,5 @@
 //! Errors that SCIM defines (RFC 7644 §3.12).
 
-use janua_storage::command::Rejection;
-
-use crate::error::{Detail, Problem, RequestError};
-
 /// The filter cannot be parsed, or compares an attribute in a way that its type does not allow.
 pub const INVALID_FILTER: &str = "invalidFilter";
 /// The request does not have the form of its message.
@@ -21,19 +17,31 @@ pub const UNIQUENESS: &str = "uniqueness";
 /// The attribute cannot be changed or removed.
 pub const MUTABILITY: &str = "mutability";
 
-/// True if an error concerns the size of a whole request, and not one of its operations.
-pub fn is_bound(error: &RequestError) -> bool {
-    let RequestError::Rejected(rejection, details) = error else { return false };
-    *rejection == Rejection::TooManyChanges
-        || details.iter().any(|detail| detail.problem == Problem::Scim(TOO_MANY))
+/// Failure to parse, check or apply a part of a request.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ScimError {
+    /// The request breaks a rule of SCIM.
+    #[error("{field}: {message}")]
+    Invalid {
+        /// One of the constants of this module.
+        scim_type: &'static str,
+        /// Name of the attribute or parameter.
+        field: String,
+        /// The rule that the value must meet.
+        message: String,
+    },
+    /// The budget has ended the work: it needs a thread, or its client has disconnected.
+    #[error("the work of a request was stopped")]
+    Stopped,
 }
 
-/// Creates an error with its SCIM type.
-pub fn scim_error(
-    scim_type: &'static str,
-    field: impl Into<String>,
-    message: impl Into<String>,
-) -> RequestError {
-    let detail = Detail::new(field, message).of_kind(Problem::Scim(scim_type));
-    RequestError::Rejected(Rejection::InvalidInput, vec![detail])
+impl ScimError {
+    /// Creates the error of a field that breaks a rule.
+    pub fn new(
+        scim_type: &'static str,
+        field: impl Into<String>,
+        message: impl Into<String>,
+    ) -> Self {
+        Self::Invalid { scim_type, field: field.into(), message: message.into() }
+    }
 }

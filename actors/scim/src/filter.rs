@@ -2,14 +2,13 @@
 
 use std::cmp::Ordering;
 
-use janua_storage::timestamp::Timestamp;
+use janua_base::timestamp::Timestamp;
 use scim_v2::filter::{AttrExp, AttrPath, CompValue, CompareOp, Filter, ValFilter};
 use serde_json::Value;
 
-use super::error::{INVALID_FILTER, TOO_MANY, scim_error};
-use super::path::{self, Attributes, Location};
-use super::schema::{self, Attribute, DataType, ResourceType};
-use crate::error::RequestError;
+use crate::error::{INVALID_FILTER, ScimError, TOO_MANY};
+use crate::path::{self, Attributes, Location};
+use crate::schema::{self, Attribute, DataType, ResourceType};
 
 /// Maximum length of a filter or a path, in bytes.
 const MAX_LENGTH: usize = 65_536;
@@ -18,9 +17,13 @@ const MAX_LENGTH: usize = 65_536;
 const BYTES_PER_TERM: usize = 128;
 
 /// Rejects a filter or a path that is too long to be parsed.
-pub fn require_length(field: &str, text: &str) -> Result<(), RequestError> {
+pub fn require_length(field: &str, text: &str) -> Result<(), ScimError> {
     if text.len() > MAX_LENGTH {
-        return Err(scim_error(TOO_MANY, field, format!("must have at most {MAX_LENGTH} bytes")));
+        return Err(ScimError::new(
+            TOO_MANY,
+            field,
+            format!("must have at most {MAX_LENGTH} bytes"),
+        ));
     }
     Ok(())
 }
@@ -64,13 +67,13 @@ fn length(path: &AttrPath) -> usize {
 ///
 /// Microsoft Entra ID sends `emails[type eq "work"].value eq "…"`, which the grammar does not allow. It means
 /// `emails[type eq "work" and value eq "…"]`.
-pub fn parse(text: &str) -> Result<Filter, RequestError> {
+pub fn parse(text: &str) -> Result<Filter, ScimError> {
     require_length("filter", text)?;
     let parsed = text.parse::<Filter>().or_else(|error| match move_into_brackets(text) {
         Some(moved) => moved.parse().map_err(|_| error),
         None => Err(error),
     });
-    parsed.map_err(|error| scim_error(INVALID_FILTER, "filter", error.to_string()))
+    parsed.map_err(|error| ScimError::new(INVALID_FILTER, "filter", error.to_string()))
 }
 
 fn move_into_brackets(text: &str) -> Option<String> {
@@ -80,7 +83,7 @@ fn move_into_brackets(text: &str) -> Option<String> {
 }
 
 /// Rejects a comparison that the type of its attribute does not allow.
-pub fn check(filter: &Filter, resource_type: ResourceType) -> Result<(), RequestError> {
+pub fn check(filter: &Filter, resource_type: ResourceType) -> Result<(), ScimError> {
     match filter {
         Filter::Attr(AttrExp::Comparison(path, operator, _)) => {
             let location = Location::new(resource_type, &Attributes::new(), path);
@@ -91,7 +94,7 @@ pub fn check(filter: &Filter, resource_type: ResourceType) -> Result<(), Request
                 matches!(operator, CompareOp::Gt | CompareOp::Ge | CompareOp::Lt | CompareOp::Le);
             if has_no_order && orders {
                 let message = format!("{path} has no order");
-                return Err(scim_error(INVALID_FILTER, "filter", message));
+                return Err(ScimError::new(INVALID_FILTER, "filter", message));
             }
             Ok(())
         }

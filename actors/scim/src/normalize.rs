@@ -8,16 +8,15 @@
 
 use serde_json::{Map, Value};
 
-use super::error::{INVALID_VALUE, scim_error};
-use super::path::Attributes;
-use super::schema::{self, Attribute, DataType, Mutability, ResourceType};
-use crate::error::RequestError;
+use crate::error::{INVALID_VALUE, ScimError};
+use crate::path::Attributes;
+use crate::schema::{self, Attribute, DataType, Mutability, ResourceType};
 
 /// Converts a whole resource. Attributes that clients cannot change are removed.
 pub fn resource(
     resource_type: ResourceType,
     attributes: Attributes,
-) -> Result<Attributes, RequestError> {
+) -> Result<Attributes, ScimError> {
     let mut converted = Attributes::new();
     for (name, value) in attributes {
         if let Some(definition) = resource_type.attribute(&name) {
@@ -49,7 +48,7 @@ pub fn value(
     definition: Option<&'static Attribute>,
     name: &str,
     value: Value,
-) -> Result<Option<Value>, RequestError> {
+) -> Result<Option<Value>, ScimError> {
     let Some(definition) = definition else {
         return Ok(Some(value).filter(|value| !is_unassigned(value)));
     };
@@ -75,7 +74,7 @@ pub fn value(
 pub fn item(
     definition: Option<&'static Attribute>,
     value: Value,
-) -> Result<Option<Value>, RequestError> {
+) -> Result<Option<Value>, ScimError> {
     match definition {
         Some(definition) => single(definition, definition.name, value),
         None => Ok(Some(value)),
@@ -87,7 +86,7 @@ fn single(
     definition: &'static Attribute,
     name: &str,
     value: Value,
-) -> Result<Option<Value>, RequestError> {
+) -> Result<Option<Value>, ScimError> {
     let converted = match (definition.data_type, value) {
         (_, Value::Null) => return Ok(None),
         (DataType::Complex, Value::Object(members)) => {
@@ -122,7 +121,7 @@ fn object(
     attributes: &'static [Attribute],
     name: &str,
     members: Attributes,
-) -> Result<Attributes, RequestError> {
+) -> Result<Attributes, ScimError> {
     let mut converted = Attributes::new();
     for (member, value) in members {
         let definition = schema::find(attributes, &member);
@@ -143,13 +142,13 @@ pub fn is_primary(item: &Value) -> bool {
     item.get("primary").is_some_and(|primary| *primary == Value::Bool(true))
 }
 
-fn require_single_primary(name: &str, value: &Value) -> Result<(), RequestError> {
+fn require_single_primary(name: &str, value: &Value) -> Result<(), ScimError> {
     let items = value.as_array().map_or(&[][..], Vec::as_slice);
     let has_several = items.iter().filter(|item| is_primary(item)).count() > 1;
     if has_several { Err(invalid(name, "has more than one primary value")) } else { Ok(()) }
 }
 
 /// Creates the error of an attribute with an unsuitable value.
-pub fn invalid(name: &str, message: &str) -> RequestError {
-    scim_error(INVALID_VALUE, name, message)
+pub fn invalid(name: &str, message: &str) -> ScimError {
+    ScimError::new(INVALID_VALUE, name, message)
 }

@@ -5,20 +5,19 @@
 //! - A filter in brackets that selects nothing creates the value that it describes: `emails[type eq "work"].value`.
 //! - `replace` of a complex attribute keeps the parts that it does not name.
 
+use janua_base::email::EmailAddress;
 use scim_v2::filter::{PatchPath, PatchValuePath};
 use serde_json::{Map, Value};
 
-use super::budget::{Budget, MAX_RESOURCE_BYTES, Size, too_large};
-use super::error::{INVALID_PATH, INVALID_SYNTAX, MUTABILITY, NO_TARGET, TOO_MANY, scim_error};
-use super::filter;
-use super::normalize::{self, invalid, is_primary};
-use super::path::{self, Attributes, Location};
-use super::schema::{self, Attribute, Mutability, ResourceType};
-use super::values::{
+use crate::budget::{Budget, MAX_RESOURCE_BYTES, Size, too_large};
+use crate::error::{INVALID_PATH, INVALID_SYNTAX, MUTABILITY, NO_TARGET, ScimError, TOO_MANY};
+use crate::filter;
+use crate::normalize::{self, invalid, is_primary};
+use crate::path::{self, Attributes, Location};
+use crate::schema::{self, Attribute, Mutability, ResourceType};
+use crate::values::{
     change_item, change_part, cleared_parts, described, keep_one_primary, remove_values, set_value,
 };
-use crate::email::EmailAddress;
-use crate::error::RequestError;
 
 /// Maximum number of operations on one resource. Those that name members of a group do not count.
 const MAX_OPERATIONS: usize = 1000;
@@ -49,8 +48,8 @@ pub struct PatchOperation {
 }
 
 /// Reads the operations of a request.
-pub fn parse(mut body: Attributes) -> Result<Vec<PatchOperation>, RequestError> {
-    let invalid = |message: &str| scim_error(INVALID_SYNTAX, "Operations", message);
+pub fn parse(mut body: Attributes) -> Result<Vec<PatchOperation>, ScimError> {
+    let invalid = |message: &str| ScimError::new(INVALID_SYNTAX, "Operations", message);
     let Some(Value::Array(operations)) = path::take(&mut body, "Operations") else {
         return Err(invalid("must be a list of operations"));
     };
@@ -80,10 +79,11 @@ pub fn parse(mut body: Attributes) -> Result<Vec<PatchOperation>, RequestError> 
 }
 
 /// Parses the path of an operation.
-pub fn parse_path(text: &str, budget: &Budget) -> Result<PatchPath, RequestError> {
+pub fn parse_path(text: &str, budget: &Budget) -> Result<PatchPath, ScimError> {
     filter::require_length("path", text)?;
     budget.spend_on_operations(PATH_WEIGHT + text.len() / 4)?;
-    text.parse::<PatchPath>().map_err(|error| scim_error(INVALID_PATH, "path", error.to_string()))
+    text.parse::<PatchPath>()
+        .map_err(|error| ScimError::new(INVALID_PATH, "path", error.to_string()))
 }
 
 /// Applies operations to a resource.
@@ -95,7 +95,7 @@ pub fn apply(
     mut resource: Attributes,
     operations: &[PatchOperation],
     budget: &Budget,
-) -> Result<Attributes, RequestError> {
+) -> Result<Attributes, ScimError> {
     require_count(operations.len())?;
     let members = resource.get("members").filter(|_| resource_type == ResourceType::Group);
     let mut patch = Patch {
@@ -112,7 +112,7 @@ pub fn apply(
         match path {
             Some(path) => patch.apply_at(path, value.as_ref())?,
             None if *operator == Operator::Remove => {
-                return Err(scim_error(NO_TARGET, "path", "remove needs a path"));
+                return Err(ScimError::new(NO_TARGET, "path", "remove needs a path"));
             }
             None => patch.apply_to_all(value.as_ref())?,
         }
@@ -120,10 +120,10 @@ pub fn apply(
     Ok(resource)
 }
 
-fn require_count(operations: usize) -> Result<(), RequestError> {
+fn require_count(operations: usize) -> Result<(), ScimError> {
     if operations > MAX_OPERATIONS {
         let message = format!("must be at most {MAX_OPERATIONS}; send several requests");
-        return Err(scim_error(TOO_MANY, "Operations", message));
+        return Err(ScimError::new(TOO_MANY, "Operations", message));
     }
     Ok(())
 }
@@ -143,7 +143,7 @@ struct Patch<'a> {
 impl Patch<'_> {
     /// Applies each member of an object at the path that is its name. Attributes that clients cannot change are skipped,
     /// because some clients send whole resources.
-    fn apply_to_all(&mut self, value: Option<&Value>) -> Result<(), RequestError> {
+    fn apply_to_all(&mut self, value: Option<&Value>) -> Result<(), ScimError> {
         let Some(Value::Object(members)) = value else {
             return Err(invalid("value", "must be an object if there is no path"));
         };
@@ -157,7 +157,7 @@ impl Patch<'_> {
     }
 
     /// Applies one operation within the bounds.
-    fn apply_at(&mut self, text: &str, value: Option<&Value>) -> Result<(), RequestError> {
+    fn apply_at(&mut self, text: &str, value: Option<&Value>) -> Result<(), ScimError> {
         self.count += 1;
         require_count(self.count)?;
         let path = parse_path(text, self.budget)?;
@@ -178,7 +178,7 @@ impl Patch<'_> {
         text: &str,
         path: PatchPath,
         value: Option<Value>,
-    ) -> Result<(), RequestError> {
+    ) -> Result<(), ScimError> {
         let attribute = match &path {
             PatchPath::Attr(path) => path,
             PatchPath::Value(selection) => &selection.attr,
@@ -190,7 +190,7 @@ impl Patch<'_> {
         }
         let definition = location.definition(self.resource_type);
         if definition.is_some_and(|known| known.mutability == Mutability::ReadOnly) {
-            return Err(scim_error(MUTABILITY, text, "cannot be changed"));
+            return Err(ScimError::new(MUTABILITY, text, "cannot be changed"));
         }
         match path {
             PatchPath::Value(selection) => self.change_selected(&location, &selection, value),
@@ -214,7 +214,7 @@ impl Patch<'_> {
         location: &Location,
         definition: Option<&'static Attribute>,
         value: Option<Value>,
-    ) -> Result<(), RequestError> {
+    ) -> Result<(), ScimError> {
         let Some(name) = &location.attribute else {
             return self.change_extension(location.extension.as_deref(), value);
         };
@@ -225,7 +225,7 @@ impl Patch<'_> {
             || (!adds_values && value.as_ref().is_none_or(Value::is_null));
         let is_required = definition.is_some_and(|known| known.is_required);
         if removes && is_required && location.sub_attribute.is_none() && !self.is_optional(name) {
-            return Err(scim_error(MUTABILITY, text, "is required"));
+            return Err(ScimError::new(MUTABILITY, text, "is required"));
         }
         let (operator, max_bytes) = (self.operator, self.max_bytes);
         let container = self.container(location.extension.as_deref(), !removes);
@@ -259,7 +259,7 @@ impl Patch<'_> {
         &mut self,
         urn: Option<&str>,
         value: Option<Value>,
-    ) -> Result<(), RequestError> {
+    ) -> Result<(), ScimError> {
         let Some(urn) = urn else { return self.apply_to_all(value.as_ref()) };
         if self.operator == Operator::Remove {
             self.resource.remove(urn);
@@ -288,11 +288,11 @@ impl Patch<'_> {
         location: &Location,
         selection: &PatchValuePath,
         value: Option<Value>,
-    ) -> Result<(), RequestError> {
+    ) -> Result<(), ScimError> {
         let definition = location.definition(self.resource_type);
         let (operator, part) = (self.operator, selection.sub_attr.as_deref());
         let Some(name) = &location.attribute else {
-            return Err(scim_error(NO_TARGET, "path", "selects no values"));
+            return Err(ScimError::new(NO_TARGET, "path", "selects no values"));
         };
         let (removes, max_bytes) = (operator == Operator::Remove, self.max_bytes);
         let value = value.filter(|_| !removes);
@@ -323,7 +323,7 @@ impl Patch<'_> {
                 }
                 let mut selected = items.iter_mut().filter(|item| is_selected(item)).peekable();
                 if selected.peek().is_none() && !removes {
-                    Err(scim_error(NO_TARGET, "path", "selects no values"))
+                    Err(ScimError::new(NO_TARGET, "path", "selects no values"))
                 } else {
                     selected.try_for_each(|item| change_item(item, definition, part, &value))
                 }
@@ -360,6 +360,6 @@ fn copied_bytes(part: Option<&str>, value: Option<&Value>) -> usize {
     value.map_or(0, |value| part.map_or(0, str::len) + Size::of(value).bytes)
 }
 
-fn require_space(bytes: usize, max_bytes: usize) -> Result<(), RequestError> {
+fn require_space(bytes: usize, max_bytes: usize) -> Result<(), ScimError> {
     if bytes > max_bytes { Err(too_large()) } else { Ok(()) }
 }

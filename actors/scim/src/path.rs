@@ -3,7 +3,7 @@
 use scim_v2::filter::AttrPath;
 use serde_json::{Map, Value};
 
-use super::schema::{self, Attribute, ResourceType};
+use crate::schema::{self, Attribute, ResourceType};
 
 /// A JSON object with the attributes of a resource.
 pub type Attributes = Map<String, Value>;

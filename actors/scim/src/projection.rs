@@ -4,8 +4,8 @@ use std::collections::HashSet;
 
 use serde_json::{Map, Value};
 
-use super::path::{self, Attributes, Location};
-use super::schema::ResourceType;
+use crate::path::{self, Attributes, Location};
+use crate::schema::ResourceType;
 
 /// The attributes that a response contains.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -1,18 +1,22 @@
 //! Order of the resources in a list (RFC 7644 §3.4.2.3).
 
-use janua_storage::timestamp::Timestamp;
+use janua_base::timestamp::Timestamp;
 use scim_v2::filter::AttrPath;
 use serde_json::Value;
 
-use super::path::{self, Attributes, Location};
-use super::schema::{DataType, ResourceType};
+use crate::path::{self, Attributes, Location};
+use crate::schema::{DataType, ResourceType};
 
 /// The value that determines the position of a resource.
 #[derive(Debug, Clone, PartialEq, PartialOrd)]
 pub enum SortKey {
+    /// `false` comes first.
     Boolean(bool),
+    /// An integer or a decimal.
     Number(f64),
+    /// An attribute of the type `dateTime`.
     Time(Timestamp),
+    /// Any other attribute.
     Text(String),
 }
 

@@ -1,16 +1,13 @@
 //! Filters, PATCH operations and the deviations of directories.
 
-use janua_storage::ids::UserId;
 use serde_json::{Value, json};
 
-use super::budget::Budget;
-use super::error::{INVALID_FILTER, INVALID_VALUE, MUTABILITY, NO_TARGET};
-use super::members::WantedMembers;
-use super::path::Attributes;
-use super::projection::Projection;
-use super::schema::{ENTERPRISE_URN, ResourceType, USER_URN};
-use super::{filter, normalize, patch, resource};
-use crate::error::{Problem, RequestError};
+use crate::budget::Budget;
+use crate::error::{INVALID_FILTER, INVALID_VALUE, MUTABILITY, NO_TARGET, ScimError};
+use crate::path::Attributes;
+use crate::projection::Projection;
+use crate::schema::{ENTERPRISE_URN, ResourceType, USER_URN};
+use crate::{filter, normalize, patch};
 
 fn object(value: Value) -> Attributes {
     value.as_object().expect("an object").clone()
@@ -38,12 +35,9 @@ fn matches(text: &str) -> bool {
     filter::matches(&filter, ResourceType::User, &ada())
 }
 
-fn scim_type<T: std::fmt::Debug>(result: Result<T, RequestError>) -> &'static str {
+fn scim_type<T: std::fmt::Debug>(result: Result<T, ScimError>) -> &'static str {
     match result {
-        Err(RequestError::Rejected(_, details)) => match details[0].problem {
-            Problem::Scim(name) => name,
-            problem => panic!("{problem:?}"),
-        },
+        Err(ScimError::Invalid { scim_type, .. }) => scim_type,
         other => panic!("{other:?}"),
     }
 }
@@ -97,7 +91,7 @@ fn a_malformed_filter_is_rejected() {
     assert_eq!(scim_type(filter::check(&ordered, ResourceType::User)), INVALID_FILTER);
 }
 
-fn patched(resource: Attributes, operations: Value) -> Result<Attributes, RequestError> {
+fn patched(resource: Attributes, operations: Value) -> Result<Attributes, ScimError> {
     let operations = patch::parse(object(json!({ "Operations": operations })))?;
     patch::apply(ResourceType::User, resource, &operations, &Budget::default())
 }
@@ -217,8 +211,6 @@ fn unknown_extensions_survive_unchanged() {
     let user = object(json!({ "userName": "a@b.cd", urn: content }));
     let user = normalize::resource(ResourceType::User, user).expect("a resource");
     assert_eq!(user[urn], content);
-    let data = resource::user_data(user.clone()).expect("data");
-    assert_eq!(resource::parse(&data.attributes).expect("an object"), user);
     let path = format!("{urn}:Colour");
     let operations = json!([{ "op": "add", "path": path, "value": "red" }]);
     let user = patched(user, operations).expect("a change");
@@ -241,21 +233,6 @@ fn names_and_types_are_converted_as_the_schema_defines() {
     for wrong in [json!({ "active": "maybe" }), json!({ "name": "Ada" }), json!({ "title": {} })] {
         assert!(normalize::resource(ResourceType::User, object(wrong.clone())).is_err(), "{wrong}");
     }
-}
-
-#[test]
-fn the_address_of_a_user_is_the_primary_one_or_the_user_name() {
-    let email = |user: Value| resource::user_data(object(user)).map(|data| data.email);
-    let emails = json!([{ "value": "b@b.cd" }, { "value": "C@b.cd", "primary": true }]);
-    let found = email(json!({ "userName": "ada", "emails": emails }));
-    assert_eq!(found, Ok(Some("c@b.cd".into())));
-    assert_eq!(email(json!({ "userName": "A@b.cd" })), Ok(Some("a@b.cd".into())));
-    // Microsoft Entra ID has removed the value.
-    let emails = json!([{ "type": "work", "primary": true }]);
-    let found = email(json!({ "userName": "A@b.cd", "emails": emails }));
-    assert_eq!(found, Ok(Some("a@b.cd".into())));
-    assert!(email(json!({ "userName": "ada" })).is_err());
-    assert!(email(json!({ "emails": [{ "value": "a@b.cd" }] })).is_err());
 }
 
 #[test]
@@ -311,43 +288,4 @@ fn a_response_names_the_schemas_that_it_contains() {
     assert_eq!(shown["schemas"], json!([USER_URN]));
     let shown = only(ENTERPRISE_URN).apply(ResourceType::User, user());
     assert_eq!(shown["schemas"], schemas);
-}
-
-#[test]
-fn requests_that_name_single_members_are_recognized() {
-    let (one, other) = (UserId::new(1, 1), UserId::new(1, 2));
-    let named = |operations: Value| {
-        let operations = patch::parse(object(json!({ "Operations": operations })));
-        let split = WantedMembers::split(&operations.expect("operations"), &Budget::default());
-        let (wanted, _) =
-            split.expect("valid operations").filter(|(wanted, _)| !wanted.is_complete)?;
-        Some(
-            wanted
-                .named
-                .into_iter()
-                .map(|(user, added)| (user, added.is_some()))
-                .collect::<Vec<_>>(),
-        )
-    };
-    let add = json!({ "op": "Add", "path": "members", "value": [{ "value": one.to_string(), "$ref": null }] });
-    let filter = format!("members[value eq \"{other}\"]");
-    let remove = json!({ "op": "remove", "path": filter });
-    assert_eq!(named(json!([add, remove])), Some(vec![(one, true), (other, false)]));
-    let remove =
-        json!({ "op": "Remove", "path": "Members", "value": [{ "value": one.to_string() }] });
-    assert_eq!(named(json!([add, remove])), Some(vec![(one, false)]));
-    for further in [
-        json!({ "op": "remove", "path": "members" }),
-        json!({ "op": "replace", "path": "members", "value": [] }),
-        json!({ "op": "remove", "path": "members[value sw \"usr\"]" }),
-        json!({ "op": "replace", "value": { "members": [] } }),
-    ] {
-        assert_eq!(named(json!([add, further])), None, "{further}");
-    }
-    for further in [
-        json!({ "op": "replace", "path": "displayName", "value": "New" }),
-        json!({ "op": "add", "value": { "members": [] } }),
-    ] {
-        assert_eq!(named(json!([add, further])), Some(vec![(one, true)]), "{further}");
-    }
 }

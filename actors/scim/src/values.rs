@@ -5,12 +5,11 @@ use std::collections::{HashMap, HashSet};
 use scim_v2::filter::{AttrExp, CompValue, CompareOp, ValFilter};
 use serde_json::{Map, Value};
 
-use super::error::{INVALID_PATH, scim_error};
-use super::normalize::{self, is_primary};
-use super::patch::Operator;
-use super::path::{self, Attributes};
-use super::schema::{self, Attribute};
-use crate::error::RequestError;
+use crate::error::{INVALID_PATH, ScimError};
+use crate::normalize::{self, is_primary};
+use crate::patch::Operator;
+use crate::path::{self, Attributes};
+use crate::schema::{self, Attribute};
 
 /// The parts of a complex value that the request clears with `null`.
 pub fn cleared_parts(value: &Value) -> HashSet<String> {
@@ -93,7 +92,7 @@ pub fn change_part(
     definition: Option<&'static Attribute>,
     part: &str,
     value: Option<Value>,
-) -> Result<(), RequestError> {
+) -> Result<(), ScimError> {
     if !container.contains_key(name) && value.is_some() {
         let empty = Value::Object(Map::new());
         let is_list = definition.is_some_and(|known| known.is_multi_valued);
@@ -121,7 +120,7 @@ pub fn change_item(
     definition: Option<&'static Attribute>,
     part: Option<&str>,
     value: &Option<Value>,
-) -> Result<(), RequestError> {
+) -> Result<(), ScimError> {
     let value = value.clone().unwrap_or_default();
     let Some(part) = part else {
         if let Some(value) = normalize::item(definition, value)? {
@@ -132,7 +131,7 @@ pub fn change_item(
     let known = definition.and_then(|definition| schema::find(definition.attributes, part));
     let part = known.map_or(part, |known| known.name);
     let Value::Object(members) = item else {
-        return Err(scim_error(INVALID_PATH, "path", format!("{part} is no part of a text")));
+        return Err(ScimError::new(INVALID_PATH, "path", format!("{part} is no part of a text")));
     };
     match normalize::value(known, part, value)? {
         Some(value) => members.insert(part.to_owned(), value),

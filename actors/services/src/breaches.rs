@@ -5,6 +5,7 @@
 //!
 //! Decision: if the service does not answer, the password is accepted, and a warning is logged.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
@@ -12,18 +13,36 @@ use tokio::time::timeout;
 use url::Url;
 use zeroize::Zeroizing;
 
-use crate::error::RequestError;
-use crate::fair::Party;
+use crate::fair::{Party, PoolError};
 use crate::hashing::Plaintext;
-use crate::outbound::NoAnswer;
-use crate::runtime::LocalNode;
+use crate::outbound::{Outbound, OutboundError};
 
 /// Timeout of a lookup.
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// Number of the 40 digits that are sent.
 const PREFIX_LENGTH: usize = 5;
 
-impl LocalNode {
+/// Client of the service that lists breached passwords.
+pub struct BreachClient {
+    base_url: String,
+    outbound: Arc<Outbound>,
+}
+
+/// Failed lookup. It is only logged.
+#[derive(Debug, thiserror::Error)]
+enum LookupError {
+    #[error(transparent)]
+    Pool(#[from] PoolError),
+    #[error(transparent)]
+    Call(#[from] OutboundError),
+}
+
+impl BreachClient {
+    /// Creates a client. `base_url` has no trailing slash.
+    pub fn new(base_url: String, outbound: Arc<Outbound>) -> Self {
+        Self { base_url, outbound }
+    }
+
     /// True if the service lists the password as breached. False if the lookup fails.
     pub async fn is_breached(&self, party: Party, password: &Plaintext) -> bool {
         let digits = digits(password);
@@ -31,26 +50,26 @@ impl LocalNode {
         match timeout(TIMEOUT, self.fetch_suffixes(party, prefix)).await {
             Ok(Ok(known)) => return is_among(&known, suffix),
             Ok(Err(error)) => {
-                tracing::warn!(?error, "a password was not looked up among breached ones");
+                tracing::warn!(%error, "a password was not looked up among breached ones");
             }
             Err(_) => tracing::warn!("the lookup of a password among breached ones timed out"),
         }
         false
     }
 
-    async fn fetch_suffixes(&self, party: Party, prefix: &str) -> Result<String, RequestError> {
+    async fn fetch_suffixes(&self, party: Party, prefix: &str) -> Result<String, LookupError> {
         let _slot = self.outbound.slot(party).await?;
-        let host = Url::parse(&self.breaches).ok();
+        let host = Url::parse(&self.base_url).ok();
         let host = host.and_then(|url| url.host_str().map(str::to_owned)).unwrap_or_default();
-        let request = oauth2::http::Request::get(format!("{}/{prefix}", self.breaches))
+        let request = oauth2::http::Request::get(format!("{}/{prefix}", self.base_url))
             // Padding hides the number of results from observers of the response length.
             .header("add-padding", "true")
             .body(Vec::new())
-            .map_err(|_| NoAnswer::Forbidden(host.clone(), "it is not a URL"))?;
+            .map_err(|_| OutboundError::Forbidden(host.clone(), "it is not a URL"))?;
         let answer = self.outbound.send(request, Some(&host)).await?;
         match answer.status().as_u16() {
             200 => Ok(String::from_utf8_lossy(answer.body()).into_owned()),
-            status => Err(NoAnswer::Status(host, status).into()),
+            status => Err(OutboundError::Status(host, status).into()),
         }
     }
 }

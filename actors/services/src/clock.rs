@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use janua_storage::node_clock::NodeClock;
-use janua_storage::timestamp::Timestamp;
+use janua_base::node_clock::NodeClock;
+use janua_base::timestamp::Timestamp;
 
 /// Source of time and randomness.
 pub trait Clock: Send + Sync + 'static {

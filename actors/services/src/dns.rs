@@ -13,26 +13,29 @@ use hickory_resolver::net::runtime::TokioRuntimeProvider;
 use hickory_resolver::proto::rr::RData;
 use tokio::time::timeout;
 
-use crate::error::RequestError;
-
 /// Timeout of one attempt.
 const ATTEMPT: Duration = Duration::from_secs(2);
 
 /// Timeout of all attempts; shorter than the timeout of an incoming request.
 const LOOKUP: Duration = Duration::from_secs(8);
 
+/// Failed look-up of TXT records.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("TXT records of {name}: {reason}")]
+pub struct DnsError {
+    name: String,
+    reason: String,
+}
+
 /// Returns the TXT records of a name, from this name server or from those of the system.
 ///
 /// Decision: nothing is cached. Administrators repeat the look-up until their change is visible.
-pub async fn txt_records(
-    server: Option<SocketAddr>,
-    name: &str,
-) -> Result<Vec<String>, RequestError> {
-    let failed =
-        |error: NetError| RequestError::unavailable(format!("TXT records of {name}: {error}"));
+pub async fn txt_records(server: Option<SocketAddr>, name: &str) -> Result<Vec<String>, DnsError> {
+    let error = |reason: String| DnsError { name: name.into(), reason };
+    let failed = |cause: NetError| error(cause.to_string());
     let resolver = resolver(server).map_err(failed)?;
+    let late = |_| error("no answer in time".into());
     // The dot at the end prevents the search in the domain of this host.
-    let late = |_| RequestError::unavailable(format!("TXT records of {name}: no answer in time"));
     match timeout(LOOKUP, resolver.txt_lookup(format!("{name}."))).await.map_err(late)? {
         Ok(found) => {
             let records = found.answers().iter();
@@ -47,7 +50,7 @@ pub async fn txt_records(
 ///
 /// Decision: the resolver of the C library is not used. With a silent name server, it would occupy a thread that the
 /// storage needs, also after the timeout of the call.
-pub async fn addresses(host: &str) -> Result<Vec<IpAddr>, NetError> {
+pub(crate) async fn addresses(host: &str) -> Result<Vec<IpAddr>, NetError> {
     Ok(resolver(None)?.lookup_ip(host).await?.iter().collect())
 }
 

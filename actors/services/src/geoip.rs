@@ -11,7 +11,6 @@ use maxminddb::{Reader, geoip2};
 use parking_lot::RwLock;
 
 use crate::outbound::is_public;
-use crate::runtime::Runtime;
 
 /// Location of an IP address.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,7 +24,7 @@ pub struct GeoLocation {
 }
 
 /// The geolocation database of a node.
-pub(crate) struct GeoIp {
+pub struct GeoIp {
     path: Option<PathBuf>,
     open: RwLock<OpenDatabase>,
 }
@@ -92,12 +91,5 @@ impl GeoIp {
         };
         let known = location.country.is_some() || location.city.is_some();
         known.then_some(location)
-    }
-}
-
-impl Runtime {
-    /// Finds the location of an address, if the database contains it.
-    pub fn locate(&self, address: &str) -> Option<GeoLocation> {
-        self.node().geoip.find(address)
     }
 }

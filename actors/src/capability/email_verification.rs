@@ -2,20 +2,20 @@
 
 use std::time::Duration;
 
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::email_verification::{
     Confirm, Confirmation, Request, RequestChange, Send, Verification,
 };
 use janua_storage::capability::limits::{Bucket, Limit};
 use janua_storage::capability::users::{Profile, User};
+use janua_storage::email::EmailAddress;
 use janua_storage::ids::UserId;
 use janua_storage::one_time_token::OneTimeToken;
 use janua_storage::outbox::{MailRequested, OutgoingMessage, TokenMail};
 use janua_storage::secret::Secret;
 
 use crate::context::Context;
-use crate::email::EmailAddress;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::mail::{MailContent, MailKind, PostLoginRedirect};
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use janua_storage::capability::magic_links::{MagicLink, MagicLinkId, Redeem, Send};
 use janua_storage::capability::oauth::{FlowOutcome, NextStep};
+use janua_storage::email::EmailAddress;
 use janua_storage::ids::UserId;
 use janua_storage::outbox::MailRequested;
 use janua_storage::pkce::Challenge;
@@ -11,7 +12,6 @@ use janua_storage::secret::{Purpose, Secret};
 
 use super::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};
-use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::mail::{MailKind, PostLoginRedirect};
 use crate::proposal::{AcceptedCommand, PreparedCommand};

@@ -5,17 +5,17 @@
 
 use std::time::Duration;
 
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::password_reset::{Complete, Request, Reset};
 use janua_storage::capability::users::User;
 use janua_storage::command::Rejection;
+use janua_storage::email::EmailAddress;
 use janua_storage::outbox::MailRequested;
 use janua_storage::secret::Secret;
 
 use super::passwords::Rules;
 use crate::context::Context;
-use crate::email::EmailAddress;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::mail::{MailKind, PostLoginRedirect};
 use crate::proposal::PreparedCommand;
 use crate::tenant::TenantRef;

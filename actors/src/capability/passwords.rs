@@ -8,12 +8,13 @@ use janua_storage::capability::passwords::{
 pub use policy::LONGEST;
 pub(crate) use policy::Rules;
 
+use janua_services::fair::Party;
+use janua_services::hashing::Plaintext;
+use janua_storage::email::EmailAddress;
+
 use super::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};
-use crate::email::EmailAddress;
 use crate::error::RequestError;
-use crate::fair::Party;
-use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
 use crate::tenant::{LimitKey, Permit, TenantRef};
@@ -51,7 +52,7 @@ impl TenantRef {
             let user = self.0.view(&records).user_by_email(email.as_str())?;
             let stored = user.as_ref().and_then(|user| user.login_password().cloned());
             let verified =
-                self.0.node.hashing.verify(self.party(None), password, stored.clone()).await?;
+                self.0.node.verify_password(self.party(None), password, stored.clone()).await?;
             let (Some(user), Some(stored)) = (&user, stored.filter(|_| verified.matches)) else {
                 let user = user.map(|user| user.profile.id);
                 let policy = self.settings().await?.lockout_policy();
@@ -97,7 +98,7 @@ impl TenantRef {
         let user = &caller.active.user;
         let permit = self.acquire_attempt_permit(&passwords::in_session(user.profile.id)).await?;
         let party = Party::of_user(self.number(), caller.user());
-        let verified = self.0.node.hashing.verify(party, password, user.password.clone()).await?;
+        let verified = self.0.node.verify_password(party, password, user.password.clone()).await?;
         match &user.password {
             Some(stored) if verified.matches => {
                 Ok(VerifiedPassword { generation: stored.generation, permit })
@@ -142,10 +143,12 @@ impl TenantRef {
         let node = &self.0.node;
         let looked_up = rules.breach_check().then(|| password.clone());
         let checked = password.clone();
-        node.hashing.check(party, move || rules.check(&checked)).await?;
-        let hash = node.hashing.hash(party, password).await?;
+        node.hashing.check(party, move || rules.check(&checked)).await??;
+        let hash = node.hash_password(party, password).await?;
         match looked_up {
-            Some(password) if node.is_breached(party, &password).await => Err(policy::breached()),
+            Some(password) if node.breaches.is_breached(party, &password).await => {
+                Err(policy::breached())
+            }
             _ => Ok(hash),
         }
     }

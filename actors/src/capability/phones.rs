@@ -12,8 +12,7 @@ use zeroize::Zeroizing;
 use super::tenants::open_setting;
 use crate::context::Context;
 use crate::error::{Detail, RequestError};
-use crate::mail::DeliveryError;
-use crate::outbox;
+use crate::outbox::{self, DeliveryError};
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
 use crate::tenant::{CachedTenant, TenantRef};
@@ -36,7 +35,7 @@ impl TenantRef {
         context: &Context,
         caller: &SessionCaller,
     ) -> Result<(), RequestError> {
-        if self.settings().await?.sms.webhook_url.is_empty() {
+        if self.settings().await?.sms.relay_url.is_empty() {
             let detail = Detail::new("settings.sms.webhookUrl", "is not set for this tenant");
             return Err(RequestError::Rejected(Rejection::InsufficientPermissions, vec![detail]));
         }
@@ -69,12 +68,12 @@ impl TenantRef {
         self.propose(&context.by(caller), Confirm { code }).await
     }
 
-    /// Sends a text message through the webhook of the tenant.
+    /// Sends a text message through the SMS relay of the tenant.
     pub(crate) async fn send_text_message(&self, message: &Message) -> Result<(), DeliveryError> {
         let cached = self.cached().await?;
         let sms = &cached.settings.sms;
-        if sms.webhook_url.is_empty() {
-            let reason = "the tenant has no webhook for text messages";
+        if sms.relay_url.is_empty() {
+            let reason = "the tenant has no relay for text messages";
             return Err(DeliveryError::Temporary(reason.into()));
         }
         let secret =
@@ -94,8 +93,8 @@ impl TenantRef {
         let now = self.0.node.clock.now().unix_seconds();
         let secret = secret.as_ref().map_or(&[][..], |secret| secret.expose().as_bytes());
         let outbound = &self.0.node.outbound;
-        let _slot = outbound.slot(self.party(None)).await?;
-        let sent = outbound.post_signed(&sms.webhook_url, secret, now, body.to_string()).await;
+        let _slot = outbound.slot(self.party(None)).await.map_err(RequestError::from)?;
+        let sent = outbound.post_signed(&sms.relay_url, secret, now, body.to_string()).await;
         sent.map_err(|error| DeliveryError::Temporary(error.to_string()))
     }
 }

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 
+use janua_services::geoip::GeoLocation;
 use janua_storage::capability::sessions::{
     AccessGrant, Claims, LogOut, NewSession, Refresh, RefreshToken, Revoke, RevokeOthers, Session,
     StartedSession, Transfer,
@@ -19,7 +20,7 @@ use sha2::{Digest, Sha256};
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};
-use crate::runtime::SessionCaller;
+use crate::runtime::{Runtime, SessionCaller};
 use crate::tenant::TenantRef;
 use crate::tokens::{OrganizationClaims, TokenDigest};
 
@@ -227,4 +228,11 @@ fn fingerprint(device: &DeviceInfo, user_agent: Option<&str>) -> [u8; 16] {
     let mut short = [0; 16];
     short.copy_from_slice(&digest[..16]);
     short
+}
+
+impl Runtime {
+    /// Finds the location of an address, if the database contains it.
+    pub fn locate(&self, address: &str) -> Option<GeoLocation> {
+        self.node().geoip.find(address)
+    }
 }

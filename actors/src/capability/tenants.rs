@@ -23,7 +23,8 @@ use serde_json::Value;
 pub(crate) use self::directory::remove_incomplete;
 pub use self::directory::{CreatedTenant, NewTenant};
 pub use self::reset::ResetReport;
-use crate::clock::Clock;
+use janua_services::clock::Clock;
+
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};
@@ -168,7 +169,7 @@ impl LocalNode {
 
     /// Validates the addresses that this node would send requests to.
     fn check_addresses(&self, settings: &Settings) -> Result<(), RequestError> {
-        let url = &settings.sms.webhook_url;
+        let url = &settings.sms.relay_url;
         if url.is_empty() {
             return Ok(());
         }

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use janua_services::fair::Party;
+use janua_services::hashing::{PasswordCheck, Plaintext};
 use janua_storage::capability::passwords::Password;
 use janua_storage::codec;
 use serde::{Deserialize, Serialize};
@@ -13,8 +15,6 @@ use zeroize::Zeroize;
 use super::frame::Kind;
 use super::{CallError, ReceivingNode};
 use crate::error::RequestError;
-use crate::fair::Party;
-use crate::hashing::{PasswordCheck, Plaintext};
 use crate::runtime::LocalNode;
 
 #[derive(Serialize, Deserialize)]
@@ -44,9 +44,40 @@ enum HashingReply {
     Failed(String),
 }
 
+impl LocalNode {
+    /// Returns the PHC string of a new password. If another node received the request, that node hashes.
+    pub async fn hash_password(
+        &self,
+        party: Party,
+        password: Plaintext,
+    ) -> Result<String, RequestError> {
+        if let Some(origin) = ReceivingNode::current()
+            && let Some(phc) = origin.hash(party, &password).await?
+        {
+            return Ok(phc);
+        }
+        Ok(self.hashing.hash(party, password).await?)
+    }
+
+    /// Verifies `password` against the stored one. If another node received the request, that node verifies.
+    pub async fn verify_password(
+        &self,
+        party: Party,
+        password: Plaintext,
+        stored: Option<Password>,
+    ) -> Result<PasswordCheck, RequestError> {
+        if let Some(origin) = ReceivingNode::current()
+            && let Some(check) = origin.verify(party, &password, stored.clone()).await?
+        {
+            return Ok(check);
+        }
+        Ok(self.hashing.verify(party, password, stored).await?)
+    }
+}
+
 impl ReceivingNode {
     /// Returns the PHC string of a new password; `None` if the node cannot be reached.
-    pub async fn hash(
+    async fn hash(
         &self,
         party: Party,
         password: &Plaintext,
@@ -59,7 +90,7 @@ impl ReceivingNode {
     }
 
     /// Verifies `password` against the stored one; `None` if the node cannot be reached.
-    pub async fn verify(
+    async fn verify(
         &self,
         party: Party,
         password: &Plaintext,
@@ -130,5 +161,5 @@ pub(super) async fn work(node: &Arc<LocalNode>, job: &[u8]) -> Option<Vec<u8>> {
             })
         }
     };
-    codec::encode(&done.unwrap_or_else(HashingReply::of)).ok()
+    codec::encode(&done.unwrap_or_else(|error| HashingReply::of(error.into()))).ok()
 }

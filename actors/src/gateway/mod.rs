@@ -42,7 +42,7 @@ pub use link::{CallError, CallReply};
 pub use members::MemberLinks;
 pub use sessions::{Links, Peer, Stream};
 
-pub(crate) use receiving_node::ReceivingNode;
+use self::receiving_node::ReceivingNode;
 
 use self::actor::GatewayActor;
 pub(crate) use self::frame::Kind;

@@ -15,7 +15,7 @@ tokio::task_local! {
 
 /// The node that received a request, and the deadline of its client.
 #[derive(Clone)]
-pub(crate) struct ReceivingNode {
+pub(super) struct ReceivingNode {
     pub(super) gateway: Gateway,
     pub(super) peer: u64,
     deadline: Instant,
@@ -32,7 +32,7 @@ impl ReceivingNode {
     }
 
     /// The node that received the current request, if it is another one.
-    pub fn current() -> Option<Self> {
+    pub(super) fn current() -> Option<Self> {
         ORIGIN.try_with(Self::clone).ok()
     }
 

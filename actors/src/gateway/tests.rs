@@ -6,13 +6,13 @@ use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures::future::join_all;
+use janua_services::fair::Party;
+use janua_services::hashing::Plaintext;
 use tokio::io::DuplexStream;
 use tokio::sync::{Semaphore, mpsc};
 
 use super::*;
-use crate::fair::Party;
 use crate::fixture::start_runtime;
-use crate::hashing::Plaintext;
 
 type Inbox = mpsc::UnboundedSender<(u64, Stream)>;
 
@@ -345,10 +345,14 @@ async fn the_leader_hashes_while_the_receiving_node_is_unreachable() {
     runtime.connect(Pipes::default().node(901, &[], Arc::default())).await.expect("a gateway");
     let gateway = runtime.gateway().expect("a gateway").clone();
     let unreachable = ReceivingNode::new(gateway, 902, Duration::from_secs(10));
-    let (pool, password) = (&runtime.node().hashing, || Plaintext::new("a password"));
+    let (node, password) = (runtime.node(), || Plaintext::new("a password"));
     let party = Party::of_tenant(janua_storage::ids::TenantNumber::DEFAULT);
-    unreachable.clone().scope(pool.hash(party, password())).await.expect("a hash");
+    unreachable.clone().scope(node.hash_password(party, password())).await.expect("a hash");
     assert!(
-        !unreachable.scope(pool.verify(party, password(), None)).await.expect("a result").matches
+        !unreachable
+            .scope(node.verify_password(party, password(), None))
+            .await
+            .expect("a result")
+            .matches
     );
 }

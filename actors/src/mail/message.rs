@@ -2,16 +2,15 @@
 
 use std::time::Duration;
 
+use janua_storage::email::EmailAddress;
 use janua_storage::outbox::{OutgoingMessage, TokenMail};
 use janua_storage::pkce::Challenge;
 use janua_storage::secret::{Purpose, Secret};
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded::byte_serialize;
 
-use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::outbox::millis;
-use crate::pkce;
 use crate::tenant::TenantRef;
 
 /// Purpose of a mail.
@@ -89,8 +88,8 @@ pub struct PostLoginRedirect {
 
 impl PostLoginRedirect {
     fn query(&self) -> impl Iterator<Item = (&'static str, String)> {
-        let challenge = self.challenge.as_ref().map(pkce::written);
-        let method = self.challenge.map(|_| pkce::METHOD.to_owned());
+        let challenge = self.challenge.as_ref().map(Challenge::encode);
+        let method = self.challenge.map(|_| Challenge::METHOD.to_owned());
         let named = [
             ("redirect_uri", self.redirect_uri.clone()),
             ("state", self.state.clone()),

@@ -1,4 +1,4 @@
-//! Mail: content, rendering, and the mail server. `outbox` sends mails after their cause was committed.
+//! Mail: content and rendering. `outbox` sends mails after their cause was committed.
 //!
 //! If no server is configured, mails are stored for the operator to read, and mentioned in the log.
 //! Only then may the log contain their links, and only while the cluster has a loopback address.
@@ -6,20 +6,17 @@
 mod limits;
 mod message;
 mod notices;
-mod relay;
 mod render;
-mod replies;
 pub(crate) mod stored;
 mod texts;
 
 pub use limits::MailLimits;
 pub use message::PostLoginRedirect;
 pub(crate) use message::{InvitationText, MailContent, MailKind};
-pub(crate) use relay::{Connections, DeliveryError};
-pub use relay::{InvalidRelay, Relay};
 pub(crate) use render::Rendered;
 pub use stored::StoredMail;
 
+use janua_services::smtp::{Relay, is_sender};
 use janua_storage::ids::TenantId;
 use janua_storage::outbox::Channel;
 use parking_lot::RwLock;
@@ -95,11 +92,6 @@ pub(crate) fn check(settings: &Mail) -> Result<(), RequestError> {
         return Err(RequestError::field("settings.mail.locale", rule));
     }
     Ok(())
-}
-
-/// True if `text` is a valid sender.
-pub fn is_sender(text: &str) -> bool {
-    text.parse::<lettre::message::Mailbox>().is_ok()
 }
 
 /// True if `text` has the form of a BCP 47 tag, or is empty for the deployment's language.

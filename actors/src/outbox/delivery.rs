@@ -3,18 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_services::smtp::{Connections, Mail, SmtpError};
 use janua_storage::ids::{ShardId, TenantNumber};
 use janua_storage::outbox::{Channel, Message, MessageAddress, Remove};
 use janua_storage::view::View;
 use quick_cache::sync::Cache;
 
+use super::queue::SLOTS;
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::mail::{Connections, DeliveryError, Relay, Rendered};
+use crate::mail::Rendered;
 use crate::runtime::LocalNode;
 use crate::tenant::{TenantInner, TenantRef};
 
-/// Maximum number of cached tenants. The cache avoids unsealing a tenant's keys for each message.
+/// Maximum number of cached tenants. The cache avoids decrypting a tenant's keys for each message.
 const MOST_TENANTS: usize = 1000;
 
 /// Delay before another attempt to remove a sent message.
@@ -27,6 +29,34 @@ const SENDER_REJECTED: &str = "the mail server rejects mails of this sender: che
 
 /// Warning while mails wait.
 const UNAVAILABLE: &str = "the mail server does not accept mails at the moment; they are kept";
+
+/// Failure to send a mail or a text message.
+#[derive(Debug)]
+pub enum DeliveryError {
+    /// The receiver may accept the message later.
+    Temporary(String),
+    /// The mail server rejects this sender until the operator corrects the configuration.
+    SenderRejected(String),
+    /// The receiver will never accept the message.
+    Permanent(String),
+}
+
+impl From<SmtpError> for DeliveryError {
+    fn from(error: SmtpError) -> Self {
+        match error {
+            SmtpError::Temporary(reason) => Self::Temporary(reason),
+            SmtpError::SenderRejected(reason) => Self::SenderRejected(reason),
+            SmtpError::Permanent(reason) => Self::Permanent(reason),
+        }
+    }
+}
+
+impl From<RequestError> for DeliveryError {
+    /// The message could not be read.
+    fn from(error: RequestError) -> Self {
+        Self::Temporary(error.to_string())
+    }
+}
 
 /// Result of an attempt to send a message.
 #[derive(Debug, PartialEq, Eq)]
@@ -49,7 +79,7 @@ pub struct Deliveries {
 
 impl Deliveries {
     pub fn new(node: Arc<LocalNode>) -> Self {
-        let mail_server = node.mail.relay.as_ref().map(Relay::connections);
+        let mail_server = node.mail.relay.as_ref().map(|relay| relay.connections(SLOTS));
         Self { node, tenants: Cache::new(MOST_TENANTS), mail_server }
     }
 
@@ -93,8 +123,9 @@ impl Deliveries {
         message: &Message,
         server: &Connections,
     ) -> Result<(), DeliveryError> {
-        let mail = tenant.rendered(message).await?;
-        let sent = server.send(message.id, message.created, &mail).await;
+        let Rendered { from, to, subject, text, html, .. } = &tenant.rendered(message).await?;
+        let mail = Mail { id: message.id, date: message.created, from, to, subject, text, html };
+        let sent = server.send(mail).await.map_err(DeliveryError::from);
         let warning = match &sent {
             Ok(()) => None,
             Err(DeliveryError::SenderRejected(_)) => Some(SENDER_REJECTED),

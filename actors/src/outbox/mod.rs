@@ -1,7 +1,7 @@
 //! Outbox: mails and text messages that are sent after their cause was committed.
 //!
 //! A message is proposed together with its cause, and stored in the outbox (`janua_storage::outbox`), encrypted.
-//! The node that leads the tenant's shard sends it. No request waits for a mail server or a webhook.
+//! The node that leads the tenant's shard sends it. No request waits for a mail server or an SMS relay.
 
 mod content;
 mod delivery;
@@ -9,5 +9,5 @@ mod queue;
 mod sender;
 
 pub(crate) use content::{millis, open};
-pub(crate) use queue::SLOTS;
+pub(crate) use delivery::DeliveryError;
 pub(crate) use sender::{OutboxSender, OutboxSenderMessage};

@@ -6,11 +6,10 @@ use std::collections::hash_map::Entry::Vacant;
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
+use janua_services::fair::{FairQueue, Party};
 use janua_storage::ids::TenantNumber;
 use janua_storage::outbox::{Channel, MessageAddress};
 use janua_storage::timestamp::Timestamp;
-
-use crate::fair::{FairQueue, Party};
 
 /// Number of slots for deliveries to one receiver. A tenant itself can hold eight, an organization five.
 pub const SLOTS: u32 = 24;
@@ -26,14 +25,14 @@ const LONGEST_WAIT: Duration = Duration::from_secs(60);
 pub enum Receiver {
     /// The mail server.
     MailServer,
-    /// The webhook of a tenant.
-    Webhook(TenantNumber),
+    /// The SMS relay of a tenant.
+    SmsRelay(TenantNumber),
 }
 
 impl From<MessageAddress> for Receiver {
     fn from(message: MessageAddress) -> Self {
         match message.channel {
-            Channel::Sms => Self::Webhook(message.tenant),
+            Channel::Sms => Self::SmsRelay(message.tenant),
             Channel::Mail | Channel::Stored => Self::MailServer,
         }
     }

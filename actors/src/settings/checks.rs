@@ -1,8 +1,9 @@
 //! Validation of a tenant's settings.
 
+use janua_services::outbound::is_web_url;
 use url::Url;
 
-use super::{Branding, LONGEST_ACCESS_TTL, Passwords, Provider, Settings};
+use super::{Branding, LONGEST_ACCESS_TTL, Passwords, Settings, UpstreamProvider};
 use crate::capability::passkeys;
 use crate::error::RequestError;
 use crate::mail;
@@ -43,8 +44,8 @@ impl Settings {
         if !self.redirect_urls.iter().all(|url| is_listable(url)) {
             return Err(RequestError::field("settings.redirectUrls", redirect::RULE));
         }
-        for (name, Provider { issuer, .. }) in &self.oauth {
-            if !issuer.is_empty() && !redirect::is_web_url(issuer) {
+        for (name, UpstreamProvider { issuer, .. }) in &self.oauth {
+            if !issuer.is_empty() && !is_web_url(issuer) {
                 let field = format!("settings.oauth.{name}.issuer");
                 return Err(RequestError::field(&field, "must be an https or http URL"));
             }

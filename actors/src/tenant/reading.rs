@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_services::fair::{Party, Pool, Threads};
 use janua_storage::authorization::{Authorization, Principal};
 use janua_storage::ids::TenantNumber;
 
 use super::TenantRef;
 use crate::error::RequestError;
-use crate::fair::{Party, Pool, Threads};
 use crate::runtime::Runtime;
 
 /// Number of slots of a node. A tenant itself can hold two, an organization or a user one.
@@ -37,7 +37,7 @@ impl Scans {
         party: Party,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, RequestError> {
-        self.threads.run(self.pool.acquire(party).await?, |()| work()).await
+        Ok(self.threads.run(self.pool.acquire(party).await?, |()| work()).await?)
     }
 }
 

@@ -9,6 +9,7 @@ use aws_lc_rs::signature::{
 };
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_services::clock::Clock;
 use janua_storage::capability::sessions::Claims;
 use janua_storage::capability::tenants::{Algorithm, SigningKey};
 use janua_storage::error::StorageError;
@@ -23,7 +24,6 @@ use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
 use super::{KeyId, OrganizationClaims, ReadClaims, TokenClaims, VerifiedToken, validation};
-use crate::clock::Clock;
 use crate::error::RequestError;
 
 /// Error while a key was created or used.
@@ -295,11 +295,12 @@ impl Signer {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::clock::SystemClock;
-    use crate::tokens::key_of;
+    use janua_services::clock::SystemClock;
     use janua_storage::capability::sessions::Method;
     use janua_storage::ids::{SessionId, UserId};
+
+    use super::*;
+    use crate::tokens::key_of;
 
     const TENANT: TenantNumber = TenantNumber(7);
     const NOW: Timestamp = Timestamp(1_736_937_000_000);

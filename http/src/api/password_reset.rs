@@ -1,8 +1,8 @@
 //! Reset of forgotten passwords.
 
 use garde::Validate;
-use janua_actors::hashing::Plaintext;
 use janua_actors::mail::PostLoginRedirect;
+use janua_services::hashing::Plaintext;
 use janua_storage::secret::{Purpose, Secret};
 use serde::Deserialize;
 use utoipa::ToSchema;

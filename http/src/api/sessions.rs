@@ -3,7 +3,7 @@
 use garde::Validate;
 use janua_actors::capability::sessions::Tokens;
 use janua_actors::error::RequestError;
-use janua_actors::geoip::GeoLocation;
+use janua_services::geoip::GeoLocation;
 use janua_storage::capability::sessions;
 use janua_storage::command::Rejection;
 use janua_storage::ids::{DeviceId, SessionId};

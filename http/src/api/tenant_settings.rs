@@ -3,7 +3,7 @@
 //! Names and types are derived from `Settings`, so a new setting is documented automatically. This
 //! module adds only constraints that a type does not express.
 
-use janua_actors::settings::{LONGEST_ACCESS_TTL, Provider, Settings};
+use janua_actors::settings::{LONGEST_ACCESS_TTL, Settings, UpstreamProvider};
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Schema};
@@ -110,7 +110,7 @@ impl Shape {
     fn of(self, at: &str, value: &Value) -> Schema {
         match value {
             Value::Object(_) if at == "oauth" => {
-                let provider = self.object("oauth.*", &fields(&Provider::default()));
+                let provider = self.object("oauth.*", &fields(&UpstreamProvider::default()));
                 let providers = ObjectBuilder::new().schema_type(self.kind(Type::Object));
                 providers.additional_properties(Some(provider)).build().into()
             }

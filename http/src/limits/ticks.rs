@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use governor::clock::Clock;
-use janua_actors::clock::SharedClock;
+use janua_services::clock::SharedClock;
 
 /// Unix time from the program's clock, in the form that governor requires.
 #[derive(Clone)]

@@ -156,8 +156,8 @@ impl HostedFlow {
             query.append_pair("state", state);
         }
         if let Some(challenge) = &self.challenge {
-            query.append_pair("code_challenge", &pkce::written(challenge));
-            query.append_pair("code_challenge_method", pkce::METHOD);
+            query.append_pair("code_challenge", &challenge.encode());
+            query.append_pair("code_challenge_method", Challenge::METHOD);
         }
         if let Some(language) = language {
             query.append_pair("lang", language.tag());

@@ -4,8 +4,8 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::hashing::Plaintext;
 use janua_actors::runtime::SessionCaller;
+use janua_services::hashing::Plaintext;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

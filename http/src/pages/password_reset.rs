@@ -3,7 +3,7 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::hashing::Plaintext;
+use janua_services::hashing::Plaintext;
 use janua_storage::secret::{Purpose, Secret};
 use serde::Deserialize;
 use utoipa::ToSchema;

@@ -7,7 +7,7 @@ use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::passwords::Credentials;
 use janua_actors::capability::upstream::ProviderInfo;
 use janua_actors::context::DeviceInfo;
-use janua_actors::hashing::Plaintext;
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::organizations::ConnectionId;
 use serde::Deserialize;
 use utoipa::ToSchema;

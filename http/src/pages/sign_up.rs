@@ -4,7 +4,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::users::{Registered, Registration};
-use janua_actors::hashing::Plaintext;
+use janua_services::hashing::Plaintext;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

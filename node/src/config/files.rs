@@ -4,10 +4,10 @@ use std::fs;
 use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
 
-use janua_actors::mail::Relay;
-use janua_actors::upstream::Trust;
 use janua_http::server::check_tls;
 use janua_http::settings::TlsFiles;
+use janua_services::outbound::Trust;
+use janua_services::smtp::Relay;
 use zeroize::Zeroizing;
 
 use super::Config;

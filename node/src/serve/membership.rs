@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_actors::clock::SharedClock;
+use janua_services::clock::SharedClock;
 use janua_storage::capability::cluster::Join;
 use janua_storage::cluster_key;
 use janua_storage::engine::ClusterListener;

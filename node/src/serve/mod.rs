@@ -15,11 +15,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use janua_actors::capability::tenants::{Bootstrap, cluster_exists};
-use janua_actors::clock::{SharedClock, SystemClock};
 use janua_actors::gateway::MemberLinks;
 use janua_actors::runtime::Runtime;
 use janua_http::app::{App, Services};
 use janua_http::settings::TlsFiles;
+use janua_services::clock::{SharedClock, SystemClock};
 use janua_storage::cluster_key::{self, ClusterKeyError};
 use janua_storage::engine::files::RealDisk;
 use janua_storage::engine::{Claim, Components, Shards};

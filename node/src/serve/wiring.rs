@@ -1,13 +1,18 @@
 //! Conversion of the configuration into the options of the other crates.
 
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
 use janua_actors::capability::webhooks::DeliveryOptions;
-use janua_actors::hashing::Cost;
-use janua_actors::mail::{self, MailLimits, Relay};
+use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Settings, Tokens, Webauthn};
-use janua_actors::upstream::{DeploymentProvider, TokenPolicy};
 use janua_http::limits::rate::Rate;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
+use janua_services::hashing::Cost;
+use janua_services::smtp::Relay;
+use janua_services::upstream::{DeploymentProvider, TokenPolicy};
 use janua_storage::capability::cluster::FOUNDER;
 use janua_storage::capability::limits::{Bucket, Limit as ActionLimit};
 use janua_storage::capability::organizations::InvitationLimits;
@@ -19,9 +24,6 @@ use janua_storage::seal::{Key, mac};
 use janua_storage::secret::Secret;
 use janua_storage::secret_file::WrappingKeys;
 use janua_storage::version;
-use std::collections::BTreeMap;
-use std::path::Path;
-use std::time::Duration;
 use zeroize::Zeroizing;
 
 use crate::config::files::{authority, key_material};

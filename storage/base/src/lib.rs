@@ -2,6 +2,7 @@
 //! machine changes. This crate contains no rules and imports no other crate of Janua.
 
 pub mod codec;
+pub mod email;
 pub mod error;
 pub mod ids;
 pub mod key_part;

@@ -2,6 +2,8 @@
 //! redeemed with its verifier. An intercepted code is therefore worthless. Only `S256` is
 //! supported.
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
@@ -22,9 +24,18 @@ pub enum Proof {
 }
 
 impl Challenge {
+    /// The only supported method (RFC 7636 §4.2). `plain` does not protect against an attacker who can
+    /// read the request.
+    pub const METHOD: &str = "S256";
+
     /// The challenge that belongs to a verifier.
     pub fn of(verifier: &str) -> Self {
         Self(Sha256::digest(verifier).into())
+    }
+
+    /// Encodes the challenge for URLs.
+    pub fn encode(&self) -> String {
+        URL_SAFE_NO_PAD.encode(self.0)
     }
 }
 

@@ -9,16 +9,28 @@ mod queue;
 mod tests;
 mod threads;
 
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::ids::{TenantNumber, UserId};
-use janua_storage::view::View;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
-pub(crate) use self::pool::{Pool, Slot};
-pub(crate) use self::queue::FairQueue;
-pub(crate) use self::threads::Threads;
-use crate::runtime::LocalNode;
-use crate::tenant::TenantRef;
+use janua_base::ids::{OrganizationId, TenantNumber, UserId};
+
+pub use self::pool::{Pool, Slot};
+pub use self::queue::FairQueue;
+pub use self::threads::Threads;
+
+/// Failure of a pool to run a job.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum PoolError {
+    /// The party has too many waiting jobs, or the job has waited too long.
+    #[error("too busy")]
+    Overloaded {
+        /// Delay before the next attempt.
+        retry_after: Duration,
+    },
+    /// A thread could not be started, or the job panicked.
+    #[error("{0}")]
+    Thread(String),
+}
 
 /// The party whose share of a pool a job uses, with the priority of the job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,43 +53,31 @@ enum Priority {
 
 impl Party {
     /// The tenant itself: its servers, and requests without a session.
-    pub(crate) fn of_tenant(tenant: TenantNumber) -> Self {
+    pub fn of_tenant(tenant: TenantNumber) -> Self {
         Self { tenant, priority: Priority::Interactive, user: None, organization: None }
     }
 
     /// A user of a tenant.
-    pub(crate) fn of_user(tenant: TenantNumber, user: UserId) -> Self {
+    pub fn of_user(tenant: TenantNumber, user: UserId) -> Self {
         Self { user: Some(user), ..Self::of_tenant(tenant) }
     }
 
+    /// An organization of a tenant. Organizations with the same owner divide one share.
+    pub fn of_organization(
+        tenant: TenantNumber,
+        owner: Option<UserId>,
+        organization: OrganizationId,
+    ) -> Self {
+        Self { user: owner, organization: Some(organization), ..Self::of_tenant(tenant) }
+    }
+
     /// Returns the same party for a job that comes after the interactive jobs of its tenant.
-    pub(crate) fn in_background(self) -> Self {
+    pub fn in_background(self) -> Self {
         Self { priority: Priority::Background, ..self }
     }
 
     /// Returns whether the job has the lower priority.
     pub(crate) fn is_in_background(self) -> bool {
         self.priority == Priority::Background
-    }
-}
-
-impl LocalNode {
-    /// The party of an organization or, without one, of the tenant itself.
-    ///
-    /// Decision: organizations with the same owner divide one share. Anybody can create a hundred organizations.
-    /// The owner comes from this node's replica, because an outdated one only affects the order of jobs.
-    pub fn party(&self, tenant: TenantNumber, organization: Option<OrganizationId>) -> Party {
-        let user = organization.and_then(|organization| {
-            let records = self.shards.of(tenant).follow().ok()?;
-            View::new(&records, tenant).first_owner(organization).ok()?
-        });
-        Party { user, organization, ..Party::of_tenant(tenant) }
-    }
-}
-
-impl TenantRef {
-    /// The party of an organization or, without one, of the tenant itself.
-    pub(crate) fn party(&self, organization: Option<OrganizationId>) -> Party {
-        self.0.node.party(self.number(), organization)
     }
 }

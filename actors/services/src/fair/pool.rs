@@ -7,15 +7,14 @@ use std::time::Duration;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 
-use super::{FairQueue, Party};
-use crate::error::RequestError;
+use super::{FairQueue, Party, PoolError};
 
 type Waiters = FairQueue<oneshot::Sender<Slot>>;
 
 /// A limited number of slots.
 ///
 /// Invariant: each party has its own limit of waiting jobs. The backlog of one party never rejects a job of another.
-pub(crate) struct Pool {
+pub struct Pool {
     /// Label of the pool in metrics.
     name: &'static str,
     waiters: Mutex<Waiters>,
@@ -24,7 +23,7 @@ pub(crate) struct Pool {
 }
 
 /// The right to run one job. Dropping it starts the next one.
-pub(crate) struct Slot {
+pub struct Slot {
     pool: Arc<Pool>,
     party: Party,
 }
@@ -47,7 +46,7 @@ impl Pool {
     }
 
     /// Waits for a slot.
-    pub async fn acquire(self: &Arc<Self>, party: Party) -> Result<Slot, RequestError> {
+    pub async fn acquire(self: &Arc<Self>, party: Party) -> Result<Slot, PoolError> {
         let slot = self.enqueue(party)?;
         match tokio::time::timeout(self.max_wait, slot).await {
             Ok(Ok(slot)) => Ok(slot),
@@ -55,7 +54,7 @@ impl Pool {
         }
     }
 
-    fn enqueue(self: &Arc<Self>, party: Party) -> Result<oneshot::Receiver<Slot>, RequestError> {
+    fn enqueue(self: &Arc<Self>, party: Party) -> Result<oneshot::Receiver<Slot>, PoolError> {
         let max_waiting = self.max_waiting.load(Ordering::Relaxed);
         let mut waiters = self.waiters.lock();
         if waiters.waiting(party) >= max_waiting {
@@ -87,9 +86,9 @@ impl Pool {
         }
     }
 
-    fn reject(&self) -> RequestError {
+    fn reject(&self) -> PoolError {
         metrics::counter!("janua_pool_rejected_total", "pool" => self.name).increment(1);
-        RequestError::Overloaded { retry_after: Duration::from_secs(1) }
+        PoolError::Overloaded { retry_after: Duration::from_secs(1) }
     }
 }
 

@@ -6,13 +6,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::ids::{TenantNumber, UserId};
+use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 
 use super::{Party, Priority};
 
 /// Waiting and running jobs of a pool.
-pub(crate) struct FairQueue<T> {
+pub struct FairQueue<T> {
     slots: usize,
     root: Group<T>,
     /// Counter for the round robin.

@@ -1,11 +1,8 @@
 //! Shares of parties: the order of jobs, slots that are held for long, and full queues.
 
-use std::time::Duration;
-
 use futures::FutureExt;
 
 use super::*;
-use crate::error::RequestError;
 
 const SLOTS: usize = 1024;
 
@@ -79,7 +76,7 @@ async fn a_full_queue_rejects_only_its_own_party() {
     let held = pool.acquire(heavy).await;
     let (mut waiting, mut other) = (pool.acquire(heavy).boxed(), pool.acquire(quiet).boxed());
     assert!((&mut waiting).now_or_never().is_none() && (&mut other).now_or_never().is_none());
-    assert!(matches!(pool.acquire(heavy).await, Err(RequestError::Overloaded { .. })));
+    assert!(matches!(pool.acquire(heavy).await, Err(PoolError::Overloaded { .. })));
     drop(waiting);
     let mut next = pool.acquire(heavy).boxed();
     assert!((&mut next).now_or_never().is_none(), "a cancelled job leaves its place");

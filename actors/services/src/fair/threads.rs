@@ -9,8 +9,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use super::Slot;
-use crate::error::RequestError;
+use super::{PoolError, Slot};
 
 /// Time after which an idle thread ends, and releases its state.
 const IDLE: Duration = Duration::from_secs(2);
@@ -24,7 +23,7 @@ const PREFERRED_NICE: i32 = 3;
 type Work<S> = Box<dyn FnOnce(&mut S) + Send>;
 
 /// Threads that start on demand. Each keeps a state `S` between its jobs.
-pub(crate) struct Threads<S = ()> {
+pub struct Threads<S = ()> {
     name: &'static str,
     nice: i32,
     /// The thread that has worked last is used first, so that surplus threads end.
@@ -52,15 +51,15 @@ impl<S: Default + 'static> Threads<S> {
         self: &Arc<Self>,
         slot: Slot,
         work: impl FnOnce(&mut S) -> T + Send + 'static,
-    ) -> Result<T, RequestError> {
+    ) -> Result<T, PoolError> {
         let (sender, result) = oneshot::channel();
         let work: Work<S> = Box::new(move |state| drop(sender.send(work(state))));
-        let failed = || RequestError::unavailable(format!("a {} thread failed", self.name));
+        let failed = || PoolError::Thread(format!("a {} thread failed", self.name));
         self.free_thread()?.send(Job { work, slot }).map_err(|_| failed())?;
         result.await.map_err(|_| failed())
     }
 
-    fn free_thread(self: &Arc<Self>) -> Result<Sender<Job<S>>, RequestError> {
+    fn free_thread(self: &Arc<Self>) -> Result<Sender<Job<S>>, PoolError> {
         if let Some((_, thread)) = self.idle.lock().pop() {
             return Ok(thread);
         }
@@ -68,7 +67,7 @@ impl<S: Default + 'static> Threads<S> {
         let (threads, own) = (self.clone(), sender.clone());
         let thread = thread::Builder::new().name(self.name.into());
         let started = thread.spawn(move || threads.work(&own, &jobs));
-        started.map_err(|error| RequestError::unavailable(error.to_string()))?;
+        started.map_err(|error| PoolError::Thread(error.to_string()))?;
         Ok(sender)
     }
 

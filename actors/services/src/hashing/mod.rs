@@ -10,14 +10,14 @@ mod workers;
 
 use argon2::password_hash::phc::{Output, PasswordHash, Salt};
 use argon2::{Algorithm, Argon2, Params, Version};
-use janua_storage::capability::passwords::Password;
+use janua_base::password::Password;
 use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
+pub use self::pool::HashingPool;
 use self::stored::ParsedHash;
-
-pub use pool::HashingPool;
-pub use stored::{UnsupportedHash, check};
+pub use self::stored::{UnsupportedHash, check};
+use crate::fair::PoolError;
 
 /// Cost of Argon2id (RFC 9106 §3.1).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -95,10 +95,10 @@ pub struct PasswordCheck {
 
 /// The memory that Argon2 fills. It is reused because a new allocation costs a tenth of a hash.
 #[derive(Default)]
-pub(crate) struct Memory {
+pub struct Memory {
     blocks: Vec<argon2::Block>,
     /// Number of times that the memory was filled.
-    pub fills: u64,
+    fills: u64,
 }
 
 impl Memory {
@@ -112,14 +112,20 @@ impl Memory {
     }
 }
 
-/// Error while a hash was created or parsed.
+/// Failure to create or verify a hash.
 #[derive(Debug, Clone, thiserror::Error)]
-#[error("password hash: {0}")]
-pub struct HashingError(String);
+pub enum HashingError {
+    /// The parameters or the stored hash are invalid.
+    #[error("password hash: {0}")]
+    Invalid(String),
+    /// The pool did not run the job.
+    #[error(transparent)]
+    Pool(#[from] PoolError),
+}
 
 impl HashingError {
     fn new(error: impl std::fmt::Display) -> Self {
-        Self(error.to_string())
+        Self::Invalid(error.to_string())
     }
 }
 
@@ -130,8 +136,8 @@ impl Cost {
             .map_err(HashingError::new)
     }
 
-    /// Returns the PHC string of a password with these parameters.
-    pub(crate) fn hash(
+    /// Returns the PHC string of a password with these parameters. It blocks the calling thread.
+    pub fn hash(
         &self,
         password: &Plaintext,
         salt: &[u8; 16],
@@ -202,9 +208,10 @@ fn fill(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use argon2::PasswordVerifier;
-    use janua_storage::timestamp::Timestamp;
+    use janua_base::timestamp::Timestamp;
+
+    use super::*;
 
     const QUICK: Cost = Cost { memory_kib: 32, iterations: 1, parallelism: 1 };
 

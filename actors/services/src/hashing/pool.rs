@@ -5,14 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use janua_storage::capability::passwords::Password;
+use janua_base::password::Password;
 
 use super::workers::Workers;
 use super::{Cost, HashingError, Memory, PasswordCheck, Plaintext};
 use crate::clock::SharedClock;
-use crate::error::RequestError;
-use crate::fair::Party;
-use crate::gateway::ReceivingNode;
+use crate::fair::{Party, PoolError};
 
 /// Maximum delay that foreign hashes add to other negative results: the maximum cost of an imported
 /// hash.
@@ -24,8 +22,7 @@ const FIRST_GUESS_US: u64 = 750;
 /// Initial estimate for the check of a new password, before any measurement.
 const CHECK_US: u64 = 1000;
 
-/// Threads that hash passwords. If another node received the request, that node hashes. Clones
-/// share the same threads.
+/// Threads that hash passwords. Clones share the same threads.
 #[derive(Clone)]
 pub struct HashingPool {
     hashing: Arc<Workers>,
@@ -54,11 +51,11 @@ impl HashingPool {
     ///
     /// Decision: the check has its own pool. Registration is open to anyone, and such requests
     /// must not keep the hashing threads from logins.
-    pub async fn check(
+    pub async fn check<T: Send + 'static>(
         &self,
         party: Party,
-        check: impl FnOnce() -> Result<(), RequestError> + Send + 'static,
-    ) -> Result<(), RequestError> {
+        check: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, PoolError> {
         let workers = self.checking.clone();
         let work = move |_: &mut Memory| {
             let begun = Instant::now();
@@ -66,16 +63,11 @@ impl HashingPool {
             workers.update_estimate(begun.elapsed());
             checked
         };
-        self.checking.run(party, work).await?
+        self.checking.run(party, work).await
     }
 
     /// Returns the PHC string of a new password.
-    pub async fn hash(&self, party: Party, password: Plaintext) -> Result<String, RequestError> {
-        if let Some(origin) = ReceivingNode::current()
-            && let Some(phc) = origin.hash(party, &password).await?
-        {
-            return Ok(phc);
-        }
+    pub async fn hash(&self, party: Party, password: Plaintext) -> Result<String, HashingError> {
         let (cost, salt) = (self.cost, self.clock.random());
         self.run(party, move |memory| cost.hash(&password, &salt, memory)).await
     }
@@ -92,12 +84,7 @@ impl HashingPool {
         party: Party,
         password: Plaintext,
         stored: Option<Password>,
-    ) -> Result<PasswordCheck, RequestError> {
-        if let Some(origin) = ReceivingNode::current()
-            && let Some(check) = origin.verify(party, &password, stored.clone()).await?
-        {
-            return Ok(check);
-        }
+    ) -> Result<PasswordCheck, HashingError> {
         let (cost, salt) = (self.cost, self.clock.random());
         let is_foreign = stored.as_ref().is_some_and(|stored| !cost.wrote(stored));
         let work = move |memory: &mut Memory| {
@@ -118,7 +105,7 @@ impl HashingPool {
         &self,
         party: Party,
         work: impl FnOnce(&mut Memory) -> Result<T, HashingError> + Send + 'static,
-    ) -> Result<T, RequestError> {
+    ) -> Result<T, HashingError> {
         let workers = self.hashing.clone();
         let timed = move |memory: &mut Memory| {
             let (begun, filled) = (Instant::now(), memory.fills);
@@ -129,8 +116,7 @@ impl HashingPool {
             }
             result
         };
-        let result = self.hashing.run(party, timed).await?;
-        result.map_err(|error| RequestError::unavailable(error.to_string()))
+        self.hashing.run(party, timed).await?
     }
 
     /// Minimum duration of a negative result; `foreign` is the duration of a foreign hash.
@@ -153,7 +139,7 @@ mod tests {
     use std::sync::mpsc;
 
     use futures::future::join_all;
-    use janua_storage::ids::TenantNumber;
+    use janua_base::ids::TenantNumber;
 
     use super::*;
     use crate::clock::SystemClock;
@@ -169,7 +155,6 @@ mod tests {
             pool.check(party, move || {
                 // Returns once the other end is dropped.
                 let _ = ended.recv();
-                Ok(())
             })
         };
         let hash = async {

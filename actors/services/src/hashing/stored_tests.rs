@@ -1,8 +1,8 @@
 //! Hashes of one password by other programs: libc's crypt, libargon2, and Python's hashlib in the
 //! formats of Django, passlib and Werkzeug.
 
-use janua_storage::capability::passwords::Password;
-use janua_storage::timestamp::Timestamp;
+use janua_base::password::Password;
+use janua_base::timestamp::Timestamp;
 
 use super::*;
 

@@ -6,8 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use super::Memory;
-use crate::error::RequestError;
-use crate::fair::{Party, Pool, Threads};
+use crate::fair::{Party, Pool, PoolError, Threads};
 
 /// Maximum estimated duration of the waiting jobs of one party, in microseconds. Further jobs are rejected at once.
 const MAX_BACKLOG_US: u64 = 800_000;
@@ -41,7 +40,7 @@ impl Workers {
         &self,
         party: Party,
         work: impl FnOnce(&mut Memory) -> T + Send + 'static,
-    ) -> Result<T, RequestError> {
+    ) -> Result<T, PoolError> {
         let threads = if party.is_in_background() { &self.background } else { &self.interactive };
         threads.run(self.pool.acquire(party).await?, work).await
     }

@@ -37,7 +37,7 @@ fn log_absence(problem: &Error) {
     LOGGED.call_once(|| {
         tracing::warn!(
             %problem,
-            "the system has no CA certificates: calls to identity providers and webhooks fail; \
+            "the system has no CA certificates: outgoing HTTPS calls fail; \
              install the package ca-certificates"
         );
     });

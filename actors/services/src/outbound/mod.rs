@@ -4,14 +4,15 @@
 
 mod address;
 mod authorities;
-mod deliveries;
+mod delivery;
+mod urls;
 
 use std::error::Error;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::seal::mac;
+use janua_base::seal::mac;
 use reqwest::ClientBuilder;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use rustls::ClientConfig;
@@ -20,21 +21,19 @@ use rustls::pki_types::pem::PemObject;
 use url::{Host, Url};
 
 pub(crate) use self::address::is_public;
-use self::deliveries::DeliveryClient;
-pub(crate) use self::deliveries::DeliveryRequest;
+pub use self::delivery::{DeliveryClient, DeliveryRequest, DeliverySettings};
+pub use self::urls::{is_loopback, is_web_url};
 use crate::dns;
-use crate::error::RequestError;
-use crate::fair::{Party, Pool, Slot};
-use crate::redirect::is_loopback;
+use crate::fair::{Party, Pool, PoolError, Slot};
 
 /// Timeout of a connection attempt.
 const CONNECT: Duration = Duration::from_secs(3);
 
 /// Timeout of a response, including its body.
-const ANSWER: Duration = Duration::from_secs(6);
+const RESPONSE: Duration = Duration::from_secs(6);
 
 /// Maximum size of a response, in bytes.
-const LARGEST: usize = 512 * 1024;
+const MAX_RESPONSE_BYTES: usize = 512 * 1024;
 
 /// Number of slots for calls.
 const SLOTS: usize = 1024;
@@ -51,15 +50,22 @@ pub type Response = oauth2::HttpResponse;
 /// A request.
 pub type Request = oauth2::HttpRequest;
 
+/// Settings of outgoing calls.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct OutboundSettings {
+    /// True if calls may reach the host itself or a private network.
+    pub allows_private_addresses: bool,
+}
+
 /// Reason for a failed call; safe to log.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum NoAnswer {
+pub enum OutboundError {
     /// The URL is not allowed.
     #[error("{0} may not be called: {1}")]
     Forbidden(String, &'static str),
     /// The server did not respond.
     #[error("no answer from {0}: {1}")]
-    Silent(String, String),
+    NoResponse(String, String),
     /// The server returned an error status.
     #[error("{0} answered with {1}")]
     Status(String, u16),
@@ -80,7 +86,7 @@ pub struct Trust {
 /// HTTP client of a node.
 pub struct Outbound {
     public: Trust,
-    deliveries: DeliveryClient,
+    tls: ClientConfig,
     private_allowed: bool,
     calls: Arc<Pool>,
 }
@@ -122,22 +128,26 @@ impl Trust {
 }
 
 impl Outbound {
-    /// Creates a client. `private_allowed` permits calls to every address.
-    pub fn new(private_allowed: bool) -> Result<Self, String> {
+    /// Creates a client that trusts the certificate authorities of the system.
+    pub fn new(settings: OutboundSettings) -> Result<Self, String> {
         let tls = authorities::trust(Vec::new()).map_err(|error| error.to_string())?;
-        let (public, deliveries) = (Trust::new(&tls, without_reuse)?, DeliveryClient::new(&tls)?);
+        let public = Trust::new(&tls, without_reuse)?;
         let calls = Pool::new("calls", SLOTS, MAX_WAITING, MAX_WAIT);
-        Ok(Self { public, deliveries, private_allowed, calls })
+        Ok(Self { public, tls, private_allowed: settings.allows_private_addresses, calls })
     }
 
     /// Waits for a slot. Its holder sends one request or DNS query at a time.
-    pub(crate) async fn slot(&self, party: Party) -> Result<Slot, RequestError> {
+    pub async fn slot(&self, party: Party) -> Result<Slot, PoolError> {
         self.calls.acquire(party).await
     }
 
     /// Sends a request and returns the response. The caller holds a `slot`. `named` is a host from
     /// the operator's configuration, which may have any address.
-    pub async fn send(&self, request: Request, named: Option<&str>) -> Result<Response, NoAnswer> {
+    pub async fn send(
+        &self,
+        request: Request,
+        named: Option<&str>,
+    ) -> Result<Response, OutboundError> {
         self.send_as(request, named, None).await
     }
 
@@ -147,39 +157,31 @@ impl Outbound {
         request: Request,
         named: Option<&str>,
         trust: Option<&Trust>,
-    ) -> Result<Response, NoAnswer> {
+    ) -> Result<Response, OutboundError> {
         let host = request.uri().host().unwrap_or_default().to_owned();
-        let forbidden = |why| NoAnswer::Forbidden(host.clone(), why);
+        let forbidden = |why| OutboundError::Forbidden(host.clone(), why);
         let url = Url::parse(&request.uri().to_string()).map_err(|_| forbidden("no URL"))?;
         let free = self.private_allowed || named.is_some_and(|named| url.host_str() == Some(named));
         may_call(&url, free, self.private_allowed).map_err(forbidden)?;
         let client = trust.unwrap_or(&self.public).get(free);
-        let silent = |error: reqwest::Error| {
+        let no_response = |error: reqwest::Error| {
             let cause = root(&error).to_string();
-            NoAnswer::Silent(host.clone(), cause)
+            OutboundError::NoResponse(host.clone(), cause)
         };
-        let request = reqwest::Request::try_from(request).map_err(silent)?;
-        let mut response = client.execute(request).await.map_err(silent)?;
+        let request = reqwest::Request::try_from(request).map_err(no_response)?;
+        let mut response = client.execute(request).await.map_err(no_response)?;
         let mut answer = oauth2::http::Response::new(Vec::new());
         *answer.status_mut() = response.status();
         *answer.headers_mut() = std::mem::take(response.headers_mut());
-        while let Some(part) = response.chunk().await.map_err(silent)? {
-            if answer.body().len() + part.len() > LARGEST {
-                return Err(NoAnswer::TooLarge(host));
+        while let Some(part) = response.chunk().await.map_err(no_response)? {
+            if answer.body().len() + part.len() > MAX_RESPONSE_BYTES {
+                return Err(OutboundError::TooLarge(host));
             }
             answer.body_mut().extend_from_slice(&part);
         }
         Ok(answer)
     }
-}
 
-/// Connections are not reused. A server may close one at the moment of its next use, which would fail the call. Calls are
-/// too rare to benefit from reuse.
-fn without_reuse(client: ClientBuilder) -> ClientBuilder {
-    client.timeout(ANSWER).pool_max_idle_per_host(0)
-}
-
-impl Outbound {
     /// Checks the text of a URL that a tenant has configured. Host names are checked when they are
     /// resolved.
     pub fn check(&self, url: &str) -> Result<Url, &'static str> {
@@ -193,15 +195,15 @@ impl Outbound {
         Ok(url)
     }
 
-    /// Posts a JSON body with a webhook signature: HMAC-SHA-256 of timestamp, dot and body.
+    /// Posts a JSON body with a signature: HMAC-SHA-256 of timestamp, dot and body.
     pub async fn post_signed(
         &self,
         url: &str,
         secret: &[u8],
         timestamp: u64,
         body: String,
-    ) -> Result<(), NoAnswer> {
-        let forbidden = |why| NoAnswer::Forbidden("the address".into(), why);
+    ) -> Result<(), OutboundError> {
+        let forbidden = |why| OutboundError::Forbidden("the address".into(), why);
         let url = self.check(url).map_err(forbidden)?;
         let request = oauth2::http::Request::post(url.as_str())
             .header("content-type", "application/json")
@@ -211,8 +213,18 @@ impl Outbound {
         let request = request.map_err(|_| forbidden("it is not a URL"))?;
         let status = self.send(request, None).await?.status();
         let host = || url.host_str().unwrap_or_default().to_owned();
-        if status.is_success() { Ok(()) } else { Err(NoAnswer::Status(host(), status.as_u16())) }
+        if status.is_success() {
+            Ok(())
+        } else {
+            Err(OutboundError::Status(host(), status.as_u16()))
+        }
     }
+}
+
+/// Connections are not reused. A server may close one at the moment of its next use, which would fail the call. Calls are
+/// too rare to benefit from reuse.
+fn without_reuse(client: ClientBuilder) -> ClientBuilder {
+    client.timeout(RESPONSE).pool_max_idle_per_host(0)
 }
 
 /// Checks that the text of a URL permits a call.
@@ -258,7 +270,7 @@ impl Resolve for PublicOnly {
 }
 
 /// Signature of a request as the API reference defines it: HMAC-SHA-256 of timestamp, dot and body.
-pub(crate) fn signature(secret: &[u8], timestamp: u64, body: &str) -> String {
+pub fn signature(secret: &[u8], timestamp: u64, body: &str) -> String {
     let mac = mac(secret, format!("{timestamp}.{body}").as_bytes());
     mac.iter().fold("sha256=".to_owned(), |text, byte| text + &format!("{byte:02x}"))
 }
@@ -285,7 +297,7 @@ mod tests {
 
     #[test]
     fn a_url_is_checked_before_the_call() {
-        let strict = Outbound::new(false).expect("a client");
+        let strict = Outbound::new(OutboundSettings::default()).expect("a client");
         for url in [
             "",
             "sms",
@@ -303,7 +315,8 @@ mod tests {
             assert!(strict.check(url).is_err(), "{url}");
         }
         assert!(strict.check("https://sms.example.com/hooks?x=1").is_ok());
-        let lenient = Outbound::new(true).expect("a client");
+        let lenient =
+            Outbound::new(OutboundSettings { allows_private_addresses: true }).expect("a client");
         assert!(lenient.check("http://127.0.0.1:4000/sms").is_ok());
     }
 

@@ -1,10 +1,13 @@
-//! Mail server that accepts outgoing mail (RFC 6409), and the meaning of its replies.
+//! Client of the mail server that accepts outgoing mail (RFC 6409).
+
+mod replies;
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
-use janua_storage::ids::MessageId;
-use janua_storage::timestamp::Timestamp;
+use janua_base::email::with_ascii_domain;
+use janua_base::ids::MessageId;
+use janua_base::timestamp::Timestamp;
 use lettre::message::header::{HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MultiPart};
 use lettre::transport::smtp::client::{Certificate, CertificateStore, Tls, TlsParameters};
@@ -12,12 +15,6 @@ use lettre::transport::smtp::extension::ClientId;
 use lettre::transport::smtp::{AsyncSmtpTransportBuilder, PoolConfig};
 use lettre::{AsyncSmtpTransport, AsyncTransport, Tokio1Executor};
 use url::Url;
-
-use super::render::Rendered;
-use super::replies;
-use crate::email::with_ascii_domain;
-use crate::error::RequestError;
-use crate::outbox::SLOTS;
 
 /// Timeout for one step of the protocol.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -38,22 +35,37 @@ pub struct InvalidRelay(String);
 #[derive(Clone)]
 pub struct Connections(AsyncSmtpTransport<Tokio1Executor>);
 
-/// Failure to send a message.
-#[derive(Debug)]
-pub enum DeliveryError {
-    /// Temporary failure: the receiver may accept the message later.
-    Temporary(String),
-    /// The server rejects mail of this sender until the operator corrects the configuration.
-    SenderRejected(String),
-    /// Permanent failure: the receiver will never accept the message.
-    Permanent(String),
+/// A mail with a text part and an HTML part.
+#[derive(Clone, Copy)]
+pub struct Mail<'a> {
+    /// Local part of the `Message-ID`. It is the same for each attempt, so that mail programs can remove duplicates.
+    pub id: MessageId,
+    /// Value of the header `Date`.
+    pub date: Timestamp,
+    /// Sender, optionally with a name.
+    pub from: &'a str,
+    /// Address of the recipient, without a name.
+    pub to: &'a str,
+    /// Subject, on one line.
+    pub subject: &'a str,
+    /// Content as text.
+    pub text: &'a str,
+    /// Content as HTML.
+    pub html: &'a str,
 }
 
-impl From<RequestError> for DeliveryError {
-    /// The message could not be read.
-    fn from(error: RequestError) -> Self {
-        Self::Temporary(error.to_string())
-    }
+/// Failure to send a mail.
+#[derive(Debug, thiserror::Error)]
+pub enum SmtpError {
+    /// The server may accept the mail later.
+    #[error("{0}")]
+    Temporary(String),
+    /// The server rejects mail of this sender until the operator corrects the configuration.
+    #[error("{0}")]
+    SenderRejected(String),
+    /// The server will never accept the mail.
+    #[error("{0}")]
+    Permanent(String),
 }
 
 impl Relay {
@@ -109,8 +121,7 @@ impl Relay {
         let builder = AsyncSmtpTransport::<Tokio1Executor>::from_url(url.as_str())
             .map_err(to_invalid_relay)?;
         let builder = builder.hello_name(machine_name());
-        let pool = PoolConfig::new().max_size(SLOTS).idle_timeout(IDLE);
-        Ok(Self(builder.port(port).tls(tls).timeout(Some(TIMEOUT)).pool_config(pool)))
+        Ok(Self(builder.port(port).tls(tls).timeout(Some(TIMEOUT))))
     }
 
     /// Sets the name of this machine in `EHLO` (RFC 5321 §4.1.1.1).
@@ -118,10 +129,16 @@ impl Relay {
         Self(self.0.hello_name(ClientId::Domain(name)))
     }
 
-    /// Creates a connection pool, which connects when needed.
-    pub(crate) fn connections(&self) -> Connections {
-        Connections(self.0.clone().build())
+    /// Creates a pool of at most `max` connections, which connects when needed.
+    pub fn connections(&self, max: u32) -> Connections {
+        let pool = PoolConfig::new().max_size(max).idle_timeout(IDLE);
+        Connections(self.0.clone().pool_config(pool).build())
     }
+}
+
+/// True if `text` is a valid sender.
+pub fn is_sender(text: &str) -> bool {
+    text.parse::<Mailbox>().is_ok()
 }
 
 /// Returns the name of this machine, if it has a domain. Otherwise an address takes its place (RFC
@@ -142,18 +159,12 @@ fn is_loopback(host: &str) -> bool {
 }
 
 impl Connections {
-    /// Sends a mail to the server. The `Message-ID` is the same for each attempt, so that mail
-    /// programs can remove duplicates.
-    pub async fn send(
-        &self,
-        id: MessageId,
-        written: Timestamp,
-        mail: &Rendered,
-    ) -> Result<(), DeliveryError> {
-        let message = compose(id, written, mail).map_err(DeliveryError::Permanent)?;
+    /// Sends a mail to the server.
+    pub async fn send(&self, mail: Mail<'_>) -> Result<(), SmtpError> {
+        let message = compose(mail).map_err(SmtpError::Permanent)?;
         match self.0.send(message).await {
             Ok(_) => Ok(()),
-            Err(error) if !error.is_permanent() => Err(DeliveryError::Temporary(error.to_string())),
+            Err(error) if !error.is_permanent() => Err(SmtpError::Temporary(error.to_string())),
             Err(error) => {
                 let text = error.to_string();
                 let code = error.status().map(u16::from).unwrap_or_default();
@@ -161,34 +172,34 @@ impl Connections {
                 let concerns_sender = replies::concern_sender(code, &text)
                     || !self.0.test_connection().await.unwrap_or_default();
                 Err(if concerns_sender {
-                    DeliveryError::SenderRejected(text)
+                    SmtpError::SenderRejected(text)
                 } else {
-                    DeliveryError::Permanent(text)
+                    SmtpError::Permanent(text)
                 })
             }
         }
     }
 }
 
-fn compose(id: MessageId, written: Timestamp, mail: &Rendered) -> Result<lettre::Message, String> {
+fn compose(mail: Mail<'_>) -> Result<lettre::Message, String> {
     let from: Mailbox =
         mail.from.parse().map_err(|_| "the sender's address is invalid".to_owned())?;
-    let to: Mailbox = with_ascii_domain(&mail.to)
+    let to: Mailbox = with_ascii_domain(mail.to)
         .parse()
         .map_err(|_| "the recipient's address is invalid".to_owned())?;
-    let message_id = format!("<{id}@{}>", from.email.domain());
-    let date = std::time::UNIX_EPOCH + Duration::from_secs(written.unix_seconds());
+    let message_id = format!("<{}@{}>", mail.id, from.email.domain());
+    let date = std::time::UNIX_EPOCH + Duration::from_secs(mail.date.unix_seconds());
     // RFC 3834 §5: prevents automatic replies, such as absence notices.
     let automatic =
         HeaderValue::new(HeaderName::new_from_ascii_str("Auto-Submitted"), "auto-generated".into());
     lettre::Message::builder()
         .from(from)
         .to(to)
-        .subject(&mail.subject)
+        .subject(mail.subject)
         .message_id(Some(message_id))
         .date(date)
         .raw_header(automatic)
-        .multipart(MultiPart::alternative_plain_html(mail.text.clone(), mail.html.clone()))
+        .multipart(MultiPart::alternative_plain_html(mail.text.to_owned(), mail.html.to_owned()))
         .map_err(|error| error.to_string())
 }
 
@@ -234,20 +245,20 @@ mod tests {
 
     #[test]
     fn neither_address_nor_subject_can_add_a_header() {
-        let mail = |to: &str, subject: &str| Rendered {
-            from: "Janua <no-reply@example.com>".into(),
-            to: to.into(),
-            subject: subject.into(),
-            text: "text".into(),
-            html: "<p>html</p>".into(),
-            link: String::new(),
-        };
         let id = MessageId::new(1, 2);
-        let written =
-            compose(id, Timestamp(0), &mail("a@b.cd", "One\r\nBcc: x@y.zz")).expect("a mail");
+        let mail = |to, subject| Mail {
+            id,
+            date: Timestamp(0),
+            from: "Janua <no-reply@example.com>",
+            to,
+            subject,
+            text: "text",
+            html: "<p>html</p>",
+        };
+        let written = compose(mail("a@b.cd", "One\r\nBcc: x@y.zz")).expect("a mail");
         let written = String::from_utf8(written.formatted()).expect("ASCII");
         assert!(!written.lines().any(|line| line.starts_with("Bcc:")), "{written}");
         assert!(written.contains(&format!("Message-ID: <{id}@example.com>")), "{written}");
-        assert!(compose(id, Timestamp(0), &mail("a@b.cd\r\nBcc: x@y.zz", "One")).is_err());
+        assert!(compose(mail("a@b.cd\r\nBcc: x@y.zz", "One")).is_err());
     }
 }

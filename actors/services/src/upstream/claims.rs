@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use janua_storage::timestamp::Timestamp;
+use janua_base::timestamp::Timestamp;
 use serde_json::{Map, Value};
 
 /// Claims that may contain groups.

@@ -1,9 +1,8 @@
 //! Providers that organizations have connected. Their customers choose the issuer, so it may have no
 //! private address.
 
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::capability::single_sign_on::Connection;
-use janua_storage::secret::Secret;
+use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::secret::Secret;
 
 use super::claims::Claims;
 use super::provider::{Kind, Provider, TokenPolicy};
@@ -27,9 +26,26 @@ pub struct ConnectionOptions {
     pub is_test: bool,
 }
 
+/// Settings of a provider that an organization has connected.
+#[derive(Debug, Clone)]
+pub struct ConnectionSettings {
+    /// Id of the connection, which is also the name of the provider.
+    pub id: ConnectionId,
+    /// Issuer, for OpenID Connect Discovery.
+    pub issuer: String,
+    /// Client id at the provider.
+    pub client_id: String,
+    /// Client secret at the provider, decrypted.
+    pub client_secret: Option<Secret>,
+    /// Accepted audiences beside the client itself; `*` accepts all.
+    pub trusted_audiences: Vec<String>,
+    /// Options that only connections have.
+    pub options: ConnectionOptions,
+}
+
 impl Provider {
     /// Creates the provider of a connection. `None` if its issuer is not known yet.
-    pub fn of_connection(connection: &Connection, client_secret: Option<Secret>) -> Option<Self> {
+    pub fn of_connection(connection: ConnectionSettings) -> Option<Self> {
         let name = connection.id.to_string();
         let kind = Kind::of(&name, Some(&connection.issuer), None)?;
         // Many issuers of companies do not send the status. The domain of the address decides later.
@@ -37,22 +53,17 @@ impl Provider {
         Some(Self {
             name,
             kind,
-            client_id: connection.client_id.clone(),
-            client_secret,
+            client_id: connection.client_id,
+            client_secret: connection.client_secret,
             redirect_uris: Vec::new(),
             host: None,
             policy: TokenPolicy {
-                trusted_audiences: connection.trusted_audiences.clone(),
+                trusted_audiences: connection.trusted_audiences,
                 trust_email,
                 require_nonce: true,
             },
             trust: None,
-            connection: Some(ConnectionOptions {
-                organization: connection.organization,
-                groups: connection.role_mapping.iter().map(|(group, _)| group.clone()).collect(),
-                is_enabled: connection.is_enabled,
-                is_test: false,
-            }),
+            connection: Some(connection.options),
         })
     }
 

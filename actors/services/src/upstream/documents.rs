@@ -3,19 +3,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::timestamp::Timestamp;
+use janua_base::timestamp::Timestamp;
 use quick_cache::sync::Cache;
 use serde_json::Value;
 use tokio::sync::Mutex;
 
+use super::UpstreamError;
 use super::connection::GROUPS;
 use super::jws::ProviderKeys;
 use super::oidc::usual_name;
 use super::provider::{Kind, Provider, ProviderQuirks};
 use crate::clock::SharedClock;
-use crate::error::RequestError;
-use crate::outbound::Outbound;
-use crate::redirect::is_web_url;
+use crate::outbound::{Outbound, is_web_url};
 
 /// Maximum age of cached documents.
 const FRESH: Duration = Duration::from_secs(3600);
@@ -102,7 +101,7 @@ impl DocumentCache {
         &self,
         provider: &Provider,
         client: &Outbound,
-    ) -> Result<Arc<IssuerDocuments>, RequestError> {
+    ) -> Result<Arc<IssuerDocuments>, UpstreamError> {
         let slot = self.slot(provider)?;
         let mut slot = slot.lock().await;
         let now = self.clock.now();
@@ -122,7 +121,7 @@ impl DocumentCache {
         known: &Arc<IssuerDocuments>,
         provider: &Provider,
         client: &Outbound,
-    ) -> Result<Arc<IssuerDocuments>, RequestError> {
+    ) -> Result<Arc<IssuerDocuments>, UpstreamError> {
         let slot = self.slot(provider)?;
         let mut slot = slot.lock().await;
         let now = self.clock.now();
@@ -139,17 +138,17 @@ impl DocumentCache {
         Ok(found)
     }
 
-    fn slot(&self, provider: &Provider) -> Result<Arc<Mutex<Slot>>, RequestError> {
+    fn slot(&self, provider: &Provider) -> Result<Arc<Mutex<Slot>>, UpstreamError> {
         let (issuer, _) = issuer(provider)?;
         let key = (issuer.to_owned(), provider.host.is_some());
-        self.cached.get_or_insert_with(&key, || Ok::<_, RequestError>(Arc::default()))
+        self.cached.get_or_insert_with(&key, || Ok::<_, UpstreamError>(Arc::default()))
     }
 }
 
-fn issuer(provider: &Provider) -> Result<(&str, &ProviderQuirks), RequestError> {
+fn issuer(provider: &Provider) -> Result<(&str, &ProviderQuirks), UpstreamError> {
     match &provider.kind {
         Kind::OpenId { issuer, quirks, .. } => Ok((issuer, quirks)),
-        _ => Err(RequestError::unavailable("the provider has no OpenID Connect issuer")),
+        _ => Err(UpstreamError::unavailable("the provider has no OpenID Connect issuer")),
     }
 }
 
@@ -157,7 +156,7 @@ async fn fetch(
     provider: &Provider,
     client: &Outbound,
     now: Timestamp,
-) -> Result<IssuerDocuments, RequestError> {
+) -> Result<IssuerDocuments, UpstreamError> {
     let (issuer, quirks) = issuer(provider)?;
     let issuer = issuer.trim_end_matches('/');
     let url = format!("{issuer}/.well-known/openid-configuration");
@@ -167,23 +166,23 @@ async fn fetch(
     let named = metadata.issuer.trim_end_matches('/');
     if named != usual_name(issuer) && !(quirks.is_microsoft && is_same_host(named, issuer)) {
         let reason = format!("{url} names another issuer: {named}");
-        return Err(RequestError::unavailable(reason));
+        return Err(UpstreamError::unavailable(reason));
     }
     let keys = ProviderKeys::of(&get(provider, &metadata.jwks_uri, client).await?);
     Ok(IssuerDocuments { metadata, keys, fetched: now })
 }
 
 impl Metadata {
-    fn of(document: &Value, url: &str) -> Result<Self, RequestError> {
+    fn of(document: &Value, url: &str) -> Result<Self, UpstreamError> {
         let text = |name: &str| {
             document.get(name)?.as_str().filter(|text| !text.is_empty()).map(str::to_owned)
         };
         let is_foreign = |name: &&str| text(name).is_some_and(|endpoint| !is_web_url(&endpoint));
         if let Some(name) = ENDPOINTS.into_iter().find(is_foreign) {
-            return Err(RequestError::unavailable(format!("{url}: {name} is no web address")));
+            return Err(UpstreamError::unavailable(format!("{url}: {name} is no web address")));
         }
         let required = |name: &str| {
-            let missing = || RequestError::unavailable(format!("{url} has no {name}"));
+            let missing = || UpstreamError::unavailable(format!("{url} has no {name}"));
             text(name).ok_or_else(missing)
         };
         let list = |name: &str| document.get(name).and_then(Value::as_array).into_iter().flatten();
@@ -211,17 +210,17 @@ pub(super) fn is_same_host(named: &str, requested: &str) -> bool {
     host(named) == host(requested)
 }
 
-async fn get(provider: &Provider, url: &str, client: &Outbound) -> Result<Value, RequestError> {
+async fn get(provider: &Provider, url: &str, client: &Outbound) -> Result<Value, UpstreamError> {
     let request = oauth2::http::Request::get(url)
         .header("accept", "application/json")
         .body(Vec::new())
-        .map_err(|error| RequestError::unavailable(format!("{url}: {error}")))?;
+        .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
     let answer = client.send_as(request, provider.host.as_deref(), provider.trust.as_ref()).await?;
     if answer.status() != oauth2::http::StatusCode::OK {
-        return Err(RequestError::unavailable(format!("{url} answered {}", answer.status())));
+        return Err(UpstreamError::unavailable(format!("{url} answered {}", answer.status())));
     }
     serde_json::from_slice(answer.body()).map_err(|error| {
-        RequestError::unavailable(format!("{url} is not a JSON document: {error}"))
+        UpstreamError::unavailable(format!("{url} is not a JSON document: {error}"))
     })
 }
 

@@ -2,14 +2,13 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use janua_storage::secret::Secret;
+use janua_base::secret::Secret;
 use oauth2::http::StatusCode;
 use serde_json::{Map, Value};
 use url::form_urlencoded::{self, byte_serialize};
 
 use super::provider::Provider;
-use super::{CodeExchange, Upstream, token_error};
-use crate::error::RequestError;
+use super::{CodeExchange, UpstreamClient, UpstreamError, token_error};
 use crate::outbound::{Request, Response};
 
 /// Tokens of a provider.
@@ -49,12 +48,12 @@ impl ClientAuthentication {
 /// Exchanges a code. A rejected client is retried with the next method of `choices`. This is safe,
 /// because a provider authenticates the client before it looks at the code.
 pub async fn exchange(
-    upstream: &Upstream,
+    upstream: &UpstreamClient,
     provider: &Provider,
     url: &str,
     callback: &CodeExchange<'_>,
     choices: &[ClientAuthentication],
-) -> Result<Tokens, RequestError> {
+) -> Result<Tokens, UpstreamError> {
     let mut refused = String::from("invalid_client");
     for method in choices {
         let request = request(provider, url, callback, *method)?;
@@ -69,7 +68,7 @@ pub async fn exchange(
             Err(Some(error)) => return Err(token_error(provider, &error)),
             Err(None) => {
                 let reason = format!("the tokens of {} cannot be read", provider.name);
-                return Err(RequestError::unavailable(reason));
+                return Err(UpstreamError::unavailable(reason));
             }
         }
     }
@@ -82,7 +81,7 @@ fn request(
     url: &str,
     callback: &CodeExchange<'_>,
     method: ClientAuthentication,
-) -> Result<Request, RequestError> {
+) -> Result<Request, UpstreamError> {
     let mut form = form_urlencoded::Serializer::new(String::new());
     form.append_pair("grant_type", "authorization_code")
         .append_pair("code", callback.code)
@@ -109,7 +108,7 @@ fn request(
         }
     }
     let request = request.body(form.finish().into_bytes());
-    request.map_err(|error| RequestError::unavailable(format!("{url}: {error}")))
+    request.map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))
 }
 
 /// Reads tokens, or the error code of a rejection if there is one. Some providers send errors with
@@ -186,7 +185,7 @@ mod tests {
             verifier: "v",
         };
         for (name, has_verifier) in [("google", true), ("linkedin", false), ("slack", false)] {
-            let provider = Provider::find(name, Some(&configured), None, None).expect(name);
+            let provider = Provider::find(name, Some(&configured), None).expect(name);
             let url = "https://provider.example/token";
             let sent = request(&provider, url, &callback, ClientAuthentication::Post);
             let body = String::from_utf8(sent.expect("a request").into_body()).expect("a form");

@@ -1,8 +1,8 @@
 //! GitHub: OAuth 2.0 without OpenID Connect. The user's data comes from its API.
 
-use janua_storage::capability::oauth::Account;
-use janua_storage::command::Rejection;
-use janua_storage::secret::Secret;
+use janua_base::email::EmailAddress;
+use janua_base::secret::Secret;
+use janua_base::upstream_account::Account;
 use oauth2::http::StatusCode;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -11,9 +11,10 @@ use url::Url;
 use super::exchange::{ClientAuthentication, exchange};
 use super::oidc::split;
 use super::provider::{Kind, Provider};
-use super::{AuthorizationRequest, CodeExchange, Upstream, build_authorization_url, name, picture};
-use crate::email::EmailAddress;
-use crate::error::RequestError;
+use super::{
+    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, build_authorization_url,
+    name, picture,
+};
 
 const SCOPES: &str = "read:user user:email";
 
@@ -34,10 +35,10 @@ struct Email {
     verified: bool,
 }
 
-fn endpoints(provider: &Provider) -> Result<(&Url, &Url), RequestError> {
+fn endpoints(provider: &Provider) -> Result<(&Url, &Url), UpstreamError> {
     match &provider.kind {
         Kind::GitHub { web, api } => Ok((web, api)),
-        _ => Err(RequestError::unavailable("a provider that is not GitHub")),
+        _ => Err(UpstreamError::unavailable("a provider that is not GitHub")),
     }
 }
 
@@ -49,7 +50,7 @@ fn join_path(base: &Url, path: &str) -> String {
 pub fn authorization_url(
     provider: &Provider,
     request: AuthorizationRequest<'_>,
-) -> Result<Url, RequestError> {
+) -> Result<Url, UpstreamError> {
     let (web, _) = endpoints(provider)?;
     let scope = request.scopes.as_ref().map_or(SCOPES.into(), |scopes| scopes.join(" "));
     build_authorization_url(provider, &join_path(web, "/login/oauth/authorize"), &request, &scope)
@@ -57,18 +58,18 @@ pub fn authorization_url(
 
 /// Exchanges a code for the user's account.
 pub async fn account(
-    upstream: &Upstream,
+    upstream: &UpstreamClient,
     provider: &Provider,
     callback: CodeExchange<'_>,
-) -> Result<Account, RequestError> {
+) -> Result<Account, UpstreamError> {
     let (web, api) = endpoints(provider)?;
     let url = join_path(web, "/login/oauth/access_token");
     let tokens =
         exchange(upstream, provider, &url, &callback, &[ClientAuthentication::Post]).await?;
-    let token = tokens.access.ok_or(Rejection::InvalidCredentials)?;
+    let token = tokens.access.ok_or(UpstreamError::LoginRejected(None))?;
     let user: User = get(upstream, provider, &join_path(api, "/user"), &token)
         .await?
-        .ok_or(Rejection::InvalidCredentials)?;
+        .ok_or(UpstreamError::LoginRejected(None))?;
     // Without the scope, the API returns no addresses. The public address has no verification
     // status.
     let emails: Option<Vec<Email>> =
@@ -95,22 +96,22 @@ pub async fn account(
 
 /// Sends a request to the API; `None` if the token does not allow it.
 async fn get<T: DeserializeOwned>(
-    upstream: &Upstream,
+    upstream: &UpstreamClient,
     provider: &Provider,
     url: &str,
     token: &Secret,
-) -> Result<Option<T>, RequestError> {
+) -> Result<Option<T>, UpstreamError> {
     let request = oauth2::http::Request::get(url)
         .header("accept", "application/vnd.github+json")
         .header("authorization", format!("Bearer {}", token.expose()))
         .body(Vec::new())
-        .map_err(|error| RequestError::unavailable(format!("{url}: {error}")))?;
+        .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
     let answer = upstream.call(provider, request).await?;
     match answer.status() {
         StatusCode::OK => serde_json::from_slice(answer.body()).map(Some).map_err(|error| {
-            RequestError::unavailable(format!("{url} returned unexpected JSON: {error}"))
+            UpstreamError::unavailable(format!("{url} returned unexpected JSON: {error}"))
         }),
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::NOT_FOUND => Ok(None),
-        status => Err(RequestError::unavailable(format!("{url} answered {status}"))),
+        status => Err(UpstreamError::unavailable(format!("{url} answered {status}"))),
     }
 }

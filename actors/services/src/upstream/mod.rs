@@ -4,6 +4,7 @@
 mod claims;
 mod connection;
 mod documents;
+mod error;
 mod exchange;
 mod github;
 mod jws;
@@ -17,32 +18,30 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, FutureExt};
-use janua_storage::capability::oauth::Account;
-use janua_storage::command::Rejection;
-use janua_storage::pkce::Challenge;
-use janua_storage::secret::Secret;
+use janua_base::pkce::Challenge;
+use janua_base::secret::Secret;
+use janua_base::upstream_account::Account;
 use oauth2::http::StatusCode;
 use tokio::time::timeout;
 use url::Url;
 
-pub use crate::outbound::Trust;
-pub use provider::{
-    DeploymentProvider, KNOWN, Kind, Provider, ProviderQuirks, TokenPolicy, is_built_in, name_of,
-};
-
 use self::connection::GROUPS;
+pub use self::connection::{ConnectionOptions, ConnectionSettings};
 use self::documents::DocumentCache;
+pub use self::error::UpstreamError;
+use self::provider::Kind;
+pub use self::provider::{
+    DeploymentProvider, KNOWN, Provider, TenantProvider, TokenPolicy, is_built_in, name_of,
+};
 use crate::clock::SharedClock;
-use crate::error::{Detail, RequestError};
 use crate::fair::Party;
-use crate::outbound::{NoAnswer, Outbound, Request, Response};
-use crate::pkce;
+use crate::outbound::{Outbound, OutboundError, Request, Response};
 
 /// Timeout for all requests of one operation; shorter than the timeout of an incoming request.
 const CONVERSATION: Duration = Duration::from_secs(10);
 
 /// Client for all providers of a node.
-pub struct Upstream {
+pub struct UpstreamClient {
     /// Providers of the deployment.
     pub configured: BTreeMap<String, DeploymentProvider>,
     outbound: Arc<Outbound>,
@@ -78,7 +77,7 @@ pub struct CodeExchange<'a> {
     pub verifier: &'a str,
 }
 
-impl Upstream {
+impl UpstreamClient {
     /// Creates a client.
     pub fn new(
         configured: BTreeMap<String, DeploymentProvider>,
@@ -90,7 +89,7 @@ impl Upstream {
     }
 
     /// Returns the issuer that must respond.
-    pub async fn issuer(&self, party: Party, provider: &Provider) -> Result<String, RequestError> {
+    pub async fn issuer(&self, party: Party, provider: &Provider) -> Result<String, UpstreamError> {
         match &provider.kind {
             Kind::GitHub { web, .. } => Ok(web.to_string()),
             Kind::OAuth { api, .. } => Ok(api.authorize.into()),
@@ -108,7 +107,7 @@ impl Upstream {
         &self,
         party: Party,
         provider: &Provider,
-    ) -> Result<bool, RequestError> {
+    ) -> Result<bool, UpstreamError> {
         match &provider.kind {
             Kind::GitHub { .. } | Kind::OAuth { .. } => Ok(false),
             Kind::OpenId { .. } => {
@@ -125,7 +124,7 @@ impl Upstream {
         party: Party,
         provider: &Provider,
         request: AuthorizationRequest<'_>,
-    ) -> Result<Url, RequestError> {
+    ) -> Result<Url, UpstreamError> {
         match &provider.kind {
             Kind::GitHub { .. } => github::authorization_url(provider, request),
             Kind::OAuth { api, base } => {
@@ -150,7 +149,7 @@ impl Upstream {
         party: Party,
         provider: &'a Provider,
         callback: CodeExchange<'a>,
-    ) -> BoxFuture<'a, Result<Account, RequestError>> {
+    ) -> BoxFuture<'a, Result<Account, UpstreamError>> {
         match &provider.kind {
             Kind::GitHub { .. } => {
                 self.converse(party, github::account(self, provider, callback)).boxed()
@@ -172,18 +171,18 @@ impl Upstream {
     async fn converse<T>(
         &self,
         party: Party,
-        requests: impl Future<Output = Result<T, RequestError>>,
-    ) -> Result<T, RequestError> {
+        requests: impl Future<Output = Result<T, UpstreamError>>,
+    ) -> Result<T, UpstreamError> {
         let conversation = async {
             let _slot = self.outbound.slot(party).await?;
             requests.await
         };
-        let late = || RequestError::unavailable("a provider took too long");
+        let late = || UpstreamError::unavailable("a provider took too long");
         timeout(CONVERSATION, conversation).await.unwrap_or_else(|_| Err(late()))
     }
 
     /// Sends a request to a provider.
-    async fn call(&self, provider: &Provider, request: Request) -> Result<Response, RequestError> {
+    async fn call(&self, provider: &Provider, request: Request) -> Result<Response, UpstreamError> {
         let target_host = request.uri().host().unwrap_or_default().to_owned();
         let (host, trust) = (provider.host.as_deref(), provider.trust.as_ref());
         let answer = self.outbound.send_as(request, host, trust).await?;
@@ -198,9 +197,9 @@ fn build_authorization_url(
     endpoint: &str,
     request: &AuthorizationRequest<'_>,
     scope: &str,
-) -> Result<Url, RequestError> {
+) -> Result<Url, UpstreamError> {
     let mut url = Url::parse(endpoint)
-        .map_err(|error| RequestError::unavailable(format!("{endpoint}: {error}")))?;
+        .map_err(|error| UpstreamError::unavailable(format!("{endpoint}: {error}")))?;
     let mut query = url.query_pairs_mut();
     query.extend_pairs([
         ("response_type", "code"),
@@ -210,9 +209,9 @@ fn build_authorization_url(
         ("state", request.state.expose()),
     ]);
     if provider.uses_pkce() {
-        let challenge = pkce::written(&Challenge::of(request.verifier));
+        let challenge = Challenge::of(request.verifier).encode();
         query.append_pair("code_challenge", &challenge);
-        query.append_pair("code_challenge_method", pkce::METHOD);
+        query.append_pair("code_challenge_method", Challenge::METHOD);
     }
     drop(query);
     Ok(url)
@@ -220,20 +219,14 @@ fn build_authorization_url(
 
 /// Rejects responses of an overloaded or failed server, regardless of their body. The request can
 /// be retried.
-fn check_status(answer: Response, target_host: String) -> Result<Response, NoAnswer> {
+fn check_status(answer: Response, target_host: String) -> Result<Response, OutboundError> {
     let status = answer.status();
     let is_none = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
-    if is_none { Err(NoAnswer::Status(target_host, status.as_u16())) } else { Ok(answer) }
-}
-
-impl From<NoAnswer> for RequestError {
-    fn from(error: NoAnswer) -> Self {
-        Self::unavailable(error.to_string())
-    }
+    if is_none { Err(OutboundError::Status(target_host, status.as_u16())) } else { Ok(answer) }
 }
 
 /// Converts an error of a provider's token endpoint into the error for the client (RFC 6749 §5.2).
-fn token_error(provider: &Provider, code: &str) -> RequestError {
+fn token_error(provider: &Provider, code: &str) -> UpstreamError {
     let name = &provider.name;
     match code {
         // The operator or the provider must correct these, not the user.
@@ -242,10 +235,10 @@ fn token_error(provider: &Provider, code: &str) -> RequestError {
         | "unsupported_grant_type"
         | "incorrect_client_credentials" => {
             tracing::warn!(provider = %name, code, "a provider rejects this client");
-            RequestError::unavailable(format!("the provider {name} rejects this client: {code}"))
+            UpstreamError::unavailable(format!("the provider {name} rejects this client: {code}"))
         }
         "server_error" | "temporarily_unavailable" => {
-            RequestError::unavailable(format!("the provider {name} is unavailable: {code}"))
+            UpstreamError::unavailable(format!("the provider {name} is unavailable: {code}"))
         }
         _ => rejected_login(provider, format!("the provider rejected the code: {code}")),
     }
@@ -253,15 +246,14 @@ fn token_error(provider: &Provider, code: &str) -> RequestError {
 
 /// Rejects an invalid response of a provider. The reason is logged for the operator, because it may
 /// be an attack. The person who tests a connection receives it too.
-fn invalid_response(provider: &Provider, reason: impl std::fmt::Display) -> RequestError {
+fn invalid_response(provider: &Provider, reason: impl std::fmt::Display) -> UpstreamError {
     tracing::warn!(provider = %provider.name, %reason, "the response of a provider was rejected");
     rejected_login(provider, reason.to_string())
 }
 
 /// The error of a login that the provider has not confirmed. Only a test login reports the reason.
-fn rejected_login(provider: &Provider, reason: String) -> RequestError {
-    let details = provider.is_test().then(|| Detail::new("provider", reason));
-    RequestError::Rejected(Rejection::InvalidCredentials, details.into_iter().collect())
+fn rejected_login(provider: &Provider, reason: String) -> UpstreamError {
+    UpstreamError::LoginRejected(provider.is_test().then_some(reason))
 }
 
 /// Converts a provider's text for a profile: one line of limited length.
@@ -283,7 +275,7 @@ fn picture(text: Option<&str>) -> Option<String> {
 }
 
 /// Validates a subject (OpenID Connect Core §2).
-fn subject(provider: &Provider, text: &str) -> Result<String, RequestError> {
+fn subject(provider: &Provider, text: &str) -> Result<String, UpstreamError> {
     if text.is_empty() || text.len() > 255 {
         return Err(invalid_response(provider, "the subject is empty or too long"));
     }

@@ -1,7 +1,7 @@
 //! Providers with OAuth 2.0 only: the user's data comes from an API of their own.
 
-use janua_storage::capability::oauth::Account;
-use janua_storage::command::Rejection;
+use janua_base::email::EmailAddress;
+use janua_base::upstream_account::Account;
 use oauth2::http::StatusCode;
 use serde_json::Value;
 use url::Url;
@@ -10,11 +10,9 @@ use super::exchange::{ClientAuthentication, exchange};
 use super::oidc::split;
 use super::provider::Provider;
 use super::{
-    AuthorizationRequest, CodeExchange, Upstream, build_authorization_url, invalid_response, name,
-    picture, subject,
+    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, build_authorization_url,
+    invalid_response, name, picture, subject,
 };
-use crate::email::EmailAddress;
-use crate::error::RequestError;
 
 /// Endpoints of a provider, and the places of the user's data in the response of its API.
 #[derive(Debug, PartialEq, Eq)]
@@ -53,38 +51,38 @@ pub fn authorization_url(
     provider: &Provider,
     (api, base): (&OAuthApi, Option<&str>),
     request: AuthorizationRequest<'_>,
-) -> Result<Url, RequestError> {
+) -> Result<Url, UpstreamError> {
     let scope = request.scopes.as_ref().map_or(api.scopes.into(), |scopes| scopes.join(" "));
     build_authorization_url(provider, &at(base, api.authorize), &request, &scope)
 }
 
 /// Exchanges a code for the user's account.
 pub async fn account(
-    upstream: &Upstream,
+    upstream: &UpstreamClient,
     provider: &Provider,
     (api, base): (&OAuthApi, Option<&str>),
     callback: CodeExchange<'_>,
-) -> Result<Account, RequestError> {
+) -> Result<Account, UpstreamError> {
     let url = at(base, api.token);
     let tokens = exchange(upstream, provider, &url, &callback, api.authentication).await?;
-    let access = tokens.access.ok_or(Rejection::InvalidCredentials)?;
+    let access = tokens.access.ok_or(UpstreamError::LoginRejected(None))?;
     let url = at(base, api.user);
     let request = oauth2::http::Request::get(&url)
         .header("accept", "application/json")
         .header("authorization", format!("Bearer {}", access.expose()))
         .body(Vec::new())
-        .map_err(|error| RequestError::unavailable(format!("{url}: {error}")))?;
+        .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
     let answer = upstream.call(provider, request).await?;
     if answer.status() != StatusCode::OK {
         return Err(invalid_response(provider, format!("{url} answered {}", answer.status())));
     }
     let user: Value = serde_json::from_slice(answer.body()).map_err(|error| {
-        RequestError::unavailable(format!("{url} is not a JSON document: {error}"))
+        UpstreamError::unavailable(format!("{url} is not a JSON document: {error}"))
     })?;
     person(provider, api, &user)
 }
 
-fn person(provider: &Provider, api: &OAuthApi, user: &Value) -> Result<Account, RequestError> {
+fn person(provider: &Provider, api: &OAuthApi, user: &Value) -> Result<Account, UpstreamError> {
     let text = |pointer: &str| match user.pointer(pointer) {
         Some(Value::String(text)) => Some(text.clone()),
         Some(Value::Number(number)) => Some(number.to_string()),
@@ -130,12 +128,14 @@ mod tests {
 
     fn found(name: &str) -> Provider {
         let configured = DeploymentProvider { client_id: "a".into(), ..Default::default() };
-        Provider::find(name, Some(&configured), None, None).expect("a built-in provider")
+        Provider::find(name, Some(&configured), None).expect("a built-in provider")
     }
 
     fn account_of(name: &str, user: &Value) -> Account {
         let provider = found(name);
-        let crate::upstream::Kind::OAuth { api, .. } = provider.kind else { panic!("{name}") };
+        let crate::upstream::provider::Kind::OAuth { api, .. } = provider.kind else {
+            panic!("{name}")
+        };
         person(&provider, api, user).expect("an account")
     }
 

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_storage::capability::oauth::Account;
-use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
+use janua_base::email::EmailAddress;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
+use janua_base::upstream_account::Account;
 use jsonwebtoken::Algorithm;
 use oauth2::http::StatusCode;
 use serde_json::{Map, Value};
@@ -20,11 +21,9 @@ use super::exchange::{ClientAuthentication, exchange};
 use super::jws::{JwsError, VerifiedToken};
 use super::provider::{Kind, Provider, ProviderQuirks};
 use super::{
-    AuthorizationRequest, CodeExchange, Upstream, build_authorization_url, invalid_response, name,
-    picture, subject,
+    AuthorizationRequest, CodeExchange, UpstreamClient, UpstreamError, build_authorization_url,
+    invalid_response, name, picture, subject,
 };
-use crate::email::EmailAddress;
-use crate::error::RequestError;
 
 /// Maximum difference between an issuer's clock and the local clock.
 const SKEW: Duration = Duration::from_secs(60);
@@ -58,7 +57,7 @@ pub fn authorization_url(
     endpoint: &str,
     groups: Option<&str>,
     request: AuthorizationRequest<'_>,
-) -> Result<Url, RequestError> {
+) -> Result<Url, UpstreamError> {
     let quirks = quirks(provider);
     let usual = quirks.scopes.unwrap_or(SCOPES);
     let mut wanted = request.scopes.clone().unwrap_or_else(|| vec![usual.into()]);
@@ -83,10 +82,10 @@ pub fn authorization_url(
 
 /// Exchanges a code for the user's account (OpenID Connect Core §3.1.3).
 pub async fn account(
-    upstream: &Upstream,
+    upstream: &UpstreamClient,
     provider: &Provider,
     callback: CodeExchange<'_>,
-) -> Result<Account, RequestError> {
+) -> Result<Account, UpstreamError> {
     let mut found = upstream.documents.of(provider, &upstream.outbound).await?;
     let methods = if quirks(provider).posts_secret {
         vec![ClientAuthentication::Post]
@@ -127,7 +126,7 @@ fn issuer_of(
     provider: &Provider,
     found: &IssuerDocuments,
     claims: &Claims,
-) -> Result<String, RequestError> {
+) -> Result<String, UpstreamError> {
     const PLACEHOLDER: &str = "{tenantid}";
     let issuer = &found.metadata.issuer;
     if !quirks(provider).is_microsoft || !issuer.contains(PLACEHOLDER) {
@@ -231,12 +230,12 @@ pub(super) fn usual_name(issuer: &str) -> &str {
 ///
 /// A failure is ignored if the ID token has an address.
 async fn userinfo(
-    upstream: &Upstream,
+    upstream: &UpstreamClient,
     provider: &Provider,
     found: &Arc<IssuerDocuments>,
     access: Option<&Secret>,
     claims: &Claims,
-) -> Result<Claims, RequestError> {
+) -> Result<Claims, UpstreamError> {
     let has_address = claims.text("email").is_some();
     let has_groups = provider.mapped_groups().is_empty() || claims.has_groups();
     let has_status = claims.flag("email_verified").is_some() || quirks(provider).is_microsoft;
@@ -249,7 +248,7 @@ async fn userinfo(
         .header("accept", "application/json, application/jwt")
         .header("authorization", format!("Bearer {}", access.expose()))
         .body(Vec::new())
-        .map_err(|error| RequestError::unavailable(format!("{url}: {error}")))?;
+        .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
     let user_info = match upstream.call(provider, request).await {
         Ok(answer) if answer.status() == StatusCode::OK => read_userinfo(found, answer.body()),
         Ok(answer) => Err(format!("status {}", answer.status())),
@@ -264,7 +263,7 @@ async fn userinfo(
         }
         Err(reason) => {
             let reason = format!("userinfo of {} cannot be read: {reason}", provider.name);
-            return Err(RequestError::unavailable(reason));
+            return Err(UpstreamError::unavailable(reason));
         }
     };
     if user_info.text("sub") == claims.text("sub") {
@@ -292,7 +291,7 @@ fn person(
     issuer: String,
     claims: &Claims,
     user: &Claims,
-) -> Result<Account, RequestError> {
+) -> Result<Account, UpstreamError> {
     let text = |name: &str| claims.localized(name).or_else(|| user.localized(name));
     let trusts_email = provider.policy.trust_email;
     // For a connection to one directory, the domain of the address decides later.

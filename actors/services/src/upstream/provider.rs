@@ -1,6 +1,6 @@
 //! Providers of a tenant: those of the deployment, unless the tenant has its own.
 
-use janua_storage::secret::Secret;
+use janua_base::secret::Secret;
 use url::Url;
 
 use super::connection::ConnectionOptions;
@@ -9,8 +9,6 @@ use super::oauth_api::OAuthApi;
 use super::oidc::is_same_issuer;
 use super::presets;
 use crate::outbound::Trust;
-use crate::redirect::ReturnUrl;
-use crate::settings;
 
 /// Names of the providers that every list contains, enabled or not.
 pub const KNOWN: [&str; 3] = ["google", "github", "microsoft"];
@@ -43,6 +41,21 @@ pub struct DeploymentProvider {
     pub trust: Option<Trust>,
 }
 
+/// Settings of a tenant for a provider. Without a client id, they only adjust the provider of the deployment.
+#[derive(Debug, Clone, Default)]
+pub struct TenantProvider {
+    /// True if users can choose the provider.
+    pub is_enabled: bool,
+    /// Client id at the provider; may be empty.
+    pub client_id: String,
+    /// Client secret at the provider, decrypted.
+    pub client_secret: Option<Secret>,
+    /// Issuer, for OpenID Connect Discovery; empty for a built-in provider.
+    pub issuer: String,
+    /// Accepted deviations of its tokens, beside those of the deployment.
+    pub policy: TokenPolicy,
+}
+
 /// Deviations of a provider's tokens that reduce the protection, and that the settings accept.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TokenPolicy {
@@ -62,7 +75,7 @@ impl Default for TokenPolicy {
 
 impl TokenPolicy {
     /// Returns the policy of a tenant's settings, which may accept more than the deployment.
-    fn extended(&self, own: &settings::Provider) -> Self {
+    fn extended(&self, own: &Self) -> Self {
         let audiences = self.trusted_audiences.iter().chain(&own.trusted_audiences);
         Self {
             trusted_audiences: audiences.cloned().collect(),
@@ -158,25 +171,23 @@ pub struct Provider {
 }
 
 impl Provider {
-    /// Finds the provider `name`, if the tenant has it and has not disabled it. `secret` is the
-    /// tenant's own client secret, unsealed.
+    /// Finds the provider `name`, if the tenant has it and has not disabled it.
     pub fn find(
         name: &str,
         configured: Option<&DeploymentProvider>,
-        own: Option<&settings::Provider>,
-        secret: Option<Secret>,
+        own: Option<&TenantProvider>,
     ) -> Option<Self> {
         let merged = match (own, configured) {
-            (Some(own), _) if !own.enabled => return None,
+            (Some(own), _) if !own.is_enabled => return None,
             (Some(own), _) if !own.client_id.is_empty() => DeploymentProvider {
                 client_id: own.client_id.clone(),
-                client_secret: secret,
+                client_secret: own.client_secret.clone(),
                 issuer: Some(own.issuer.clone()).filter(|issuer| !issuer.is_empty()),
                 ..DeploymentProvider::default()
             },
             (_, configured) => configured?.clone(),
         };
-        let policy = own.map(|own| merged.policy.extended(own));
+        let policy = own.map(|own| merged.policy.extended(&own.policy));
         let kind = Kind::of(name, merged.issuer.as_deref(), merged.base_url.as_deref())?;
         Some(Self {
             name: name.into(),
@@ -206,18 +217,6 @@ impl Provider {
             // These providers do not publish an issuer.
             Kind::OAuth { .. } => true,
         }
-    }
-
-    /// Returns the redirect URI for a flow that ends at `page`. This is the page itself if it is
-    /// registered with the provider, otherwise a URL of this server.
-    pub fn redirect_uri(&self, page: &ReturnUrl, public_url: &str) -> String {
-        let registered = self.redirect_uris.iter().map(String::as_str);
-        if let Some(page) = ReturnUrl::find(registered, page.as_str()) {
-            return page.as_str().to_owned();
-        }
-        let path = format!("/auth/oauth/{}/callback", self.name);
-        let here = self.redirect_uris.iter().find(|uri| uri.ends_with(&path));
-        here.cloned().unwrap_or_else(|| format!("{public_url}{path}"))
     }
 }
 
@@ -298,10 +297,10 @@ pub fn name_of(provider: &str) -> String {
 mod tests {
     use super::*;
 
-    fn own(client_id: &str, enabled: bool) -> settings::Provider {
+    fn own(client_id: &str, is_enabled: bool) -> TenantProvider {
         let issuer = "https://own.example".into();
         let client_id = client_id.into();
-        settings::Provider { client_id, issuer, enabled, ..settings::Provider::default() }
+        TenantProvider { client_id, issuer, is_enabled, ..TenantProvider::default() }
     }
 
     fn deployed() -> DeploymentProvider {
@@ -310,8 +309,8 @@ mod tests {
 
     #[test]
     fn a_provider_of_the_tenant_overrides_that_of_the_deployment() {
-        let find = |configured: Option<&DeploymentProvider>, own: Option<&settings::Provider>| {
-            Provider::find("google", configured, own, None).map(|found| found.client_id)
+        let find = |configured: Option<&DeploymentProvider>, own: Option<&TenantProvider>| {
+            Provider::find("google", configured, own).map(|found| found.client_id)
         };
         let deployed = deployed();
         assert_eq!(find(Some(&deployed), None).as_deref(), Some("deployed"));
@@ -320,19 +319,6 @@ mod tests {
         assert_eq!(find(Some(&deployed), Some(&own("", false))), None);
         assert_eq!(find(None, Some(&own("", true))), None);
         assert_eq!(find(None, None), None);
-    }
-
-    #[test]
-    fn the_redirect_uri_is_a_registered_page_or_the_callback() {
-        let page = "https://app.example/cb";
-        let mut found = Provider::find("google", Some(&deployed()), None, None).expect("one");
-        let returns = ReturnUrl::find([page], page).expect("a page");
-        let back = |found: &Provider| found.redirect_uri(&returns, "https://id.example");
-        assert_eq!(back(&found), "https://id.example/auth/oauth/google/callback");
-        found.redirect_uris = vec!["https://b.example/auth/oauth/google/callback".into()];
-        assert_eq!(back(&found), found.redirect_uris[0]);
-        found.redirect_uris.push(page.into());
-        assert_eq!(back(&found), page);
     }
 
     #[test]
@@ -355,7 +341,7 @@ mod tests {
             ("github", "https://github.com/", "https://github.com/login/oauth"),
             ("microsoft", "https://login.microsoftonline.com/common/v2.0", MICROSOFT_TENANT),
         ] {
-            let found = Provider::find(name, Some(&deployed()), None, None).expect(name);
+            let found = Provider::find(name, Some(&deployed()), None).expect(name);
             assert!(found.can_respond_as(issuer, flow), "{name}");
             assert!(!found.can_respond_as("https://evil.example", flow), "{name}");
         }
@@ -364,25 +350,20 @@ mod tests {
     #[test]
     fn every_built_in_provider_needs_only_a_client() {
         for (name, _) in presets::NAMES {
-            assert!(Provider::find(name, Some(&deployed()), None, None).is_some(), "{name}");
+            assert!(Provider::find(name, Some(&deployed()), None).is_some(), "{name}");
         }
-        assert!(Provider::find("acme", Some(&deployed()), None, None).is_none());
+        assert!(Provider::find("acme", Some(&deployed()), None).is_none());
     }
 
     #[test]
     fn a_tenant_may_accept_more_of_a_provider() {
-        let own = settings::Provider {
-            trusted_audiences: vec!["project".into()],
-            trust_email: true,
-            require_nonce: false,
-            ..own("", true)
-        };
-        let found = Provider::find("google", Some(&deployed()), Some(&own), None).expect("one");
         let expected = TokenPolicy {
             trusted_audiences: vec!["project".into()],
             trust_email: true,
             require_nonce: false,
         };
+        let own = TenantProvider { policy: expected.clone(), ..own("", true) };
+        let found = Provider::find("google", Some(&deployed()), Some(&own)).expect("one");
         assert_eq!(found.policy, expected);
     }
 }

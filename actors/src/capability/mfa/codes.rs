@@ -5,6 +5,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use janua_services::clock::Clock;
 use janua_storage::ids::UserId;
 use janua_storage::secret::{Secret, SecretHash};
 use janua_storage::timestamp::Timestamp;
@@ -14,7 +15,6 @@ use totp_rs::{Builder, TotpError};
 use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
-use crate::clock::Clock;
 use crate::error::RequestError;
 
 /// Number of backup codes of a user.
@@ -123,8 +123,9 @@ pub(super) fn hash_of_backup_code(user: UserId, code: &str) -> SecretHash {
 
 #[cfg(test)]
 mod tests {
+    use janua_services::clock::SystemClock;
+
     use super::*;
-    use crate::clock::SystemClock;
 
     /// Test vectors of RFC 6238, appendix B, with their eight digits cut to six.
     #[test]

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::mfa::{
     Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, Totp, VERIFICATION_TTL,
 };
@@ -15,7 +16,6 @@ use zeroize::Zeroizing;
 use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, letters_of, qr_code};
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
 use crate::tenant::{Permit, TenantRef};

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::limits::Level;
 use janua_storage::capability::organizations::{
     self as storage, AcceptInvitation, Invitation, InvitationId, InvitationToken, Invite,
@@ -12,6 +13,7 @@ use janua_storage::capability::organizations::{
 use janua_storage::capability::roles::RoleId;
 use janua_storage::capability::users::{NewUser, Profile};
 use janua_storage::command::Rejection;
+use janua_storage::email::EmailAddress;
 use janua_storage::ids::UserId;
 use janua_storage::outbox::TokenMail;
 use janua_storage::page::{Page, PageRequest};
@@ -22,9 +24,7 @@ use janua_storage::timestamp::Timestamp;
 use crate::capability::passwords::Rules;
 use crate::capability::sessions::LoggedIn;
 use crate::context::{Context, DeviceInfo};
-use crate::email::EmailAddress;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::mail::InvitationText;
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;

@@ -4,6 +4,7 @@ use janua_storage::capability::passkeys::{
     AllowedUser, Assertion, CeremonyPurpose, LogIn, POSSIBLE_CLONE, Passkey,
 };
 use janua_storage::command::Rejection;
+use janua_storage::email::EmailAddress;
 use janua_storage::secret::Secret;
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +12,6 @@ use super::relying_party::{ClientData, TIMEOUT, VerificationError, decoy_credent
 use super::{PendingCeremony, options};
 use crate::capability::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};
-use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
 use crate::tenant::TenantRef;

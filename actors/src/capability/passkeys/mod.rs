@@ -18,13 +18,14 @@ pub use authentication::{AssertionResponse, LogInOptions, PasskeyOwner};
 pub use registration::{AttestationResponse, RegistrationOptions};
 pub(crate) use relying_party::check;
 
+use janua_services::hashing::Plaintext;
+use relying_party::{Challenge, RelyingParty};
+
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
 use crate::tenant::{Permit, TenantRef};
-use relying_party::{Challenge, RelyingParty};
 
 /// Context under which the state of a ceremony is sealed.
 const CEREMONY: &[u8] = b"passkey ceremony";

@@ -1,5 +1,6 @@
 //! Registration of passkeys.
 
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::passkeys::{CeremonyPurpose, MOST, Passkey, Register};
 use janua_storage::command::Rejection;
 use janua_storage::ids::{CredentialId, UserId};
@@ -9,7 +10,6 @@ use super::options;
 use super::relying_party::{ClientData, TIMEOUT, VerificationError};
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;

@@ -1,5 +1,6 @@
 //! Policy for new passwords.
 
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::users::User;
 use janua_storage::command::Rejection;
 use unicode_normalization::UnicodeNormalization;
@@ -7,7 +8,6 @@ use zxcvbn::Score;
 
 use crate::capability::users::Registration;
 use crate::error::{Detail, Problem, RequestError};
-use crate::hashing::Plaintext;
 use crate::settings::Passwords;
 
 /// Maximum length of a password, in characters (NIST SP 800-63B-4 §3.1.1.2 recommends at least 64).
@@ -156,8 +156,9 @@ fn advice(estimate: &zxcvbn::Entropy) -> String {
 mod tests {
     use std::time::Instant;
 
+    use janua_services::hashing::{Cost, Memory};
+
     use super::*;
-    use crate::hashing::{Cost, Memory};
     use crate::settings::Settings;
 
     fn check_password(password: &str) -> Result<(), RequestError> {

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
+use janua_scim::schema::ResourceType;
 use serde_json::Value;
 
-use super::schema::ResourceType;
 use super::write::{Action, Operation};
 
 /// The order in which operations run. It is that of the request, unless an operation refers to a later one. New users then

@@ -1,18 +1,18 @@
 //! Computation of the change that one operation requests.
 
+use janua_scim::budget::{self, MAX_RESOURCE_BYTES, Size};
+use janua_scim::normalize;
+use janua_scim::patch::{self, PatchOperation};
+use janua_scim::path::Attributes;
+use janua_scim::schema::{Mutability, ResourceType};
 use janua_storage::capability::scim::{Change, GroupId, ScimGroup, UserData};
 use janua_storage::capability::users::User;
 use janua_storage::command::Rejection;
 use janua_storage::ids::UserId;
 use serde_json::json;
 
-use super::budget::{self, MAX_RESOURCE_BYTES, Size};
 use super::members::{WantedMembers, is_members};
-use super::normalize;
-use super::patch::{self, PatchOperation};
-use super::path::Attributes;
 use super::resource::{self, Reader, ResourceId, user_attributes};
-use super::schema::{Mutability, ResourceType};
 use super::write::{Action, Operation, is_same_version};
 use crate::error::RequestError;
 
@@ -162,10 +162,10 @@ fn writable(resource_type: ResourceType, sent: &Attributes) -> Result<Attributes
     });
     let stored: Vec<_> = stored.collect();
     if Size::of_attributes(stored.iter().copied()).bytes > MAX_RESOURCE_BYTES {
-        return Err(budget::too_large());
+        return Err(budget::too_large().into());
     }
     let copies = stored.into_iter().map(|(name, value)| (name.clone(), value.clone()));
-    normalize::resource(resource_type, copies.collect())
+    Ok(normalize::resource(resource_type, copies.collect())?)
 }
 
 /// Rejects a resource that has none of the versions that the client accepts.

@@ -4,22 +4,23 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use janua_scim::budget::{self, Size};
+use janua_scim::filter;
+use janua_scim::path::{Attributes, Location};
+use janua_scim::projection::Projection;
+use janua_scim::schema::ResourceType;
+use janua_scim::sort::SortKey;
 use janua_storage::capability::organizations::Member;
 use janua_storage::capability::scim::{IndexedAttribute, ScimGroup, Scope};
 use janua_storage::capability::users::{EmailOwner, User};
+use janua_storage::email::EmailAddress;
 use janua_storage::ids::UserId;
 use scim_v2::filter::{AttrExp, AttrPath, CompValue, CompareOp, Filter, ValFilter};
 use serde_json::Value;
 
-use super::budget::{self, Size};
+use super::ScimService;
 use super::members::{collect_ids, is_members};
-use super::path::{Attributes, Location};
-use super::projection::Projection;
 use super::resource::{MANY_ADDRESSES, Members, Reader, ResourceId};
-use super::schema::ResourceType;
-use super::sort::SortKey;
-use super::{ScimService, filter};
-use crate::email::EmailAddress;
 use crate::error::RequestError;
 
 /// The most resources on one page, and their number if the client does not limit it.
@@ -140,7 +141,8 @@ impl List<'_> {
                 view.scan(id, None, |member: Member| add(ResourceId::User(member.user)))?;
             }
         }
-        result.map(|()| ids)
+        result?;
+        Ok(ids)
     }
 
     /// The resources that match the filter, in the requested order.

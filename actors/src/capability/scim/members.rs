@@ -3,17 +3,17 @@
 
 use std::collections::BTreeMap;
 
+use janua_scim::budget::Budget;
+use janua_scim::normalize;
+use janua_scim::patch::{self, Operator, PatchOperation};
+use janua_scim::path::Attributes;
+use janua_scim::schema::ResourceType;
 use janua_storage::capability::scim::{GroupId, GroupMember};
 use janua_storage::ids::UserId;
 use scim_v2::filter::{AttrExp, CompValue, CompareOp, PatchPath, ValFilter};
 use serde_json::Value;
 
-use super::budget::Budget;
-use super::normalize;
-use super::patch::{self, Operator, PatchOperation};
-use super::path::Attributes;
 use super::resource::Reader;
-use super::schema::ResourceType;
 use crate::error::RequestError;
 
 /// The cost of a member that a request names, in values.

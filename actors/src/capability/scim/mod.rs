@@ -1,26 +1,19 @@
-//! SCIM 2.0: provisioning of users and groups by the directory of a customer.
+//! SCIM 2.0: provisioning of users and groups by the directory of a customer. `janua_scim` has its syntax.
 
-mod budget;
 mod bulk;
 mod change;
 pub mod error;
-pub mod filter;
 pub mod list;
 mod members;
-mod normalize;
 mod passwords;
-pub mod patch;
-pub mod path;
-pub mod projection;
 pub mod resource;
-pub mod schema;
-mod sort;
 #[cfg(test)]
 mod tests;
 mod tokens;
-mod values;
 pub mod write;
 
+use janua_scim::budget::Budget;
+use janua_scim::projection::Projection;
 use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::capability::scim::Scope;
 use janua_storage::command::Rejection;
@@ -28,12 +21,11 @@ use janua_storage::records::Records;
 use janua_storage::view::View;
 use serde_json::Value;
 
-use self::budget::Budget;
-use self::projection::Projection;
 use self::resource::{Members, Reader, ResourceId};
 pub use self::tokens::{GRACE, ScimCaller};
+use janua_services::fair::Party;
+
 use crate::error::RequestError;
-use crate::fair::Party;
 use crate::tenant::TenantRef;
 
 /// Users and groups as resources, for one directory.
@@ -109,6 +101,25 @@ impl ScimService {
             ids.iter().map(version).collect()
         })
         .await
+    }
+
+    /// Runs work that reads the records of the shard: first inline, and again on a thread if it is too large.
+    async fn run<T: Send + 'static>(
+        &self,
+        work: impl Fn(&dyn Records, &Budget) -> Result<T, RequestError> + Send + 'static,
+    ) -> Result<T, RequestError> {
+        let records = self.tenant.0.shard.read().await?;
+        {
+            let budget = Budget::inline();
+            let result = work(&records, &budget);
+            if !budget.needs_thread() {
+                return result;
+            }
+        }
+        let budget = Budget::default();
+        let _cancel = budget.cancel_on_drop();
+        let read = move || work(&records, &budget);
+        self.tenant.scan(self.party(), read).await
     }
 
     fn reader<'a>(&'a self, records: &'a dyn Records, budget: &'a Budget) -> Reader<'a> {

@@ -1,15 +1,15 @@
 //! Passwords in requests of directories. They are hashed before the change is computed, and never stored in a resource.
 
+use janua_scim::path::{self, Attributes};
+use janua_scim::schema::ResourceType;
+use janua_services::hashing::Plaintext;
 use janua_storage::command::Rejection;
 use serde_json::Value;
 
 use super::ScimService;
-use super::path::{self, Attributes};
-use super::schema::ResourceType;
 use super::write::{Action, Operation};
 use crate::capability::passwords::Rules;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 
 /// Takes the new password out of an operation, and hashes it.
 pub async fn hash(

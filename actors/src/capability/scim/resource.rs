@@ -2,23 +2,23 @@
 
 use std::ops::ControlFlow;
 
+use janua_scim::budget::{self, Budget, MAX_RESOURCE_BYTES};
+use janua_scim::error::UNIQUENESS;
+use janua_scim::normalize::{invalid, is_primary};
+use janua_scim::path::Attributes;
+use janua_scim::schema::ResourceType;
 use janua_storage::capability::scim::{
     DirectoryUser, GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues, ScimGroup,
     Scope, UserData,
 };
 use janua_storage::command::Rejection;
+use janua_storage::email::EmailAddress;
 use janua_storage::ids::UserId;
 use janua_storage::timestamp::Timestamp;
 use janua_storage::view::View;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use super::budget::{self, Budget, MAX_RESOURCE_BYTES};
-use super::error::UNIQUENESS;
-use super::normalize::{invalid, is_primary};
-use super::path::Attributes;
-use super::schema::ResourceType;
-use crate::email::EmailAddress;
 use crate::error::{Detail, Problem, RequestError};
 
 /// Maximum length of the name of a group in bytes. The resource of each member contains it.
@@ -175,7 +175,11 @@ impl Reader<'_> {
     ) -> Result<(), RequestError> {
         let mut result = Ok(());
         self.view.scan((self.scope, group), None, |member: GroupMember| {
-            result = self.budget.count(ENTRY_WEIGHT).and_then(|()| visit(member));
+            result = self
+                .budget
+                .count(ENTRY_WEIGHT)
+                .map_err(RequestError::from)
+                .and_then(|()| visit(member));
             if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         result
@@ -350,7 +354,9 @@ pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
 pub fn group_data(resource: Attributes) -> Result<GroupData, RequestError> {
     let name = required(&resource, "displayName")?.to_owned();
     if name.len() > MAX_GROUP_NAME {
-        return Err(invalid("displayName", &format!("must have at most {MAX_GROUP_NAME} bytes")));
+        return Err(
+            invalid("displayName", &format!("must have at most {MAX_GROUP_NAME} bytes")).into()
+        );
     }
     let mut indexed = vec![(IndexedAttribute::GroupName, name.to_lowercase())];
     if let Some(id) = resource.get("externalId").and_then(Value::as_str) {
@@ -369,13 +375,13 @@ pub fn keep_equal(attributes: &mut String, stored: &str) -> Result<(), RequestEr
 
 fn required<'a>(resource: &'a Attributes, name: &str) -> Result<&'a str, RequestError> {
     let text = resource.get(name).and_then(Value::as_str).filter(|text| !text.trim().is_empty());
-    text.ok_or_else(|| invalid(name, "is required"))
+    text.ok_or_else(|| invalid(name, "is required").into())
 }
 
 fn serialize(resource: Attributes) -> Result<String, RequestError> {
     let text = Value::Object(resource).to_string();
     if text.len() > MAX_RESOURCE_BYTES {
-        return Err(budget::too_large());
+        return Err(budget::too_large().into());
     }
     Ok(text)
 }

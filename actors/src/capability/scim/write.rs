@@ -10,6 +10,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_scim::budget::{self, Budget, Size};
+use janua_scim::patch::PatchOperation;
+use janua_scim::path::{self, Attributes};
+use janua_scim::schema::ResourceType;
 use janua_storage::authorization::Authorization;
 use janua_storage::capability::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
 use janua_storage::command::Rejection;
@@ -17,12 +21,8 @@ use janua_storage::ids::UserId;
 use janua_storage::records::Records;
 use serde_json::Value;
 
-use super::budget::{self, Budget, Size};
 use super::error::is_bound;
-use super::patch::PatchOperation;
-use super::path::{self, Attributes};
 use super::resource::{Reader, ResourceId};
-use super::schema::ResourceType;
 use super::{ScimService, bulk, change, passwords};
 use crate::context::Context;
 use crate::error::RequestError;

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 
+use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider, UpstreamError};
 use janua_storage::capability::organizations::{ConnectionId, OrganizationId};
 use janua_storage::capability::roles::RoleId;
 use janua_storage::capability::single_sign_on::{
@@ -18,7 +19,6 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};
 use crate::tenant::TenantRef;
-use crate::upstream::Provider;
 
 /// End of the address of a discovery document, which people also take for the issuer.
 const DISCOVERY: &str = "/.well-known/openid-configuration";
@@ -188,15 +188,15 @@ impl TenantRef {
         node.outbound
             .check(&connection.issuer)
             .map_err(|problem| RequestError::field("issuer", problem))?;
-        let provider = Provider::of_connection(connection, None);
+        let provider = provider_of(connection, None);
         let provider = provider.ok_or_else(|| RequestError::field("issuer", "must be a URL"))?;
         match node.upstream.issuer(self.party(provider.organization()), &provider).await {
-            Err(RequestError::Unavailable { reason }) => {
+            Err(UpstreamError::Unavailable(reason)) => {
                 tracing::info!(tenant = %self.id(), reason, "an issuer was rejected");
                 let rule = format!("must be an OpenID Connect issuer that serves {DISCOVERY}");
                 Err(RequestError::field("issuer", rule))
             }
-            checked => checked.map(drop),
+            checked => Ok(checked.map(drop)?),
         }
     }
 
@@ -220,6 +220,23 @@ impl TenantRef {
         let sealed = connection.client_secret.as_ref();
         let secret =
             sealed.map(|sealed| text(cached.key.open(id.as_bytes(), sealed)?)).transpose()?;
-        Ok(Provider::of_connection(&connection, secret))
+        Ok(provider_of(&connection, secret))
     }
+}
+
+/// Creates the provider of a connection. `None` if its issuer is not known yet.
+fn provider_of(connection: &Connection, client_secret: Option<Secret>) -> Option<Provider> {
+    Provider::of_connection(ConnectionSettings {
+        id: connection.id,
+        issuer: connection.issuer.clone(),
+        client_id: connection.client_id.clone(),
+        client_secret,
+        trusted_audiences: connection.trusted_audiences.clone(),
+        options: ConnectionOptions {
+            organization: connection.organization,
+            groups: connection.role_mapping.iter().map(|(group, _)| group.clone()).collect(),
+            is_enabled: connection.is_enabled,
+            is_test: false,
+        },
+    })
 }

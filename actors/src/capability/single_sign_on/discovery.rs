@@ -1,8 +1,8 @@
 //! Discovery of the connection with which the owner of an address signs in.
 
 use janua_storage::capability::organizations::ConnectionId;
+use janua_storage::email::EmailAddress;
 
-use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;

@@ -10,6 +10,7 @@ use janua_storage::capability::single_sign_on::{
     CompleteSetup, Connection, CreateSetupLink, Domain, RevokeSetupLinks, SetupToken, TestLogin,
 };
 use janua_storage::command::Rejection;
+use janua_storage::email::EmailAddress;
 use janua_storage::permission::Permission;
 use janua_storage::secret::{Purpose, Secret};
 use janua_storage::timestamp::Timestamp;
@@ -17,7 +18,6 @@ use janua_storage::timestamp::Timestamp;
 use super::ConnectionUpdate;
 use crate::capability::upstream::{FlowParams, SETUP_PAGE, StartedFlow};
 use crate::context::Context;
-use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::mail::{MailContent, MailKind};
 use crate::proposal::PreparedCommand;

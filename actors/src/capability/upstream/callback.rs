@@ -6,6 +6,7 @@
 //! links that log a user in to another person's account (login CSRF, RFC 9700 §4.7). A link is
 //! completed only in the session that requested it: with its access token, or with the cookie.
 
+use janua_services::upstream::{CodeExchange, Provider};
 use janua_storage::capability::oauth::{
     Account, Claim, Flow, FlowOutcome, Link, NextStep, OfferLink, Purpose, Release,
 };
@@ -24,7 +25,6 @@ use crate::proposal::{PreparedCommand, text};
 use crate::redirect::ReturnUrl;
 use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
-use crate::upstream::{CodeExchange, Provider};
 
 /// Parameters of a callback.
 #[derive(Debug, Clone)]
@@ -346,7 +346,7 @@ impl TenantRef {
         let FlowSecrets { verifier, nonce, .. } = FlowSecrets::of(secrets.expose())?;
         let redirect_uri = &flow.redirect_uri;
         let callback = CodeExchange { redirect_uri, code: code.expose(), nonce, verifier };
-        upstream.account(party, provider, callback).await
+        Ok(upstream.account(party, provider, callback).await?)
     }
 
     /// Opens the sealed secrets of a flow.

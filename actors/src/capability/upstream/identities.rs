@@ -1,11 +1,11 @@
 //! Accounts at providers that are login methods of a user.
 
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::oauth::{Identity, Unlink};
 use janua_storage::command::Rejection;
 
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;

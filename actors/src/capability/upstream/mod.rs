@@ -14,12 +14,13 @@ pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, SETUP_PAGE, StartedFlow};
 
 use std::collections::BTreeSet;
 
+use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};
 use janua_storage::command::Rejection;
 
 use super::tenants::open_setting;
 use crate::error::RequestError;
-use crate::tenant::TenantRef;
-use crate::upstream::{KNOWN, Provider, name_of};
+use crate::settings::UpstreamProvider;
+use crate::tenant::{CachedTenant, TenantRef};
 
 /// Provider in the list for users.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -68,10 +69,27 @@ impl TenantRef {
             return self.connection_provider(connection).await;
         }
         let cached = self.cached().await?;
-        let own = cached.settings.oauth.get(name);
-        let sealed = own.and_then(|own| own.client_secret.as_deref());
-        let secret = sealed.map(|sealed| open_setting(&cached, sealed)).transpose()?;
+        let own = cached.settings.oauth.get(name).map(|own| tenant_provider(&cached, own));
         let configured = self.0.node.upstream.configured.get(name);
-        Ok(Provider::find(name, configured, own, secret))
+        Ok(Provider::find(name, configured, own.transpose()?.as_ref()))
     }
+}
+
+/// Converts the settings of a provider, and decrypts its client secret.
+fn tenant_provider(
+    cached: &CachedTenant,
+    own: &UpstreamProvider,
+) -> Result<TenantProvider, RequestError> {
+    let secret = own.client_secret.as_deref().map(|secret| open_setting(cached, secret));
+    Ok(TenantProvider {
+        is_enabled: own.enabled,
+        client_id: own.client_id.clone(),
+        client_secret: secret.transpose()?,
+        issuer: own.issuer.clone(),
+        policy: TokenPolicy {
+            trusted_audiences: own.trusted_audiences.clone(),
+            trust_email: own.trust_email,
+            require_nonce: own.require_nonce,
+        },
+    })
 }

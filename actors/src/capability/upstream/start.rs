@@ -2,6 +2,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_services::hashing::Plaintext;
+use janua_services::upstream::{AuthorizationRequest, Provider};
 use janua_storage::capability::oauth::{Begin, Flow, Purpose};
 use janua_storage::command::Rejection;
 use janua_storage::pkce::Challenge;
@@ -10,13 +12,11 @@ use zeroize::Zeroizing;
 
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::pkce;
 use crate::proposal::PreparedCommand;
 use crate::redirect::{ReturnUrl, not_listed};
 use crate::runtime::SessionCaller;
 use crate::tenant::{Permit, TenantRef};
-use crate::upstream::{AuthorizationRequest, Provider};
 
 /// Maximum duration of a flow, in seconds.
 pub const FLOW_SECONDS: u64 = 600;
@@ -140,7 +140,7 @@ impl TenantRef {
         let node = &self.0.node;
         let party = self.party(provider.organization());
         let issuer = node.upstream.issuer(party, provider).await?;
-        let redirect_uri = provider.redirect_uri(&page, &node.issuer);
+        let redirect_uri = select_redirect_uri(provider, &page, &node.issuer);
         let state = Secret::new(secret::Purpose::State, self.number(), &node.clock.random());
         let browser = Secret::given(&URL_SAFE_NO_PAD.encode(node.clock.random::<32>()));
         let nonce = URL_SAFE_NO_PAD.encode(node.clock.random::<32>());
@@ -205,8 +205,7 @@ pub(super) struct FlowSecrets<'a> {
 impl<'a> FlowSecrets<'a> {
     fn to_text(&self) -> Zeroizing<String> {
         let Self { verifier, nonce, challenge } = self;
-        let challenge =
-            challenge.as_ref().map(|challenge| format!(" {}", pkce::written(challenge)));
+        let challenge = challenge.as_ref().map(|challenge| format!(" {}", challenge.encode()));
         format!("{verifier} {nonce}{}", challenge.unwrap_or_default()).into()
     }
 
@@ -215,7 +214,8 @@ impl<'a> FlowSecrets<'a> {
         let (Some(verifier), Some(nonce)) = (parts.next(), parts.next()) else {
             return Err(RequestError::unavailable("the secrets of a flow are incomplete"));
         };
-        let challenge = parts.next().map(|text| pkce::challenge(Some(text), Some(pkce::METHOD)));
+        let challenge =
+            parts.next().map(|text| pkce::challenge(Some(text), Some(Challenge::METHOD)));
         Ok(Self { verifier, nonce, challenge: challenge.transpose()?.flatten() })
     }
 }
@@ -256,4 +256,37 @@ fn scopes(text: String) -> Result<Vec<String>, RequestError> {
         return Err(RequestError::field("scope", "must be scopes separated by spaces"));
     }
     Ok(text.split(' ').filter(|scope| !scope.is_empty()).map(str::to_owned).collect())
+}
+
+/// Returns the redirect URI for a flow that ends at `page`. This is the page itself if it is
+/// registered with the provider, otherwise a URL of this server.
+fn select_redirect_uri(provider: &Provider, page: &ReturnUrl, public_url: &str) -> String {
+    let registered = provider.redirect_uris.iter().map(String::as_str);
+    if let Some(page) = ReturnUrl::find(registered, page.as_str()) {
+        return page.as_str().to_owned();
+    }
+    let path = format!("/auth/oauth/{}/callback", provider.name);
+    let here = provider.redirect_uris.iter().find(|uri| uri.ends_with(&path));
+    here.cloned().unwrap_or_else(|| format!("{public_url}{path}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use janua_services::upstream::DeploymentProvider;
+
+    use super::*;
+
+    #[test]
+    fn the_redirect_uri_is_a_registered_page_or_the_callback() {
+        let page = "https://app.example/cb";
+        let deployed = DeploymentProvider::default();
+        let mut found = Provider::find("google", Some(&deployed), None).expect("one");
+        let returns = ReturnUrl::find([page], page).expect("a page");
+        let back = |found: &Provider| select_redirect_uri(found, &returns, "https://id.example");
+        assert_eq!(back(&found), "https://id.example/auth/oauth/google/callback");
+        found.redirect_uris = vec!["https://b.example/auth/oauth/google/callback".into()];
+        assert_eq!(back(&found), found.redirect_uris[0]);
+        found.redirect_uris.push(page.into());
+        assert_eq!(back(&found), page);
+    }
 }

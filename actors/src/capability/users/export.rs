@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 
+use janua_services::fair::Party;
 use janua_storage::capability::audit;
 use janua_storage::capability::oauth::Identity;
 use janua_storage::capability::passkeys::Passkey;
@@ -14,7 +15,6 @@ use serde_json::Value;
 
 use crate::capability::mfa::SecondFactors;
 use crate::error::RequestError;
-use crate::fair::Party;
 use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 

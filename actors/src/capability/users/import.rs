@@ -10,16 +10,16 @@
 //! Decision: an import writes to the shard's leader, on any node. Its body arrives once, so the
 //! request cannot be repeated when leadership moves.
 
+use janua_services::hashing;
 use janua_storage::capability::users::{self as storage, Import, NewUser};
+use janua_storage::email::EmailAddress;
 use janua_storage::ids::UserId;
 use janua_storage::seal::mac;
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;
 
 use crate::context::Context;
-use crate::email::EmailAddress;
 use crate::error::RequestError;
-use crate::hashing;
 use crate::phone::PhoneNumber;
 use crate::proposal::{FirstAttempt, IdempotencyCheck, PreparedCommand};
 use crate::tenant::TenantRef;

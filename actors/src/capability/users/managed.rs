@@ -1,17 +1,17 @@
 //! Management of accounts by administrators.
 
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::users::{
     self as storage, Action, Changes, Create, Delete, EndSessions, Manage, ManagedUser,
     UpdateAccount, User,
 };
 use janua_storage::command::Rejection;
+use janua_storage::email::EmailAddress;
 use janua_storage::ids::UserId;
 
 use crate::capability::passwords::Rules;
 use crate::context::Context;
-use crate::email::EmailAddress;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::phone::PhoneNumber;
 use crate::proposal::PreparedCommand;
 use crate::tenant::{LimitKey, TenantRef};

@@ -17,12 +17,13 @@ pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
 pub use managed::{NewUser, UserUpdate};
 pub use search::Search;
 
+use janua_services::hashing::Plaintext;
+use janua_storage::email::EmailAddress;
+
 use super::passwords;
 use super::sessions::{LoggedIn, Tokens};
 use crate::context::{Context, DeviceInfo};
-use crate::email::EmailAddress;
 use crate::error::RequestError;
-use crate::hashing::Plaintext;
 use crate::mail::PostLoginRedirect;
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;

@@ -3,12 +3,12 @@
 use std::ops::ControlFlow;
 
 use janua_storage::capability::users::{ManagedUser, Status, User};
+use janua_storage::email::EmailAddress;
 use janua_storage::ids::UserId;
 use janua_storage::page::{Cursor, Page, PageBuilder, PageRequest};
 use janua_storage::timestamp::Timestamp;
 use unicode_normalization::UnicodeNormalization;
 
-use crate::email::EmailAddress;
 use crate::error::RequestError;
 use crate::tenant::TenantRef;
 

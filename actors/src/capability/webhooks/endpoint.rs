@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::time::{Duration, Instant};
 
+use janua_services::outbound::DeliveryRequest;
 use janua_storage::capability::audit;
 use janua_storage::capability::webhooks::{
     Attempt, AttemptResult, Delivery, DeliveryId, DeliveryReport, Webhook, WebhookId,
@@ -23,7 +24,6 @@ use super::dispatcher::{DispatcherMessage, Owner};
 use super::progress::{Progress, Step, Upcoming, new_delivery};
 use super::signature::Secrets;
 use crate::error::RequestError;
-use crate::outbound::DeliveryRequest;
 use crate::tenant::TenantRef;
 
 /// Time without events after which the actor stops.
@@ -331,14 +331,14 @@ impl TenantRef {
         is_slow: bool,
     ) -> Result<Attempt, RequestError> {
         let node = &self.0.node;
-        let _slot = node.outbound.delivery_slot(self.party(webhook.organization), is_slow).await?;
+        let _slot = node.deliveries.slot(self.party(webhook.organization), is_slow).await?;
         let at = node.clock.now();
         let secrets = Secrets::open(&self.cached().await?.key, webhook, at)?;
         let headers = secrets.headers(event, at.unix_seconds(), &body)?;
         let url = webhook.url.clone();
         let started = Instant::now();
         let request = DeliveryRequest { url: url.clone(), headers, body };
-        let result = match node.outbound.deliver(request).await {
+        let result = match node.deliveries.deliver(request).await {
             Ok((status, body)) => AttemptResult::Response { status, body },
             Err(error) => AttemptResult::Error(error.to_string()),
         };

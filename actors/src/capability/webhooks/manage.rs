@@ -300,7 +300,7 @@ impl TenantRef {
     async fn check_url(&self, context: &Context, url: &str) -> Result<(), RequestError> {
         let party = self.party(context.authorization.organization);
         let _slot = self.0.node.outbound.slot(party).await?;
-        let checked = self.0.node.outbound.check_webhook(url).await;
+        let checked = self.0.node.outbound.check_endpoint(url).await;
         checked.map_err(|message| RequestError::field("url", message))
     }
 }

@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use janua_services::outbound;
 use janua_storage::capability::webhooks::{Webhook, WebhookId};
 use janua_storage::ids::EventId;
 use janua_storage::seal::{Key, Sealed, mac};
@@ -11,7 +12,6 @@ use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
 use subtle::ConstantTimeEq;
 
 use crate::error::RequestError;
-use crate::outbound;
 use crate::proposal::text;
 
 /// Prefix of a secret whose rest is base64.

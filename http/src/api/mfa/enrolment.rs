@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_actors::capability::mfa::{Enrolment, SecondFactors};
-use janua_actors::hashing::Plaintext;
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::mfa::SecondFactor;
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;

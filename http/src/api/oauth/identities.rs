@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_actors::capability::upstream::FlowParams;
-use janua_actors::hashing::Plaintext;
+use janua_services::hashing::Plaintext;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -4,7 +4,7 @@ use garde::Validate;
 use janua_actors::capability::organizations::{
     AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation,
 };
-use janua_actors::hashing::Plaintext;
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::organizations::{self as storage, InvitationId, OrganizationId};
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::permission::Permission;

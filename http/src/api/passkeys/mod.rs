@@ -6,7 +6,7 @@ mod options;
 use garde::Validate;
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::passkeys::PasskeyOwner;
-use janua_actors::hashing::Plaintext;
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::passkeys;
 use janua_storage::ids::{CredentialId, UserId};
 use janua_storage::secret::{Purpose, Secret};

@@ -3,11 +3,12 @@
 //! Decision: the operations are stored together or not at all. If one fails, the others have the status 424.
 
 use http::StatusCode;
-use janua_actors::capability::scim::error::{INVALID_SYNTAX, INVALID_VALUE, scim_error};
-use janua_actors::capability::scim::patch;
-use janua_actors::capability::scim::path;
-use janua_actors::capability::scim::schema::ResourceType;
+use janua_actors::capability::scim::error::scim_error;
 use janua_actors::capability::scim::write::{Action, BulkOutcome, Operation};
+use janua_actors::error::RequestError;
+use janua_scim::error::{INVALID_SYNTAX, INVALID_VALUE};
+use janua_scim::schema::ResourceType;
+use janua_scim::{patch, path};
 use serde_json::{Value, json};
 
 use super::error;
@@ -131,7 +132,7 @@ impl<'a> Request<'a> {
                 return Err(invalid("bulkId", "is required").into());
             }
             ("POST", None) | ("PUT", Some(_)) => Action::Put(data?),
-            ("PATCH", Some(_)) => Action::Patch(patch::parse(data?)?),
+            ("PATCH", Some(_)) => Action::Patch(patch::parse(data?).map_err(RequestError::from)?),
             ("DELETE", Some(_)) => Action::Delete,
             _ => return Err(invalid("method", "does not fit the path").into()),
         };

@@ -1,7 +1,7 @@
 //! Description of the service: its features, types of resources and schemas (RFC 7644 §4).
 
 use janua_actors::capability::scim::list::MOST_RESULTS;
-use janua_actors::capability::scim::schema::{
+use janua_scim::schema::{
     Attribute, DataType, ENTERPRISE_URN, Mutability, ResourceType, SCHEMAS, Schema,
 };
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::scim::error::{INVALID_SYNTAX, INVALID_VALUE, UNIQUENESS};
+use janua_scim::error::{INVALID_SYNTAX, INVALID_VALUE, UNIQUENESS};
 use serde_json::{Value, json};
 
 use super::{MEDIA_TYPE, PREFIX};

@@ -3,7 +3,7 @@
 use http::header::{CONTENT_TYPE, ETAG, LOCATION};
 use http::{HeaderValue, StatusCode};
 use janua_actors::capability::scim::ShownResource;
-use janua_actors::capability::scim::path::Attributes;
+use janua_scim::path::Attributes;
 use serde_json::Value;
 use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::request_body::{RequestBody, RequestBodyBuilder};

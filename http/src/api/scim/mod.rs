@@ -10,11 +10,13 @@ mod tokens;
 
 use http::StatusCode;
 use http::header::{ETAG, HeaderName, IF_MATCH, IF_NONE_MATCH};
-use janua_actors::capability::scim::projection::Projection;
+use janua_actors::capability::scim::ScimService;
 use janua_actors::capability::scim::resource::ResourceId;
-use janua_actors::capability::scim::schema::ResourceType;
 use janua_actors::capability::scim::write::{Action, Operation, is_same_version};
-use janua_actors::capability::scim::{ScimService, patch};
+use janua_actors::error::RequestError;
+use janua_scim::patch;
+use janua_scim::projection::Projection;
+use janua_scim::schema::ResourceType;
 use janua_storage::permission::Permission;
 
 use self::message::{Scim, ScimBody};
@@ -213,7 +215,7 @@ async fn change(
     ScimBody(body): ScimBody,
     resource_type: ResourceType,
 ) -> Result<Scim<200>, Error> {
-    let action = Action::Patch(patch::parse(body)?);
+    let action = Action::Patch(patch::parse(body).map_err(RequestError::from)?);
     write(&call, existing(&call, resource_type, action)?).await
 }
 

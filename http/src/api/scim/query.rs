@@ -1,12 +1,14 @@
 //! Parameters of lists, in a query or in the body of a search (RFC 7644 §3.4.2 and §3.4.3).
 
 use garde::Validate;
-use janua_actors::capability::scim::error::{INVALID_VALUE, TOO_MANY, scim_error};
-use janua_actors::capability::scim::filter;
+use janua_actors::capability::scim::error::scim_error;
 use janua_actors::capability::scim::list::{ListQuery, MOST_RESULTS};
-use janua_actors::capability::scim::path::{self, Attributes};
-use janua_actors::capability::scim::projection::Projection;
-use janua_actors::capability::scim::schema::ResourceType;
+use janua_actors::error::RequestError;
+use janua_scim::error::{INVALID_VALUE, TOO_MANY};
+use janua_scim::filter;
+use janua_scim::path::{self, Attributes};
+use janua_scim::projection::Projection;
+use janua_scim::schema::ResourceType;
 use serde::Deserialize;
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -142,7 +144,7 @@ impl ResourceQuery {
         let (attributes, excluded_attributes) = (self.attributes, self.excluded_attributes);
         Ok(ListQuery {
             resource_types: resource_types.to_vec(),
-            filter: filter.as_deref().map(filter::parse).transpose()?,
+            filter: filter.as_deref().map(filter::parse).transpose().map_err(RequestError::from)?,
             sort_by: self
                 .sort_by
                 .as_deref()

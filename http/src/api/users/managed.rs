@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_actors::capability::users::{NewUser, Search, UserUpdate};
-use janua_actors::hashing::Plaintext;
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::users::{self, Action, Changes, Status};
 use janua_storage::permission::Permission;
 use janua_storage::timestamp::Timestamp;

@@ -13,8 +13,8 @@ use std::sync::Arc;
 
 use garde::Validate;
 use janua_actors::capability::users::NewEmail;
-use janua_actors::hashing::Plaintext;
 use janua_actors::session::ActiveSession;
+use janua_services::hashing::Plaintext;
 use janua_storage::capability::users::{self, Changes};
 use janua_storage::ids::UserId;
 use janua_storage::timestamp::Timestamp;

@@ -1,8 +1,8 @@
 //! Confirmation of the visitor's identity before a sensitive change. It is the current password, or a recent login.
 
 use http::StatusCode;
-use janua_actors::hashing::Plaintext;
 use janua_actors::runtime::SessionCaller;
+use janua_services::hashing::Plaintext;
 
 use crate::error::{Code, Error};
 use crate::output::Raw;

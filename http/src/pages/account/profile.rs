@@ -140,7 +140,7 @@ async fn render(
     });
     let pending = profile.pending_email(call.app.services.clock.now());
     let unverified = pending.or(Some(&*profile.email).filter(|_| !profile.email_verified));
-    let has_sms = !page.owner.settings().await?.sms.webhook_url.is_empty();
+    let has_sms = !page.owner.settings().await?.sms.relay_url.is_empty();
     let template = ProfilePage {
         page: &page.frame,
         done,

@@ -1,11 +1,10 @@
 //! Tests of ID tokens with the deviations of real providers.
 
-use janua_storage::capability::organizations::{ConnectionId, OrganizationId};
-use janua_storage::capability::single_sign_on::Connection;
+use janua_base::ids::{ConnectionId, OrganizationId};
 use serde_json::json;
 
 use super::*;
-use crate::upstream::{DeploymentProvider, TokenPolicy};
+use crate::upstream::{ConnectionOptions, ConnectionSettings, DeploymentProvider, TokenPolicy};
 
 const NOW: Timestamp = Timestamp(1_736_937_000_000);
 const ISSUER: &str = "https://issuer.example";
@@ -17,13 +16,13 @@ fn provider(policy: TokenPolicy) -> Provider {
         policy,
         ..DeploymentProvider::default()
     };
-    Provider::find("acme", Some(&configured), None, None).expect("a provider")
+    Provider::find("acme", Some(&configured), None).expect("a provider")
 }
 
 fn built_in(name: &str, policy: TokenPolicy) -> Provider {
     let client_id = "janua".into();
     let configured = DeploymentProvider { client_id, policy, ..DeploymentProvider::default() };
-    Provider::find(name, Some(&configured), None, None).expect("a built-in provider")
+    Provider::find(name, Some(&configured), None).expect("a built-in provider")
 }
 
 /// Returns valid claims with these changes; `null` removes a claim.
@@ -147,10 +146,21 @@ fn userinfo_confirms_only_its_own_address() {
 fn a_connection_trusts_the_addresses_of_one_directory_only() {
     let connected = |issuer: &str| {
         let (id, organization) = (ConnectionId::new(1, 1), OrganizationId::new(1, 1));
-        let connection = Connection::new(id, organization, NOW);
-        let connection =
-            Connection { issuer: issuer.into(), client_id: "janua".into(), ..connection };
-        Provider::of_connection(&connection, None).expect("a provider")
+        let options = ConnectionOptions {
+            organization,
+            groups: Vec::new(),
+            is_enabled: true,
+            is_test: false,
+        };
+        let connection = ConnectionSettings {
+            id,
+            issuer: issuer.into(),
+            client_id: "janua".into(),
+            client_secret: None,
+            trusted_audiences: Vec::new(),
+            options,
+        };
+        Provider::of_connection(connection).expect("a provider")
     };
     for (issuer, is_trusted) in [
         ("https://issuer.example", true),

@@ -1,0 +1,14 @@
+//! Services that the actors use: password hashing, and clients of other servers.
+//!
+//! No service reads or changes replicated state. Each has its own settings and its own error type.
+//! Services with limited capacity share it among parties through the pools in [`fair`].
+
+pub mod breaches;
+pub mod clock;
+pub mod dns;
+pub mod fair;
+pub mod geoip;
+pub mod hashing;
+pub mod outbound;
+pub mod smtp;
+pub mod upstream;
