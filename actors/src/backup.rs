@@ -64,7 +64,7 @@ impl Runtime {
         let records = node.shards.of(TenantNumber::CLUSTER).follow()?;
         let view = View::new(&records, TenantNumber::CLUSTER);
         let recipient = view.get::<BackupRecipient>(())?.ok_or(Rejection::RecoveryKeyConflict)?;
-        let to = self.unseal_recipient(&recipient)?;
+        let to = self.decrypt_recipient(&recipient)?;
         let public = to.public;
         let cluster = view.get::<Cluster>(())?;
         let cluster =
@@ -81,7 +81,7 @@ impl Runtime {
         Ok((Archive::from_parts(parts, order)?, public))
     }
 
-    fn unseal_recipient(&self, recipient: &BackupRecipient) -> Result<Recipient, RequestError> {
+    fn decrypt_recipient(&self, recipient: &BackupRecipient) -> Result<Recipient, RequestError> {
         let key = self.node().cluster_key.open(AUTHENTICATION, &recipient.authentication)?;
         let key = Zeroizing::new(key);
         let wrong = |_| RequestError::unavailable("an authentication key of the wrong length");

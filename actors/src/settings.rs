@@ -301,30 +301,30 @@ fn not_of_type(error: serde_path_to_error::Error<serde_json::Error>) -> RequestE
     RequestError::field(&format!("settings.{field}"), message)
 }
 
-/// Replaces the secrets in a patch by the result of `seal`.
-pub fn seal_secrets(
+/// Replaces the secrets in a patch by the result of `encrypt`.
+pub fn encrypt_secrets(
     patch: &mut Value,
-    seal: impl Fn(&str) -> Result<String, RequestError>,
+    encrypt: impl Fn(&str) -> Result<String, RequestError>,
 ) -> Result<(), RequestError> {
     let mut secrets = Vec::new();
     if let Some(Value::Object(providers)) = patch.get_mut("oauth") {
         secrets.extend(providers.values_mut().filter_map(|one| one.get_mut("clientSecret")));
     }
     for secret in secrets {
-        seal_text(secret, &seal)?;
+        encrypt_text(secret, &encrypt)?;
     }
     match patch.get_mut("sms").and_then(|sms| sms.get_mut("secret")) {
-        Some(secret) => seal_text(secret, &seal),
+        Some(secret) => encrypt_text(secret, &encrypt),
         None => Ok(()),
     }
 }
 
-fn seal_text(
+fn encrypt_text(
     secret: &mut Value,
-    seal: &impl Fn(&str) -> Result<String, RequestError>,
+    encrypt: &impl Fn(&str) -> Result<String, RequestError>,
 ) -> Result<(), RequestError> {
     if let Value::String(text) = secret {
-        *text = seal(text)?;
+        *text = encrypt(text)?;
     }
     Ok(())
 }

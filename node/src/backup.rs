@@ -16,7 +16,7 @@ use serde_json::json;
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
 use crate::output::{print_error, print_result};
-use crate::remote::{Node, Remote};
+use crate::remote::{OperatorClient, Remote};
 
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
@@ -103,7 +103,7 @@ pub fn run(command: &Backup) -> Result<(), Failure> {
 
 /// Returns the recovery key of the cluster, and creates one for the first backup.
 async fn ensure_recovery_key(
-    node: &Node,
+    node: &OperatorClient,
     given: Option<RecoveryKey>,
     command: &Backup,
 ) -> Result<RecoveryPublicKey, Failure> {
@@ -162,7 +162,7 @@ fn create_recovery_key(json: bool) -> Result<Recipient, Failure> {
 ///
 /// The file is created first: a backup that cannot be written does not change the recovery key.
 async fn write_backup(
-    node: &Node,
+    node: &OperatorClient,
     given: Option<RecoveryKey>,
     command: &Backup,
 ) -> Result<(RecoveryPublicKey, BackupSummary), Failure> {
@@ -204,7 +204,7 @@ enum DownloadError {
     Io(std::io::Error),
 }
 
-async fn download(node: &Node, mut out: File) -> Result<BackupSummary, DownloadError> {
+async fn download(node: &OperatorClient, mut out: File) -> Result<BackupSummary, DownloadError> {
     let request = node.request(Method::GET, "/admin/backup");
     let mut response = node.send(request).await.map_err(DownloadError::Failure)?;
     let mut checksum = Checksum::default();

@@ -28,7 +28,7 @@ pub struct Remote {
 }
 
 /// A client for the operator API of one node.
-pub struct Node {
+pub struct OperatorClient {
     base: String,
     token: String,
     http: reqwest::Client,
@@ -36,7 +36,7 @@ pub struct Node {
 
 impl Remote {
     /// Creates a client without sending a request.
-    pub fn node(&self) -> Result<Node, Failure> {
+    pub fn node(&self) -> Result<OperatorClient, Failure> {
         let token = std::env::var(TOKEN).unwrap_or_default();
         if token.is_empty() {
             return Err(Failure::Usage(format!("set {TOKEN} to the operator token, jop_…")));
@@ -63,11 +63,11 @@ impl Remote {
             let without = || client().tls_certs_only([]).build();
             client().build().or_else(|_| without()).map_err(unusable)?
         };
-        Ok(Node { base: self.url.trim_end_matches('/').into(), token, http })
+        Ok(OperatorClient { base: self.url.trim_end_matches('/').into(), token, http })
     }
 }
 
-impl Node {
+impl OperatorClient {
     /// Creates a request with the operator token.
     pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
         self.http.request(method, format!("{}{path}", self.base)).bearer_auth(&self.token)

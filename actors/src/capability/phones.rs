@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use zeroize::Zeroizing;
 
-use super::tenants::open_setting;
+use super::tenants::decrypt_setting;
 use crate::context::Context;
 use crate::error::{Detail, RequestError};
 use crate::outbox::{self, DeliveryError};
@@ -77,8 +77,8 @@ impl TenantRef {
             return Err(DeliveryError::Temporary(reason.into()));
         }
         let secret =
-            sms.secret.as_deref().map(|secret| open_setting(&cached, secret)).transpose()?;
-        let TextMessage { to, code } = outbox::open(&cached.key, message)?;
+            sms.secret.as_deref().map(|secret| decrypt_setting(&cached, secret)).transpose()?;
+        let TextMessage { to, code } = outbox::decrypt(&cached.key, message)?;
         let brand = &cached.settings.mail.brand;
         let brand = if brand.is_empty() { "Janua" } else { brand };
         let body = json!({

@@ -50,7 +50,7 @@ pub struct LoggedIn {
     pub password_removed: bool,
 }
 
-/// Context under which a refresh token is sealed with a key of its predecessor.
+/// Context under which a refresh token is encrypted with a key of its predecessor.
 const SUCCESSOR: &[u8] = b"successor";
 
 impl TenantRef {
@@ -68,7 +68,7 @@ impl TenantRef {
             let refresh = Refresh {
                 presented: token.hash(),
                 successor: successor.hash(),
-                sealed: sealing_key(token).seal(nonce, SUCCESSOR, text)?,
+                sealed: successor_key(token).seal(nonce, SUCCESSOR, text)?,
                 access: self.access_grant(tokens.access_ttl),
                 sliding_ttl_ms: tokens.sliding_session.then_some(tokens.session_ttl * 1000),
             };
@@ -76,7 +76,7 @@ impl TenantRef {
         });
         let (refreshed, successor) = refresh.await?.with_secrets()?;
         let refresh_token = match &refreshed.earlier_successor {
-            Some(sealed) => text(sealing_key(token).open(SUCCESSOR, sealed)?)?,
+            Some(sealed) => text(successor_key(token).open(SUCCESSOR, sealed)?)?,
             None => successor,
         };
         self.tokens(&refreshed.claims, refresh_token, context.idempotency.is_some()).await
@@ -216,7 +216,7 @@ impl TenantRef {
 
 /// Derives a key that only the holder of `token` can derive. The stored hash of the token is not
 /// sufficient.
-fn sealing_key(token: &Secret) -> Key {
+fn successor_key(token: &Secret) -> Key {
     Key::new(seal::mac(token.expose().as_bytes(), b"janua successor"))
 }
 

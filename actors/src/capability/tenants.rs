@@ -29,11 +29,11 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};
 use crate::runtime::{LocalNode, Runtime};
-use crate::settings::{LONGEST_ACCESS_TTL, Settings, merge, seal_secrets};
+use crate::settings::{LONGEST_ACCESS_TTL, Settings, encrypt_secrets, merge};
 use crate::tenant::{CachedTenant, TENANT_KEY, TenantRef};
 use crate::tokens;
 
-/// Context under which secrets in the settings are sealed.
+/// Context under which secrets in the settings are encrypted.
 const SETTING: &[u8] = b"setting";
 
 /// Maximum number of attempts of a change that conflicts with concurrent ones.
@@ -223,7 +223,7 @@ impl TenantRef {
                 let cached = self.cached().await?;
                 let mut changes: Value =
                     serde_json::from_str(&cached.tenant.settings).unwrap_or_default();
-                merge(&mut changes, &seal_settings(&cached.key, &*self.0.node.clock, patch)?);
+                merge(&mut changes, &encrypt_settings(&cached.key, &*self.0.node.clock, patch)?);
                 self.0.node.settled(&changes)?;
                 let (revision, settings) = (cached.tenant.revision, changes.to_string());
                 PreparedCommand::new(&Configure { revision, settings })
@@ -301,17 +301,17 @@ impl TenantRef {
     }
 }
 
-/// Opens a sealed secret in the settings.
-pub(super) fn open_setting(cached: &CachedTenant, sealed: &str) -> Result<Secret, RequestError> {
+/// Decrypts a secret in the settings.
+pub(super) fn decrypt_setting(cached: &CachedTenant, sealed: &str) -> Result<Secret, RequestError> {
     let damaged = |_| RequestError::unavailable("a secret in the settings is damaged");
     let bytes = URL_SAFE_NO_PAD.decode(sealed).map_err(damaged)?;
     text(cached.key.open(SETTING, &codec::decode(&bytes)?)?)
 }
 
-/// Seals the secrets in a settings patch with the tenant's key.
-fn seal_settings(key: &Key, clock: &dyn Clock, patch: &Value) -> Result<Value, RequestError> {
+/// Encrypts the secrets in a settings patch with the tenant's key.
+fn encrypt_settings(key: &Key, clock: &dyn Clock, patch: &Value) -> Result<Value, RequestError> {
     let mut patch = patch.clone();
-    seal_secrets(&mut patch, |secret| {
+    encrypt_secrets(&mut patch, |secret| {
         let sealed = key.seal(clock.random(), SETTING, secret.as_bytes())?;
         Ok(URL_SAFE_NO_PAD.encode(codec::encode(&sealed)?))
     })?;

@@ -15,7 +15,7 @@ use super::Gateway;
 use super::chunks::Pieces;
 use super::frame::{self, Frame, Kind};
 use super::inbound::Inbound;
-use super::link::{CallError, CallReply, Link};
+use super::link::{CallError, CallReply, PeerLink};
 
 /// Scope of the process groups that contain the gateways.
 const SCOPE: &str = "janua";
@@ -175,7 +175,7 @@ impl Gateway {
         let name = self.name_of(peer);
         let number = self.0.next_link.fetch_add(1, Ordering::Relaxed);
         let sender = (self.0.node, number);
-        let link = Link::open(sender, peer, &name, session.actor.clone(), remote.into());
+        let link = PeerLink::open(sender, peer, &name, session.actor.clone(), remote.into());
         if let Some(old) = self.0.links.insert(peer, link) {
             old.end();
         }
@@ -186,7 +186,7 @@ impl Gateway {
     /// Ends the link of a closed session and returns its peer, if the session had one.
     fn closed(&self, session: &NodeServerSessionInformation) -> Option<u64> {
         let peer = session.peer_addr.parse().ok()?;
-        let of_session = |_: &u64, link: &Arc<Link>| link.session() == session.actor.get_id();
+        let of_session = |_: &u64, link: &Arc<PeerLink>| link.session() == session.actor.get_id();
         let closed = self.0.links.remove_if(&peer, of_session);
         if let Some((_, link)) = &closed {
             link.end();

@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::frame::Kind;
-use super::{Answer, CallError, Piece, Pieces};
+use super::{CallError, Piece, Pieces, ReplyContent};
 use crate::error::RequestError;
 use crate::routing::Leader;
 use crate::runtime::LocalNode;
@@ -137,7 +137,7 @@ pub(super) async fn position(node: &Arc<LocalNode>, question: &[u8]) -> Option<V
 }
 
 /// Sends the part of a shard that this node leads.
-pub(super) async fn part(node: &Arc<LocalNode>, question: &[u8]) -> Option<Answer> {
+pub(super) async fn part(node: &Arc<LocalNode>, question: &[u8]) -> Option<ReplyContent> {
     let shard = node.shards.get(codec::decode(question).ok()?)?;
     let replica = async { shard.replica_at(shard.acknowledged_position().await?).await };
     let replica: Result<_, RequestError> = replica.await;
@@ -145,9 +145,9 @@ pub(super) async fn part(node: &Arc<LocalNode>, question: &[u8]) -> Option<Answe
     let head = Bytes::from(codec::encode(&begun).ok()?);
     Some(match replica {
         Ok(replica) => {
-            Answer::Pieces(head, Box::pin(stream::unfold(Some(replica.send()), next_piece)))
+            ReplyContent::Pieces(head, Box::pin(stream::unfold(Some(replica.send()), next_piece)))
         }
-        Err(_) => Answer::Whole(head, Bytes::new()),
+        Err(_) => ReplyContent::Whole(head, Bytes::new()),
     })
 }
 

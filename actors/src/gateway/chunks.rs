@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use super::Gateway;
 use super::frame::{Frame, Kind};
-use super::link::{CallError, CallReply, Link};
+use super::link::{CallError, CallReply, PeerLink};
 
 /// Number of pieces that are sent ahead.
 const AHEAD: u32 = 8;
@@ -142,7 +142,7 @@ fn in_frame(kind: Kind, call: u64, (first, rest): Piece) -> Frame {
     }
 }
 
-impl Link {
+impl PeerLink {
     /// Calls the peer and sends it the pieces that it requests.
     pub async fn call_in_pieces(
         &self,

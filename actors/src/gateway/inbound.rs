@@ -11,8 +11,8 @@ use bytes::Bytes;
 use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinSet};
 
-use super::Answer;
 use super::Gateway;
+use super::ReplyContent;
 use super::chunks::{Grants, Pieces};
 use super::frame::{Frame, Kind, Part, PartialMessages};
 use super::link::MOST_CALLS;
@@ -113,11 +113,11 @@ impl Inbound {
                 return call;
             }
             match gateway.work(peer, part, pieces).await {
-                Some(Answer::Whole(head, body)) => {
+                Some(ReplyContent::Whole(head, body)) => {
                     let frame = Frame { head, body, ..Frame::without_content(Kind::Reply, call) };
                     gateway.reply(peer, frame).await;
                 }
-                Some(Answer::Pieces(head, pieces)) => {
+                Some(ReplyContent::Pieces(head, pieces)) => {
                     grants.send_reply(&gateway, (peer, call), head, pieces).await;
                 }
                 None => gateway.reply(peer, Frame::without_content(Kind::Broken, call)).await,

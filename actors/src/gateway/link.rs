@@ -52,15 +52,15 @@ pub struct CallReply {
     pub rest: Option<Pieces>,
 }
 
-type Answer = Result<CallReply, CallError>;
+type CallResult = Result<CallReply, CallError>;
 
 /// Link to a peer.
-pub(super) struct Link {
+pub(super) struct PeerLink {
     pub peer: u64,
     session: ActorRef<NodeSessionMessage>,
     outgoing: mpsc::UnboundedSender<Frame>,
     /// Pending calls. `None` after the link has broken.
-    pending: Mutex<Option<HashMap<u64, oneshot::Sender<Answer>>>>,
+    pending: Mutex<Option<HashMap<u64, oneshot::Sender<CallResult>>>>,
     calls: Semaphore,
     bytes: AtomicUsize,
     /// The peer's flow control for request bodies that are sent in pieces.
@@ -95,7 +95,7 @@ impl Meters {
     }
 }
 
-impl Link {
+impl PeerLink {
     /// Opens a link over this session to the peer's gateway actor. Every batch starts with this
     /// node's id and the number of the link.
     pub fn open(
@@ -134,7 +134,7 @@ impl Link {
         head: Bytes,
         body: Bytes,
         within: Duration,
-    ) -> Answer {
+    ) -> CallResult {
         let within_ms = u32::try_from(within.as_millis()).unwrap_or(u32::MAX);
         let frame = Frame { kind, call, within_ms, head, body };
         let _inside = self.admit(frame.len()).inspect_err(|_| self.meters.shed.increment(1))?;
@@ -159,7 +159,7 @@ impl Link {
         if before > 0 && before + length > MOST_BYTES { Err(CallError::Busy) } else { Ok(inside) }
     }
 
-    fn register_call(&self, call: u64) -> Result<oneshot::Receiver<Answer>, CallError> {
+    fn register_call(&self, call: u64) -> Result<oneshot::Receiver<CallResult>, CallError> {
         let (sender, answered) = oneshot::channel();
         let mut pending = self.pending.lock();
         pending.as_mut().ok_or(CallError::Unreachable)?.insert(call, sender);
@@ -167,7 +167,7 @@ impl Link {
     }
 
     /// Delivers a reply to the waiting caller.
-    pub fn deliver_reply(&self, call: u64, answer: Answer) {
+    pub fn deliver_reply(&self, call: u64, answer: CallResult) {
         let waiting = self.pending.lock().as_mut().and_then(|pending| pending.remove(&call));
         if let Some(waiting) = waiting {
             // The caller may have given up.
@@ -242,7 +242,7 @@ impl Meters {
 
 /// Share of one call in the limits for pending calls.
 struct CallPermit<'a> {
-    link: &'a Link,
+    link: &'a PeerLink,
     length: usize,
     _permit: tokio::sync::SemaphorePermit<'a>,
 }
@@ -255,7 +255,7 @@ impl Drop for CallPermit<'_> {
 
 /// A pending call. Dropping it before the reply arrives cancels the call.
 struct PendingCall<'a> {
-    link: &'a Link,
+    link: &'a PeerLink,
     call: u64,
 }
 

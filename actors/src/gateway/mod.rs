@@ -42,12 +42,11 @@ pub use link::{CallError, CallReply};
 pub use members::MemberLinks;
 pub use sessions::{Links, Peer, Stream};
 
-use self::receiving_node::ReceivingNode;
-
 use self::actor::GatewayActor;
 pub(crate) use self::frame::Kind;
 use self::frame::{Frame, Part};
-use self::link::Link;
+use self::link::PeerLink;
+use self::receiving_node::ReceivingNode;
 use crate::context::Operation;
 use crate::error::RequestError;
 use crate::mail;
@@ -68,11 +67,11 @@ pub trait RequestHandler: Send + Sync + 'static {
         request: Bytes,
         pieces: Option<Pieces>,
         within: Duration,
-    ) -> BoxFuture<'static, Answer>;
+    ) -> BoxFuture<'static, ReplyContent>;
 }
 
 /// Reply to another node.
-pub enum Answer {
+pub enum ReplyContent {
     /// Head and body.
     Whole(Bytes, Bytes),
     /// The head, and a body that is sent as its reader requests it.
@@ -96,7 +95,7 @@ struct Inner {
     node: u64,
     local: Weak<LocalNode>,
     worker: SetOnce<Arc<dyn RequestHandler>>,
-    links: DashMap<u64, Arc<Link>>,
+    links: DashMap<u64, Arc<PeerLink>>,
     others: Arc<dyn Links>,
     peers: watch::Receiver<Vec<Peer>>,
     /// Number of times that links have opened or closed.
@@ -303,7 +302,7 @@ impl Gateway {
         self.0.next_call.fetch_add(1, Ordering::Relaxed)
     }
 
-    fn link(&self, peer: u64) -> Option<Arc<Link>> {
+    fn link(&self, peer: u64) -> Option<Arc<PeerLink>> {
         self.0.links.get(&peer).map(|link| link.clone())
     }
 
@@ -319,7 +318,7 @@ impl Gateway {
     }
 
     /// Processes a call of a peer. Returns `None` if processing did not complete.
-    async fn work(&self, peer: u64, part: Part, pieces: Option<Pieces>) -> Option<Answer> {
+    async fn work(&self, peer: u64, part: Part, pieces: Option<Pieces>) -> Option<ReplyContent> {
         let (received, within) = (Instant::now(), Duration::from_millis(part.within_ms.into()));
         let work = async {
             match part.kind {
@@ -355,6 +354,6 @@ impl Gateway {
     }
 }
 
-fn whole(done: Option<Vec<u8>>) -> Option<Answer> {
-    done.map(|done| Answer::Whole(done.into(), Bytes::new()))
+fn whole(done: Option<Vec<u8>>) -> Option<ReplyContent> {
+    done.map(|done| ReplyContent::Whole(done.into(), Bytes::new()))
 }

@@ -106,7 +106,7 @@ impl RequestHandler for Echo {
         request: Bytes,
         pieces: Option<Pieces>,
         _: Duration,
-    ) -> BoxFuture<'static, Answer> {
+    ) -> BoxFuture<'static, ReplyContent> {
         let backwards = self.0.clone();
         Box::pin(async move {
             backwards.received.fetch_add(1, Ordering::SeqCst);
@@ -124,9 +124,9 @@ impl RequestHandler for Echo {
             if answer.is_empty() {
                 let numbers =
                     futures::stream::iter((0..100).map(|number: u8| (number, Bytes::new())));
-                return Answer::Pieces(Bytes::from_static(b"numbers"), Box::pin(numbers));
+                return ReplyContent::Pieces(Bytes::from_static(b"numbers"), Box::pin(numbers));
             }
-            Answer::Whole(answer.into(), Bytes::from_static(b"."))
+            ReplyContent::Whole(answer.into(), Bytes::from_static(b"."))
         })
     }
 }

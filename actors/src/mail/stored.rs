@@ -176,7 +176,7 @@ impl TenantRef {
         if let Content::Notice(notice) = &mail.content {
             return self.render_notice(notice, &cached.settings.mail);
         }
-        let content: MailContent = outbox::open(&cached.key, mail)?;
+        let content: MailContent = outbox::decrypt(&cached.key, mail)?;
         render(content, &cached.settings.mail)
     }
 }

@@ -31,8 +31,11 @@ impl TenantRef {
     }
 }
 
-/// Opens the content of a message.
-pub(crate) fn open<T: DeserializeOwned>(key: &Key, message: &Message) -> Result<T, RequestError> {
+/// Decrypts the content of a message.
+pub(crate) fn decrypt<T: DeserializeOwned>(
+    key: &Key,
+    message: &Message,
+) -> Result<T, RequestError> {
     let unreadable = || RequestError::unavailable("a message of the outbox that cannot be read");
     let Content::Sealed(sealed) = &message.content else { return Err(unreadable()) };
     let text = Zeroizing::new(key.open(&associated_data(message.id), sealed)?);

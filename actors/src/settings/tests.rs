@@ -14,15 +14,15 @@ fn a_patch_changes_what_it_names() {
 }
 
 #[test]
-fn secrets_are_sealed_and_never_serialized() {
+fn secrets_are_encrypted_and_never_serialized() {
     let mut patch = json!({
         "oauth": { "google": { "clientId": "a", "clientSecret": "hush" } },
         "sms": { "secret": "hush" },
     });
-    seal_secrets(&mut patch, |text| Ok(format!("sealed {}", text.len()))).expect("sealed");
+    encrypt_secrets(&mut patch, |text| Ok(format!("encrypted {}", text.len()))).expect("encrypted");
     let settings = Settings::default().merged(&patch).expect("a good patch");
-    assert_eq!(settings.oauth["google"].client_secret.as_deref(), Some("sealed 4"));
-    assert_eq!(settings.sms.secret.as_deref(), Some("sealed 4"));
+    assert_eq!(settings.oauth["google"].client_secret.as_deref(), Some("encrypted 4"));
+    assert_eq!(settings.sms.secret.as_deref(), Some("encrypted 4"));
     let shown = serde_json::to_string(&settings).expect("JSON");
     assert!(!shown.contains("ecret") && !shown.contains("hush"), "{shown}");
 }

@@ -39,18 +39,18 @@ impl CachedTenant {
         let view = shared.view(records);
         let tenant = view.tenant()?.ok_or(Rejection::NotFound)?;
         let settings = Arc::new(shared.node.defaults.with(&tenant.settings)?);
-        let key = unseal(&shared.node.cluster_key, &tenant)?;
+        let key = decrypt_tenant_key(&shared.node.cluster_key, &tenant)?;
         let stored = view.list::<SigningKey>(())?;
         let issuer = &shared.node.issuer;
         let signing = stored.iter().find(|key| key.number == tenant.signing_key).cloned();
         let signing = signing.ok_or_else(|| RequestError::unavailable("no key to sign with"))?;
-        let keys = Keys::open(&stored, tenant.signing_key, &key, issuer, tenant.id.as_str())?;
+        let keys = Keys::decrypt(&stored, tenant.signing_key, &key, issuer, tenant.id.as_str())?;
         let idempotency = key.derive("idempotency");
         Ok(Arc::new(Self { version, tenant, settings, keys, signing, key, idempotency }))
     }
 }
 
-fn unseal(cluster: &Key, tenant: &Tenant) -> Result<Key, RequestError> {
+fn decrypt_tenant_key(cluster: &Key, tenant: &Tenant) -> Result<Key, RequestError> {
     let bytes = cluster.open(TENANT_KEY, &tenant.key)?;
     let bytes =
         bytes.try_into().map_err(|_| RequestError::unavailable("a tenant key of wrong length"))?;

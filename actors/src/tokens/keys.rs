@@ -49,14 +49,14 @@ impl From<StorageError> for KeyError {
     }
 }
 
-const SEALED_AS: &[u8] = b"signing key";
+const PRIVATE_KEY: &[u8] = b"signing key";
 
 /// Generates a signing key. Its private part is encrypted with the tenant's key.
 pub fn generate(
     algorithm: Algorithm,
     tenant: TenantNumber,
     number: u32,
-    sealing: &Key,
+    tenant_key: &Key,
     clock: &dyn Clock,
 ) -> Result<SigningKey, KeyError> {
     let tag: [u8; 4] = clock.random();
@@ -68,7 +68,7 @@ pub fn generate(
         jwk["use"] = json!("sig");
         jwk.to_string()
     });
-    let private = sealing.seal(clock.random(), SEALED_AS, &private)?;
+    let private = tenant_key.seal(clock.random(), PRIVATE_KEY, &private)?;
     Ok(SigningKey { number, kid, algorithm, created: clock.now(), retires: None, private, public })
 }
 
@@ -147,10 +147,10 @@ pub struct Keys {
 
 impl Keys {
     /// Decrypts the stored keys. `current` is the number of the signing key.
-    pub fn open(
+    pub fn decrypt(
         stored: &[SigningKey],
         current: u32,
-        sealing: &Key,
+        tenant_key: &Key,
         issuer: &str,
         tenant: &str,
     ) -> Result<Self, KeyError> {
@@ -158,12 +158,12 @@ impl Keys {
             .iter()
             .find(|key| key.number == current)
             .ok_or_else(|| KeyError::new("the tenant has no key to sign with"))?;
-        let private = Zeroizing::new(sealing.open(SEALED_AS, &signing.private)?);
+        let private = Zeroizing::new(tenant_key.open(PRIVATE_KEY, &signing.private)?);
         let mut header = Header::new(jose(signing.algorithm));
         header.kid = Some(signing.kid.clone());
         let header = serde_json::to_vec(&header).map_err(KeyError::new)?;
         let verifying =
-            stored.iter().map(|key| verifying(key, sealing)).collect::<Result<_, _>>()?;
+            stored.iter().map(|key| verifying(key, tenant_key)).collect::<Result<_, _>>()?;
         Ok(Self {
             issuer: issuer.into(),
             tenant: tenant.into(),
@@ -223,7 +223,7 @@ impl Keys {
     }
 }
 
-fn verifying(key: &SigningKey, sealing: &Key) -> Result<VerifyingKey, KeyError> {
+fn verifying(key: &SigningKey, tenant_key: &Key) -> Result<VerifyingKey, KeyError> {
     let public: Option<Value> =
         key.public.as_deref().map(serde_json::from_str).transpose().map_err(KeyError::new)?;
     let decoding = match &public {
@@ -232,7 +232,7 @@ fn verifying(key: &SigningKey, sealing: &Key) -> Result<VerifyingKey, KeyError> 
             DecodingKey::from_jwk(&jwk).map_err(KeyError::new)?
         }
         None => {
-            let secret = Zeroizing::new(sealing.open(SEALED_AS, &key.private)?);
+            let secret = Zeroizing::new(tenant_key.open(PRIVATE_KEY, &key.private)?);
             DecodingKey::from_secret(&secret).map_err(KeyError::new)?
         }
     };
@@ -320,12 +320,12 @@ mod tests {
     }
 
     fn keys(algorithm: Algorithm, issuer: &str, retires: Option<Timestamp>) -> (Keys, KeyId) {
-        let sealing = Key::new([1; 32]);
+        let tenant_key = Key::new([1; 32]);
         let mut key =
-            generate(algorithm, TENANT, 1, &sealing, &SystemClock::default()).expect("a key");
+            generate(algorithm, TENANT, 1, &tenant_key, &SystemClock::default()).expect("a key");
         key.retires = retires;
         let kid = KeyId::parse(key.kid.clone()).expect("a key id");
-        (Keys::open(&[key], 1, &sealing, issuer, "ten").expect("keys"), kid)
+        (Keys::decrypt(&[key], 1, &tenant_key, issuer, "ten").expect("keys"), kid)
     }
 
     #[test]

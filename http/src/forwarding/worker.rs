@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use http_body_util::{BodyExt, Collected, Full};
-use janua_actors::gateway::{Answer, Piece, Pieces, RequestHandler};
+use janua_actors::gateway::{Piece, Pieces, ReplyContent, RequestHandler};
 use tokio::time::Instant;
 
 use super::RetryReason;
@@ -34,14 +34,14 @@ impl RequestHandler for ForwardedRequestHandler {
         request: Bytes,
         pieces: Option<Pieces>,
         within: Duration,
-    ) -> BoxFuture<'static, Answer> {
+    ) -> BoxFuture<'static, ReplyContent> {
         let app = self.0.upgrade();
         Box::pin(async move {
             let deadline = Instant::now() + within;
             // An empty reply stands for a node that is stopping and for a request that cannot be
             // decoded. The sender handles both cases.
             let (Some(app), Some(request)) = (app, codec::read_request(request)) else {
-                return Answer::Whole(Bytes::new(), Bytes::new());
+                return ReplyContent::Whole(Bytes::new(), Bytes::new());
             };
             answer(&app, request, pieces, deadline).await
         })
@@ -53,7 +53,7 @@ async fn answer(
     request: codec::Request,
     pieces: Option<Pieces>,
     deadline: Instant,
-) -> Answer {
+) -> ReplyContent {
     let mut context = RequestContext::of_forwarded(&request);
     let mut body: RequestBody<Full<Bytes>> = match pieces {
         Some(pieces) => RequestBody::Remote(pieces),
@@ -69,21 +69,23 @@ async fn answer(
             match body {
                 Body::Whole(whole) => {
                     let Ok(whole) = whole.collect().await.map(Collected::to_bytes);
-                    Answer::Whole(codec::answer(&head, false), whole)
+                    ReplyContent::Whole(codec::answer(&head, false), whole)
                 }
-                Body::Stream(..) => Answer::Pieces(codec::answer(&head, true), pieces_of(body)),
+                Body::Stream(..) => {
+                    ReplyContent::Pieces(codec::answer(&head, true), pieces_of(body))
+                }
             }
         }
         Err(RetryReason::NotLeader(not_leader)) => {
             let hint = app.runtime().ok().and_then(|runtime| runtime.leader_of(not_leader.shard));
             context.add_credentials(not_leader.credentials);
-            Answer::Whole(
+            ReplyContent::Whole(
                 codec::reply_not_leader(&NotLeaderReply::of(not_leader, hint, &context)),
                 Bytes::new(),
             )
         }
         Err(RetryReason::OutcomeUnknown(shard)) => {
-            Answer::Whole(codec::outcome_unknown(shard), Bytes::new())
+            ReplyContent::Whole(codec::outcome_unknown(shard), Bytes::new())
         }
     }
 }

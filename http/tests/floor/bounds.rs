@@ -9,12 +9,12 @@ use crate::support::{Answer, send};
 use crate::test_server::TestServer;
 
 /// A server that provisions users with its secret key.
-struct Directory {
+struct ScimClient {
     server: TestServer,
     organization: Option<String>,
 }
 
-impl Directory {
+impl ScimClient {
     async fn of_tenant() -> Self {
         let server =
             TestServer::with(|settings| settings.timeouts.request = Duration::from_secs(120));
@@ -112,7 +112,7 @@ fn count_members(group: &Answer) -> usize {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_patch_is_rejected_when_one_operation_makes_the_resource_too_large() {
-    let directory = Directory::of_tenant().await;
+    let directory = ScimClient::of_tenant().await;
     let user = directory.create_user().await;
     let many = operation("replace", "x", vec![json!({}); 3000]);
     let long = |length: usize| "y".repeat(length);
@@ -132,7 +132,7 @@ async fn a_patch_is_rejected_when_one_operation_makes_the_resource_too_large() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_patch_with_too_many_operations_or_values_is_rejected() {
-    let directory = Directory::of_tenant().await;
+    let directory = ScimClient::of_tenant().await;
     let user = directory.create_user().await;
     let add = |number: usize| operation("add", "roles", json!([{ "value": number.to_string() }]));
     let answer = directory.patch(&user, (0..12_000).map(add).collect::<Value>()).await;
@@ -150,7 +150,7 @@ async fn a_patch_with_too_many_operations_or_values_is_rejected() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_filter_is_rejected_if_terms_times_resources_exceed_the_bound() {
-    let directory = Directory::of_tenant().await;
+    let directory = ScimClient::of_tenant().await;
     directory.create_members(600).await;
     let filter = |terms: usize| json!({ "filter": vec!["title co \"x\""; terms].join(" or ") });
     expect_bound(&directory.search("Users", filter(1000)).await, 400, "terms times resources");
@@ -161,7 +161,7 @@ async fn a_filter_is_rejected_if_terms_times_resources_exceed_the_bound() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_large_resource_counts_as_several_for_a_filter() {
-    let directory = Directory::of_tenant().await;
+    let directory = ScimClient::of_tenant().await;
     directory.create("Users", json!({ "userName": "ada@example.com", "x": vec![0; 30_000] })).await;
     let filter = json!({ "filter": vec!["x eq 1"; 1000].join(" or ") });
     expect_bound(&directory.search("Users", filter).await, 400, "terms times resources");
@@ -169,7 +169,7 @@ async fn a_large_resource_counts_as_several_for_a_filter() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn as_many_new_users_as_max_operations_names_always_fit() {
-    let directory = Directory::of_organization().await;
+    let directory = ScimClient::of_organization().await;
     let config = directory.must(Method::GET, "/scim/v2/ServiceProviderConfig", json!({})).await;
     let max = usize::try_from(config["bulk"]["maxOperations"].as_u64().unwrap()).unwrap();
     // Five addresses have the most entries in the index.
@@ -197,7 +197,7 @@ async fn as_many_new_users_as_max_operations_names_always_fit() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_bulk_request_that_does_not_fit_into_one_entry_is_rejected() {
-    let directory = Directory::of_organization().await;
+    let directory = ScimClient::of_organization().await;
     let members = directory.create_members(200).await;
     let group = |number| {
         post("/Groups", number, json!({ "displayName": format!("G{number}"), "members": members }))
@@ -222,7 +222,7 @@ async fn a_bulk_request_that_does_not_fit_into_one_entry_is_rejected() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_group_that_needs_several_entries_is_complete_after_each_response() {
-    let directory = Directory::of_organization().await;
+    let directory = ScimClient::of_organization().await;
     let members = directory.create_members(1200).await;
     let group =
         directory.create("Groups", json!({ "displayName": "admin", "members": members })).await;

@@ -37,7 +37,7 @@ pub enum ProcessState {
 }
 
 /// A node and its process, which is killed on drop.
-pub struct Node {
+pub struct NodeProcess {
     /// The value of `node.name`.
     pub name: String,
     /// Address of the API.
@@ -53,7 +53,7 @@ pub struct Node {
 pub struct Nodes {
     program: PathBuf,
     // Declared, and so dropped, before the folder that they write to.
-    nodes: Vec<Node>,
+    nodes: Vec<NodeProcess>,
     folder: TempDir,
     /// The operator token of the cluster.
     pub operator_token: Secret,
@@ -92,13 +92,13 @@ impl Nodes {
             write_private(&config, &settings).map_err(unusable)?;
             let log = folder.path().join(format!("{name}.log"));
             let (address, state, child) = (http[number], ProcessState::Killed, None);
-            nodes.push(Node { name, address, state, config, log, child });
+            nodes.push(NodeProcess { name, address, state, config, log, child });
         }
         Ok(Self { program, nodes, folder, operator_token })
     }
 
     /// Returns all nodes.
-    pub fn all(&self) -> &[Node] {
+    pub fn all(&self) -> &[NodeProcess] {
         &self.nodes
     }
 
@@ -144,7 +144,7 @@ impl Nodes {
     }
 }
 
-impl Node {
+impl NodeProcess {
     fn reap(&mut self) {
         let ended = self.child.as_mut().and_then(|child| child.try_wait().ok().flatten());
         if ended.is_some() {
@@ -197,7 +197,7 @@ impl Node {
     }
 }
 
-impl Drop for Node {
+impl Drop for NodeProcess {
     fn drop(&mut self) {
         self.kill();
     }

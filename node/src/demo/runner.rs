@@ -14,7 +14,7 @@ use super::client::Client;
 use super::display::{Action, Display};
 use super::faults::{Fault, FaultSchedule};
 use super::monitor::{self, ClusterState};
-use super::nodes::{Node, Nodes, ProcessState};
+use super::nodes::{NodeProcess, Nodes, ProcessState};
 use super::state::{Condition, NodeState, Phase, State};
 use super::workload::{self, Workload};
 use crate::failure::{Failure, failed};
@@ -185,8 +185,13 @@ impl Runner {
             return Err(failed(format!("{} exited: {}", node.name, node.last_log_line())));
         }
         if now - self.since > START_TIMEOUT {
-            let logs =
-                self.nodes.all().iter().map(Node::last_log_line).collect::<Vec<_>>().join("; ");
+            let logs = self
+                .nodes
+                .all()
+                .iter()
+                .map(NodeProcess::last_log_line)
+                .collect::<Vec<_>>()
+                .join("; ");
             return Err(failed(format!(
                 "the nodes did not form a cluster within {START_TIMEOUT:?}; last log lines: {logs}"
             )));
@@ -197,7 +202,8 @@ impl Runner {
     fn inject_fault(&mut self, now: Instant) -> Result<(), Failure> {
         let Some(faults) = &mut self.faults else { return Ok(()) };
         let nodes = self.nodes.all();
-        let gone = |node: &Node| matches!(node.state, ProcessState::Killed | ProcessState::Exited);
+        let gone =
+            |node: &NodeProcess| matches!(node.state, ProcessState::Killed | ProcessState::Exited);
         let down = nodes.iter().position(gone);
         match faults.due(now, nodes.len(), down, self.state.all_serve()) {
             Some(Fault::Kill(node)) => self.kill(node),
@@ -243,7 +249,7 @@ impl Runner {
 }
 
 /// Converts the state of a process, without a readiness check.
-fn node_state(node: &Node) -> NodeState {
+fn node_state(node: &NodeProcess) -> NodeState {
     let condition = match node.state {
         ProcessState::Running => Condition::Unready,
         ProcessState::Stopped => Condition::Stopped,

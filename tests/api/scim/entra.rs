@@ -4,7 +4,7 @@ use janua_tests::Node;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Directory, ENTERPRISE, GROUP, USER, id_of};
+use super::{ENTERPRISE, GROUP, ScimClient, USER, id_of};
 
 /// A user with the attributes of the standard mapping.
 fn employee(number: usize) -> Value {
@@ -23,7 +23,7 @@ fn employee(number: usize) -> Value {
     })
 }
 
-async fn members(directory: &Directory, group: &str) -> usize {
+async fn members(directory: &ScimClient, group: &str) -> usize {
     let group = directory.get(group).await.expect_status(200).body;
     group["members"].as_array().map_or(0, Vec::len)
 }
@@ -31,7 +31,7 @@ async fn members(directory: &Directory, group: &str) -> usize {
 #[tokio::test]
 async fn entra_provisions_users_and_groups() {
     let node = Node::start().await;
-    let directory = Directory { api: node.api.clone(), token: node.keys().secret };
+    let directory = ScimClient { api: node.api.clone(), token: node.keys().secret };
     // Test of the connection: a user who does not exist.
     let probe = r#"userName eq "22d24c36-1d4b-4b6a-9c2a-1f5a4c7b5c1e""#;
     assert_eq!(directory.find("/Users", probe).await, Vec::<String>::new());

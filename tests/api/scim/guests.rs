@@ -6,7 +6,7 @@ use janua_tests::users::PASSWORD;
 use reqwest::Method;
 use serde_json::json;
 
-use super::{Acme, Directory, new_user};
+use super::{Acme, ScimClient, new_user};
 
 #[tokio::test]
 async fn a_directory_neither_blocks_nor_reveals_a_foreign_address() {
@@ -30,7 +30,7 @@ async fn a_directory_creates_no_account_while_registration_is_closed() {
     let acme = Acme::new(&node, "alice").await;
     node.configure(json!({ "registration": "closed" })).await;
     acme.directory.post("/Users", new_user("bob")).await.expect_scim_error(403, "");
-    let server = Directory { token: node.keys().secret, ..acme.directory };
+    let server = ScimClient { token: node.keys().secret, ..acme.directory };
     server.post("/Users", new_user("bob")).await.expect_status(201);
 }
 

@@ -20,7 +20,7 @@ const PATCH: &str = "urn:ietf:params:scim:api:messages:2.0:PatchOp";
 
 /// Client of a directory.
 #[derive(Clone)]
-struct Directory {
+struct ScimClient {
     api: Api,
     token: String,
 }
@@ -29,7 +29,7 @@ struct Directory {
 struct Acme {
     id: String,
     owner: User,
-    directory: Directory,
+    directory: ScimClient,
 }
 
 impl Acme {
@@ -47,12 +47,12 @@ impl Acme {
         let id = owner.session.post("/organizations", body).await.expect_ok(201).text_of("id");
         let path = format!("/organizations/{id}/scim/token");
         let issued = owner.session.post(&path, json!({})).await.expect_ok(201);
-        let directory = Directory { api: node.api.clone(), token: issued.text_of("token") };
+        let directory = ScimClient { api: node.api.clone(), token: issued.text_of("token") };
         Self { id, owner, directory }
     }
 }
 
-impl Directory {
+impl ScimClient {
     fn request(&self, method: Method, path: &str) -> RequestBuilder {
         let request = self.api.request(method, &format!("/scim/v2{path}"));
         request.bearer_auth(&self.token).header("Content-Type", "application/scim+json")

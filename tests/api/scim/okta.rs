@@ -3,7 +3,7 @@
 use janua_tests::Node;
 use serde_json::{Value, json};
 
-use super::{Directory, GROUP, USER, id_of};
+use super::{GROUP, ScimClient, USER, id_of};
 
 fn profile(number: usize, name: &str, is_active: bool) -> Value {
     let email = format!("{name}@okta.example");
@@ -23,7 +23,7 @@ fn profile(number: usize, name: &str, is_active: bool) -> Value {
 #[tokio::test]
 async fn okta_provisions_users_and_groups() {
     let node = Node::start().await;
-    let directory = Directory { api: node.api.clone(), token: node.keys().secret };
+    let directory = ScimClient { api: node.api.clone(), token: node.keys().secret };
     let mut users = Vec::new();
     for number in 0..50 {
         let name = format!("user{number}");

@@ -5,13 +5,13 @@ use janua_tests::{Node, Response};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Directory, GROUP, PATCH, id_of, new_user, query};
+use super::{GROUP, PATCH, ScimClient, id_of, new_user, query};
 
-async fn directory(node: &Node) -> Directory {
-    Directory { api: node.api.clone(), token: node.keys().secret }
+async fn directory(node: &Node) -> ScimClient {
+    ScimClient { api: node.api.clone(), token: node.keys().secret }
 }
 
-async fn list(directory: &Directory, parameters: &[(&str, &str)]) -> Value {
+async fn list(directory: &ScimClient, parameters: &[(&str, &str)]) -> Value {
     directory.get(&format!("/Users?{}", query(parameters))).await.expect_status(200).body
 }
 
@@ -130,7 +130,7 @@ async fn parallel_changes_lose_no_update() {
     assert_eq!(user["phoneNumbers"].as_array().map(Vec::len), Some(24), "{user}");
 }
 
-async fn bulk(directory: &Directory, operations: Value) -> Response {
+async fn bulk(directory: &ScimClient, operations: Value) -> Response {
     let schema = "urn:ietf:params:scim:api:messages:2.0:BulkRequest";
     directory.post("/Bulk", json!({ "schemas": [schema], "Operations": operations })).await
 }

@@ -6,7 +6,7 @@ use janua_tests::response::has_exactly;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Acme, Directory, new_user, query};
+use super::{Acme, ScimClient, new_user, query};
 
 #[tokio::test]
 async fn a_token_is_valid_until_it_is_replaced_or_revoked() {
@@ -16,13 +16,13 @@ async fn a_token_is_valid_until_it_is_replaced_or_revoked() {
     let next = acme.owner.session.post(&path, json!({})).await.expect_ok(201);
     has_exactly(next.data(), &["token", "baseUrl", "createdAt", "previousExpiresAt"]);
     assert!(next.text_of("token").starts_with("scim_1_"));
-    let next = Directory { token: next.text_of("token"), ..acme.directory.clone() };
+    let next = ScimClient { token: next.text_of("token"), ..acme.directory.clone() };
     for directory in [&acme.directory, &next] {
         directory.get("/Users").await.expect_status(200);
     }
     let last = acme.owner.session.post(&path, json!({ "gracePeriod": 0 })).await.expect_ok(201);
     assert!(last.data()["previousExpiresAt"].is_null());
-    let last = Directory { token: last.text_of("token"), ..acme.directory.clone() };
+    let last = ScimClient { token: last.text_of("token"), ..acme.directory.clone() };
     for directory in [&acme.directory, &next] {
         directory.get("/Users").await.expect_scim_error(401, "");
     }
@@ -94,7 +94,7 @@ async fn a_secret_key_provisions_all_users_of_the_tenant() {
     let meta = ["resourceType", "created", "lastModified", "location", "version"];
     has_exactly(&created.body["meta"], &meta);
     assert_eq!(created.header("location"), created.body["meta"]["location"]);
-    let by_bearer = Directory { api: node.api.clone(), token: node.keys().secret };
+    let by_bearer = ScimClient { api: node.api.clone(), token: node.keys().secret };
     let all = by_bearer.find("/Users", "userName pr").await;
     assert_eq!(all, ["alice@example.com", "john.doe@acme.com"]);
     let operations = json!([{ "op": "replace", "path": "active", "value": false }]);
@@ -103,7 +103,7 @@ async fn a_secret_key_provisions_all_users_of_the_tenant() {
     alice.session.expect_revoked().await;
     let key = json!({ "name": "reader", "type": "secret", "scopes": ["scim:read"] });
     let reader = answer(node.server(Method::POST, "/api-keys").json(&key)).await.text_of("key");
-    let reader = Directory { api: node.api.clone(), token: reader };
+    let reader = ScimClient { api: node.api.clone(), token: reader };
     reader.get("/Users").await.expect_status(200);
     reader.post("/Users", new_user("eve")).await.expect_scim_error(403, "");
 }
@@ -111,10 +111,10 @@ async fn a_secret_key_provisions_all_users_of_the_tenant() {
 #[tokio::test]
 async fn errors_have_the_form_of_scim() {
     let node = Node::start().await;
-    let directory = Directory { api: node.api.clone(), token: node.keys().secret };
+    let directory = ScimClient { api: node.api.clone(), token: node.keys().secret };
     answer(node.api.request(Method::GET, "/scim/v2/Users")).await.expect_scim_error(401, "");
     let forged = format!("scim_1_{}", "A".repeat(43));
-    let forged = Directory { token: forged, ..directory.clone() };
+    let forged = ScimClient { token: forged, ..directory.clone() };
     forged.get("/Users").await.expect_scim_error(401, "");
     directory.get("/Unknown").await.expect_scim_error(404, "");
     directory.get("/Users/nobody").await.expect_scim_error(404, "");

@@ -4,7 +4,7 @@ use janua_tests::Node;
 use janua_tests::users::PASSWORD;
 use serde_json::{Value, json};
 
-use super::{Acme, Directory, id_of, new_user};
+use super::{Acme, ScimClient, id_of, new_user};
 
 fn set_active(value: bool) -> Value {
     json!([{ "op": "replace", "path": "active", "value": value }])
@@ -107,7 +107,7 @@ async fn a_token_that_assigns_no_roles_takes_none_away() {
     acme.owner.session.post(&format!("/roles/{role}/members"), assign).await.expect_ok(200);
     let path = format!("/organizations/{}/scim/token", acme.id);
     let token = carol.session.post(&path, json!({})).await.expect_ok(201).text_of("token");
-    let directory = Directory { token, ..acme.directory.clone() };
+    let directory = ScimClient { token, ..acme.directory.clone() };
     let add = json!([{ "op": "add", "path": "members", "value": [{ "value": carol.id }] }]);
     let rename = json!([{ "op": "replace", "path": "displayName", "value": "Others" }]);
     for operations in [add, rename] {
@@ -123,7 +123,7 @@ async fn a_token_that_assigns_no_roles_takes_none_away() {
 #[tokio::test]
 async fn attributes_survive_unchanged() {
     let node = Node::start().await;
-    let directory = Directory { api: node.api.clone(), token: node.keys().secret };
+    let directory = ScimClient { api: node.api.clone(), token: node.keys().secret };
     let extension = "urn:example:params:scim:schemas:extension:custom:2.0:User";
     let further = json!({
         "nickName": "  Ünïcode \u{1F600} ",

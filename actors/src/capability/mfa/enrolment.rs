@@ -20,7 +20,7 @@ use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
 use crate::tenant::{Permit, TenantRef};
 
-/// Context under which the seed of an app is sealed.
+/// Context under which the seed of an app is encrypted.
 const SEED: &[u8] = b"totp seed";
 
 /// Second factors of a user.

@@ -27,7 +27,7 @@ use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
 use crate::tenant::{Permit, TenantRef};
 
-/// Context under which the state of a ceremony is sealed.
+/// Context under which the state of a ceremony is encrypted.
 const CEREMONY: &[u8] = b"passkey ceremony";
 
 /// Ceremony in progress, as found by its challenge.

@@ -37,7 +37,7 @@ pub(super) struct RelyingParty(webauthn::Webauthn);
 /// Challenge, with the state that verifies its response.
 pub(super) struct Challenge {
     pub challenge: Vec<u8>,
-    /// JSON, to be sealed.
+    /// JSON, to be encrypted.
     pub state: String,
 }
 

@@ -146,14 +146,14 @@ impl TenantRef {
         Ok(view.connection(id)?.ok_or(Rejection::NotFound)?.require_linkable(&view, user)?)
     }
 
-    /// Checks an update and seals its secret.
+    /// Checks an update and encrypts its secret.
     async fn changes(
         &self,
         before: &Connection,
         update: ConnectionUpdate,
     ) -> Result<ConnectionChanges, RequestError> {
         let client_secret = match update.client_secret {
-            Some(Some(secret)) => Some(Some(self.seal_client_secret(before.id, &secret).await?)),
+            Some(Some(secret)) => Some(Some(self.encrypt_client_secret(before.id, &secret).await?)),
             Some(None) => Some(None),
             None => None,
         };
@@ -200,7 +200,7 @@ impl TenantRef {
         }
     }
 
-    async fn seal_client_secret(
+    async fn encrypt_client_secret(
         &self,
         id: ConnectionId,
         secret: &Secret,

@@ -21,7 +21,7 @@ use janua_storage::view::View;
 use serde_json::Value;
 use zeroize::Zeroizing;
 
-use super::{api_key_record, seal_settings};
+use super::{api_key_record, encrypt_settings};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::idempotency_keys;
@@ -175,7 +175,7 @@ impl Runtime {
         let node = self.node();
         let key = Key::new(node.clock.random());
         let mut changes = Value::Object(Default::default());
-        merge(&mut changes, &seal_settings(&key, &*node.clock, &new.settings)?);
+        merge(&mut changes, &encrypt_settings(&key, &*node.clock, &new.settings)?);
         let algorithm = node.defaults.with(&changes.to_string())?.tokens.signing_algorithm.into();
         let tenant = Tenant {
             id: id.clone(),

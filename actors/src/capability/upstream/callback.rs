@@ -349,7 +349,7 @@ impl TenantRef {
         Ok(upstream.account(party, provider, callback).await?)
     }
 
-    /// Opens the sealed secrets of a flow.
+    /// Decrypts the secrets of a flow.
     async fn secrets(&self, claimed: &ClaimedFlow<'_>) -> Result<Secret, RequestError> {
         let cached = self.cached().await?;
         text(cached.key.open(&claimed.state.hash().0, &claimed.flow.secrets)?)

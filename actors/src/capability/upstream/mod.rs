@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};
 use janua_storage::command::Rejection;
 
-use super::tenants::open_setting;
+use super::tenants::decrypt_setting;
 use crate::error::RequestError;
 use crate::settings::UpstreamProvider;
 use crate::tenant::{CachedTenant, TenantRef};
@@ -80,7 +80,7 @@ fn tenant_provider(
     cached: &CachedTenant,
     own: &UpstreamProvider,
 ) -> Result<TenantProvider, RequestError> {
-    let secret = own.client_secret.as_deref().map(|secret| open_setting(cached, secret));
+    let secret = own.client_secret.as_deref().map(|secret| decrypt_setting(cached, secret));
     Ok(TenantProvider {
         is_enabled: own.enabled,
         client_id: own.client_id.clone(),

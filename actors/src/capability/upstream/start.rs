@@ -192,7 +192,7 @@ impl TenantRef {
     }
 }
 
-/// Secrets of a flow that are stored sealed. None contains a space.
+/// Secrets of a flow that are stored encrypted. None contains a space.
 pub(super) struct FlowSecrets<'a> {
     /// PKCE verifier for the provider.
     pub verifier: &'a str,
