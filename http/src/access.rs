@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use http::HeaderMap;
+use http::{HeaderMap, HeaderName};
 use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::command::Rejection;
 use janua_storage::permission::Permission;
@@ -10,12 +10,14 @@ use janua_storage::permission::Permission;
 use crate::caller::{Caller, Credential};
 use crate::endpoint::{Access, Endpoint};
 use crate::error::{Code, Error};
-use crate::headers;
 use crate::request_head::RequestHead;
 use crate::router::Parameters;
 
+/// Header that selects the organization of a request.
+pub(crate) const ORGANIZATION_ID: HeaderName = HeaderName::from_static("x-organization-id");
+
 /// Checks the caller against the access level that the endpoint declares.
-pub fn check(endpoint: &Endpoint, caller: &Caller) -> Result<(), Error> {
+pub(crate) fn check(endpoint: &Endpoint, caller: &Caller) -> Result<(), Error> {
     let access = endpoint.access;
     match (access, &caller.credential) {
         (Access::Service | Access::Public, _) => Ok(()),
@@ -32,7 +34,7 @@ pub fn check(endpoint: &Endpoint, caller: &Caller) -> Result<(), Error> {
                 || access.selects_organization();
             if is_admitted { Ok(()) } else { Err(Rejection::RestrictedSession.into()) }
         }
-        (Access::Scim(_), Credential::Directory(_)) => Ok(()),
+        (Access::Client | Access::ClientOr(_), Credential::Client(_)) => Ok(()),
         _ => match access.tenant_permission() {
             Some(permission) => check_permission(access, permission, caller),
             None => Err(Error::authentication_required()),
@@ -70,7 +72,7 @@ fn check_permission(access: Access, permission: &Permission, caller: &Caller) ->
 
 /// Selects the organization of a request and checks that the caller may act in it. The path names the organization, else
 /// the header `X-Organization-ID`. A user in exactly one organization may omit both, and so may a server at an endpoint
-/// for the whole tenant. A directory has only one.
+/// for the whole tenant. The client of a protocol has only one.
 pub(crate) async fn select_organization(
     access: Access,
     request: &RequestHead,
@@ -88,10 +90,10 @@ pub(crate) async fn select_organization(
         None => organization_header(&request.headers)?,
     };
     let selected = match &caller.credential {
-        Credential::Directory(directory) if named.is_none_or(|id| id == directory.organization) => {
-            directory.organization
+        Credential::Client(client) => {
+            let own = client.organization().filter(|own| named.is_none_or(|id| id == *own));
+            own.ok_or_else(not_found)?
         }
-        Credential::Directory(_) => return Err(not_found()),
         Credential::Session(session) => {
             session.organization(named, Some(client), Some(permission)).await?
         }
@@ -103,7 +105,7 @@ pub(crate) async fn select_organization(
 
 /// Returns the organization that the header `X-Organization-ID` names.
 pub fn organization_header(given: &HeaderMap) -> Result<Option<OrganizationId>, Error> {
-    let Some(value) = given.get(&headers::ORGANIZATION_ID) else { return Ok(None) };
+    let Some(value) = given.get(&ORGANIZATION_ID) else { return Ok(None) };
     let id = value.to_str().ok().and_then(|id| id.parse().ok());
     id.map(Some).ok_or_else(|| Code::OrganizationNotFound.into())
 }

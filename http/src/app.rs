@@ -19,13 +19,15 @@ use tokio::sync::SetOnce;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
-use crate::api::service::Documents;
 use crate::base_path::BasePath;
+use crate::capability::Capability;
 use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
 use crate::forwarding::ForwardedRequestHandler;
 use crate::limits::Limits;
 use crate::limits::ticks::Ticks;
+use crate::openapi::{Published, Tag};
+use crate::protocol::Protocols;
 use crate::router::{InvalidRoutes, Parameters, Router};
 use crate::settings::Settings;
 
@@ -63,7 +65,9 @@ pub struct App {
     pub(crate) https: bool,
     pub(crate) base_path: BasePath,
     pub(crate) in_flight: Gauge,
-    pub(crate) documents: OnceLock<Documents>,
+    pub(crate) protocols: Protocols,
+    pub(crate) tags: Vec<Tag>,
+    pub(crate) documents: OnceLock<Published>,
     runtime: SetOnce<Runtime>,
     membership: OnceLock<Arc<Membership>>,
     public: Router,
@@ -74,22 +78,25 @@ pub struct App {
 }
 
 impl App {
-    /// Creates the state with the endpoints of `api`. A metrics recorder must be installed before
-    /// this call.
-    pub fn new(settings: Settings, services: Services) -> Result<Arc<Self>, InvalidRoutes> {
-        Self::with_endpoints(settings, services, crate::api::endpoints())
-    }
-
-    /// Creates the state with other endpoints.
-    pub fn with_endpoints(
+    /// Creates the state with the endpoints of these capabilities. A metrics recorder must be
+    /// installed before the endpoints are declared.
+    pub fn new(
         settings: Settings,
         services: Services,
-        endpoints: Vec<Endpoint>,
+        capabilities: Vec<Capability>,
     ) -> Result<Arc<Self>, InvalidRoutes> {
+        let tags = capabilities.iter().filter_map(|capability| capability.tag).collect();
+        let endpoints: Vec<_> =
+            capabilities.into_iter().flat_map(|capability| capability.endpoints).collect();
+        let protocols = Protocols::of(&endpoints);
+        let declared = endpoints.iter().map(|endpoint| endpoint.limit);
+        let limits = Limits::new(&settings.rates, declared, Ticks::of(services.clock.clone()));
         let apart = |endpoint: &Endpoint| settings.separate_admin && endpoint.is_administrative();
         let (admin, public) = endpoints.into_iter().partition(apart);
         Ok(Arc::new(Self {
-            limits: Limits::new(&settings.rates, Ticks::of(services.clock.clone())),
+            limits,
+            protocols,
+            tags,
             node: HeaderValue::from_str(&settings.node_name)
                 .unwrap_or(HeaderValue::from_static("unnamed")),
             https: settings.is_https(),

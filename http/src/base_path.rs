@@ -14,11 +14,12 @@ use crate::output::Response;
 use crate::stream::Body;
 
 /// Attributes of pages with local addresses.
-const ATTRIBUTES: [&str; 6] = ["href", "action", "src", "data-begin", "data-again", "data-live"];
+pub const ATTRIBUTES: [&str; 6] =
+    ["href", "action", "src", "data-begin", "data-again", "data-live"];
 
 /// Path of the public URL without a slash at the end; empty if it has none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct BasePath(String);
+pub(crate) struct BasePath(String);
 
 impl BasePath {
     /// Returns the path of a public URL.
@@ -105,20 +106,6 @@ mod tests {
         assert_eq!(stripped("https://a.example", "/idp/x"), "/idp/x");
         assert_eq!(stripped("https://a.example/auth", "/auth/login"), "/auth/login");
         assert_eq!(stripped("https://a.example/auth", "/auth/auth/login"), "/auth/login");
-    }
-
-    #[test]
-    fn every_attribute_with_an_address_is_known() {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/pages/templates");
-        for file in std::fs::read_dir(folder).unwrap() {
-            let template = std::fs::read_to_string(file.unwrap().path()).unwrap();
-            for value in ["=\"/", "=\"{{ page.flow."] {
-                for (at, _) in template.match_indices(value) {
-                    let name = template[..at].rsplit(char::is_whitespace).next().unwrap();
-                    assert!(ATTRIBUTES.contains(&name), "{name}");
-                }
-            }
-        }
     }
 
     #[test]

@@ -305,7 +305,7 @@ fn check_lines_type(headers: &HeaderMap) -> Result<(), Error> {
 }
 
 /// True if the body has exactly one of these media types and no content encoding.
-pub(crate) fn has_media_type(headers: &HeaderMap, types: &[&str]) -> bool {
+pub fn has_media_type(headers: &HeaderMap, types: &[&str]) -> bool {
     let encoded = headers.get_all(CONTENT_ENCODING).iter().any(|coding| coding != "identity");
     let mut named = headers.get_all(CONTENT_TYPE).iter();
     let only = named.next().filter(|_| named.next().is_none());

@@ -6,6 +6,7 @@
 //! another tenant than this server does.
 
 mod claims;
+mod client;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +14,6 @@ use std::time::Duration;
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
 use janua_actors::capability::api_keys::ApiKeyCaller;
-use janua_actors::capability::scim::ScimCaller;
 use janua_actors::error::VerifiedCredentials;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Settings;
@@ -23,9 +23,11 @@ use janua_storage::ids::{TenantId, TenantNumber};
 use janua_storage::permission::Permission;
 use janua_storage::secret::Secret;
 
-use self::claims::{API_KEY, Claims, TENANT_ID};
+pub use self::claims::Claims;
+use self::claims::{API_KEY, TENANT_ID};
+pub use self::client::{Client, ClientRequest};
 use crate::app::{App, Listener};
-use crate::endpoint::Access;
+use crate::endpoint::{Access, Endpoint};
 use crate::error::{Code, Detail, Error};
 use crate::forwarding::RetryReason;
 use crate::limits::RateLimitSubject;
@@ -51,8 +53,8 @@ pub enum Credential {
     Anonymous,
     /// The access token of an active session.
     Session(SessionCaller),
-    /// The SCIM token of an organization.
-    Directory(ScimCaller),
+    /// The credential of a client, which the protocol of the endpoint has verified.
+    Client(Arc<dyn Client>),
     /// The operator token.
     Operator,
 }
@@ -90,8 +92,8 @@ impl Caller {
             subject.api_rate = caller.key.rate_limit;
         } else if let Credential::Session(session) = &self.credential {
             subject.api = Key::Session(session.session());
-        } else if let Credential::Directory(directory) = &self.credential {
-            subject.api = Key::Directory(directory.organization);
+        } else if let Credential::Client(client) = &self.credential {
+            subject.api = Key::Client(client.rate_limit_id());
         }
         subject
     }
@@ -119,7 +121,7 @@ impl Caller {
             (Credential::Session(caller), _) if access.allows_sessions() => {
                 Principal::User { user: caller.user(), session: caller.session() }
             }
-            (Credential::Directory(caller), _) => Principal::Directory { token: caller.token },
+            (Credential::Client(client), _) => client.principal(),
             (_, Some(caller)) if caller.is_secret() && permission.is_some() => {
                 Principal::ApiKey { key: caller.key.id, secret: caller.key.hash }
             }
@@ -135,7 +137,7 @@ impl Caller {
     pub fn name(&self) -> String {
         match (&self.credential, &self.api_key) {
             (Credential::Session(session), _) => session.session().to_string(),
-            (Credential::Directory(caller), _) => format!("scim {}", caller.organization),
+            (Credential::Client(client), _) => client.name(),
             (Credential::Operator, _) => "operator".into(),
             (Credential::Anonymous, Some(caller)) => caller.key.id.to_string(),
             (Credential::Anonymous, None) => "anonymous".into(),
@@ -145,9 +147,11 @@ impl Caller {
 
 /// Unverified credentials of a request, and the listener that received it.
 #[derive(Clone, Copy)]
-pub struct CredentialHeaders<'a> {
+pub(crate) struct CredentialSource<'a> {
     /// The headers of the request.
     pub headers: &'a HeaderMap,
+    /// The body, if the protocol of the endpoint has credentials in it.
+    pub body: &'a [u8],
     /// The listener that received the request.
     pub listener: Listener,
 }
@@ -157,17 +161,17 @@ pub struct CredentialHeaders<'a> {
 ///
 /// `admitted` is true if the request has already reached its handler on another node. The handler
 /// then needed another tenant than the default one, so the default tenant may be unavailable here.
-pub async fn resolve(
+pub(crate) async fn resolve(
     app: &App,
-    access: Access,
-    claimed: CredentialHeaders<'_>,
+    endpoint: &Endpoint,
+    claimed: CredentialSource<'_>,
     credentials: VerifiedCredentials,
     admitted: bool,
 ) -> Result<Caller, Error> {
-    match authenticate(app, access, claimed, credentials, admitted).await {
+    match authenticate(app, endpoint, claimed, credentials, admitted).await {
         // A request without credentials is rejected for that reason first. The response must not
         // reveal if the named tenant exists.
-        Err(error) if reveals_tenant(access, &error, claimed.headers) => {
+        Err(error) if reveals_tenant(endpoint.access, &error, claimed.headers) => {
             Ok(Caller::without_credentials())
         }
         resolved => resolved,
@@ -182,11 +186,12 @@ fn reveals_tenant(access: Access, error: &Error, headers: &HeaderMap) -> bool {
 
 async fn authenticate(
     app: &App,
-    access: Access,
-    claimed: CredentialHeaders<'_>,
+    endpoint: &Endpoint,
+    claimed: CredentialSource<'_>,
     credentials: VerifiedCredentials,
     admitted: bool,
 ) -> Result<Caller, Error> {
+    let access = endpoint.access;
     if access == Access::Service {
         return Ok(Caller::without_credentials());
     }
@@ -212,33 +217,12 @@ async fn authenticate(
             Some(token) => session(app, &claims, token, credentials).await,
             None => anonymous(app, &claims, admitted).await,
         },
-        Access::Scim(_) => scim(app, claims, credentials, admitted).await,
+        Access::Client | Access::ClientOr(_) => {
+            let (headers, body) = (claimed.headers, claimed.body);
+            let request = ClientRequest { app, headers, body, claims, credentials, admitted };
+            endpoint.protocol.authenticate(request).await
+        }
         Access::Public => anonymous(app, &claims, admitted).await,
-    }
-}
-
-/// Authenticates a client of the SCIM service. Directories can send a bearer token only, so a secret key may be one too.
-async fn scim(
-    app: &App,
-    mut claims: Claims<'_>,
-    credentials: VerifiedCredentials,
-    admitted: bool,
-) -> Result<Caller, Error> {
-    match claims.bearer {
-        Some(token) if token.starts_with("scim_") => {
-            let caller = app.runtime()?.scim_caller(&Secret::given(token)).await?;
-            let caller = caller.ok_or_else(Error::invalid_token)?;
-            let tenant = Some(caller.tenant.clone());
-            require_same_tenant([Some(caller.tenant.id()), claims.tenant.as_ref(), None])?;
-            let credential = Credential::Directory(caller);
-            Ok(Caller { tenant, named_tenant: true, credential, ..Caller::without_credentials() })
-        }
-        Some(token) if token.starts_with("jsk_") => {
-            (claims.api_key, claims.bearer) = (Some(token), None);
-            anonymous(app, &claims, admitted).await
-        }
-        Some(token) => session(app, &claims, token, credentials).await,
-        None => anonymous(app, &claims, admitted).await,
     }
 }
 

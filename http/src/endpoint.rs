@@ -23,9 +23,10 @@ use utoipa::openapi::{RefOr, Schema};
 pub use self::policy::{Access, Limit};
 use crate::call::Call;
 use crate::error::{Code, Error, IN_ORGANIZATION};
-use crate::input::{Input, Schemas};
+use crate::input::{Empty, Input, Schemas};
 use crate::observe::RouteMetrics;
 use crate::output::{Output, Response};
+use crate::protocol::{Protocol, Rest};
 
 /// Content of a response without the JSON envelope.
 pub struct Content {
@@ -50,6 +51,8 @@ pub struct Endpoint {
     pub access: Access,
     /// The rate limit.
     pub limit: Limit,
+    /// The protocol: credentials and error format.
+    pub protocol: &'static dyn Protocol,
     /// The summary in the API documents, one line.
     pub summary: &'static str,
     /// Error codes of the endpoint itself. Its access level, limit and body add further codes.
@@ -72,6 +75,8 @@ pub struct Endpoint {
     pub idempotent: bool,
     /// True if a restricted session may call the endpoint although it selects no organization.
     pub allows_restricted_session: bool,
+    /// True if the path also matches with a slash at its end.
+    pub allows_trailing_slash: bool,
     /// True if a secret in the body identifies the tenant.
     pub tenant_from_body: bool,
     /// The media types of the body.
@@ -159,11 +164,18 @@ impl Endpoint {
             }
             .boxed()
         };
-        Self::with_handler::<I>(method, path, access, limit, Box::new(answer), O::describe)
+        let mut endpoint =
+            Self::without_input(method, path, access, limit, Box::new(answer), O::describe);
+        endpoint.input = I::describe;
+        endpoint.query = I::query;
+        endpoint.takes_body = I::TAKES_BODY;
+        endpoint.media_types = I::MEDIA_TYPES;
+        endpoint.takes_lines = I::TAKES_LINES;
+        endpoint
     }
 
-    /// Creates the declaration. All endpoints with the same input share this code.
-    fn with_handler<I: Input>(
+    /// Creates the declaration. It is not generic, so other crates do not compile it again.
+    fn without_input(
         method: Method,
         path: &'static str,
         access: Access,
@@ -177,23 +189,31 @@ impl Endpoint {
             path,
             access,
             limit,
+            protocol: &Rest,
             summary: "",
             errors: Vec::new(),
             contents: Vec::new(),
             statuses_without_body: Vec::new(),
-            input: I::describe,
-            query: I::query,
+            input: Empty::describe,
+            query: Empty::query,
             output,
-            takes_body: I::TAKES_BODY,
+            takes_body: Empty::TAKES_BODY,
             consumes_token: false,
             idempotent: false,
             allows_restricted_session: false,
+            allows_trailing_slash: false,
             tenant_from_body: false,
-            media_types: I::MEDIA_TYPES,
-            takes_lines: I::TAKES_LINES,
+            media_types: Empty::MEDIA_TYPES,
+            takes_lines: Empty::TAKES_LINES,
             metrics,
             handler,
         }
+    }
+
+    /// Replaces the default protocol, [`Rest`].
+    pub fn with_protocol(mut self, protocol: &'static dyn Protocol) -> Self {
+        self.protocol = protocol;
+        self
     }
 
     /// Sets the summary.
@@ -225,6 +245,13 @@ impl Endpoint {
     /// Admits the session of a guest that is restricted to one organization. The handler reveals nothing about others.
     pub fn allows_restricted_session(mut self) -> Self {
         self.allows_restricted_session = true;
+        self
+    }
+
+    /// Accepts a slash at the end of the path. By default it results in 404, because it usually means
+    /// that an id is missing.
+    pub fn allows_trailing_slash(mut self) -> Self {
+        self.allows_trailing_slash = true;
         self
     }
 
@@ -286,6 +313,11 @@ impl Endpoint {
                 Code::AccountSuspended,
                 Code::InsufficientPermissions,
             ]),
+            Access::Client => codes.extend([
+                Code::TenantMismatch,
+                Code::AuthenticationRequired,
+                Code::InvalidToken,
+            ]),
             Access::Operator => codes.extend([
                 Code::AuthenticationRequired,
                 Code::InvalidToken,
@@ -295,7 +327,7 @@ impl Endpoint {
             | Access::SessionOr(_)
             | Access::Organization(_)
             | Access::TenantOrOrganization(_)
-            | Access::Scim(_) => codes.extend([
+            | Access::ClientOr(_) => codes.extend([
                 Code::TenantMismatch,
                 Code::AuthenticationRequired,
                 Code::InvalidToken,
@@ -333,16 +365,6 @@ impl Endpoint {
     /// operator on behalf of the tenant.
     pub fn is_tenant_scoped(&self) -> bool {
         self.access.tenant_permission().is_some()
-    }
-
-    /// True if the endpoint has the messages and errors of SCIM.
-    pub fn is_scim(&self) -> bool {
-        self.path.starts_with(crate::api::scim::PREFIX)
-    }
-
-    /// True if the endpoint is a hosted page, which shows errors as HTML.
-    pub fn is_page(&self) -> bool {
-        self.path.starts_with(crate::pages::PREFIX)
     }
 
     pub(crate) fn handle(

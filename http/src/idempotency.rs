@@ -5,10 +5,10 @@ use http::{HeaderMap, HeaderName, Method};
 use janua_actors::context::ClientIdempotencyKey;
 use sha2::{Digest, Sha256};
 
+use crate::access::ORGANIZATION_ID;
 use crate::caller::Caller;
 use crate::endpoint::Endpoint;
 use crate::error::{Detail, Error};
-use crate::headers;
 use crate::request_head::RequestHead;
 
 const HEADER: HeaderName = HeaderName::from_static("idempotency-key");
@@ -41,7 +41,7 @@ pub fn of(
     let mut digest = Sha256::new();
     digest.update(request.uri.path());
     if endpoint.access.selects_organization()
-        && let Some(organization) = request.headers.get(&headers::ORGANIZATION_ID)
+        && let Some(organization) = request.headers.get(&ORGANIZATION_ID)
     {
         digest.update(b" ");
         digest.update(organization.as_bytes());

@@ -141,7 +141,7 @@ fn malformed(why: &str) -> Error {
 }
 
 /// Converts a type error into a response that names the field.
-pub(crate) fn explain<E: fmt::Display>(error: serde_path_to_error::Error<E>) -> Error {
+pub fn explain<E: fmt::Display>(error: serde_path_to_error::Error<E>) -> Error {
     Error::invalid(vec![Detail::of_type(&error)])
 }
 

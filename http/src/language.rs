@@ -1,9 +1,9 @@
-//! Languages of the hosted pages, and the choice of a visitor's language.
+//! Languages of texts for visitors, and the choice of a visitor's language.
 
 use http::HeaderMap;
 use http::header::ACCEPT_LANGUAGE;
 
-/// A language of the hosted pages.
+/// A language in which pages and the errors of forms are available.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
     /// English.

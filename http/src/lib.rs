@@ -1,44 +1,52 @@
-//! The HTTP API of Janua. **This crate only translates.** It converts a request into one call to
-//! the actors, and their result into a response. It makes no decisions and stores no data.
+//! The HTTP layer of Janua: server, pipeline, forwarding, errors, field types and OpenAPI. **This
+//! layer only translates.** It converts a request into one call to the actors, and their result into
+//! a response. It makes no decisions and stores no data.
+//!
+//! This crate contains no endpoints. Other crates declare them as a [`capability::Capability`], and
+//! the program passes all capabilities to the [`app::App`].
 //!
 //! `server → pipeline::answer → router::find → caller::resolve → limits::take → access::check →
-//! body::read → api::…`
+//! body::read → handler`
 
 pub mod access;
-pub mod api;
 pub mod app;
-mod base_path;
-mod body;
+pub mod base_path;
+pub mod body;
 pub mod call;
 pub mod caller;
-mod cookies;
-mod cors;
-mod document;
+pub mod capability;
+mod client_address;
+pub mod cookies;
+pub mod cors;
+pub mod document;
 pub mod endpoint;
 pub mod error;
-mod event_stream;
-mod forwarded;
+pub mod event_stream;
+pub mod flow_cookie;
 mod forwarding;
-mod head;
-mod headers;
+mod head_checks;
 mod idempotency;
 pub mod input;
-mod json;
+pub mod json;
+pub mod language;
 pub mod limits;
 pub mod lines;
 mod observe;
 pub mod openapi;
 pub mod output;
-mod page;
-mod pages;
+pub mod pagination;
 pub mod pipeline;
+pub mod protocol;
 pub mod query;
-mod request_head;
+pub mod request_head;
 mod request_id;
+pub mod resources;
+mod response_headers;
 pub mod router;
-mod schemas;
-mod serialize;
+pub mod schemas;
+pub mod serialize;
 pub mod server;
 pub mod settings;
 pub mod stream;
-mod validation;
+pub mod validation;
+pub mod webauthn;

@@ -18,11 +18,10 @@ use janua_storage::ids::TenantNumber;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::api::scim;
 use crate::app::{App, Listener};
 use crate::body::{RequestBody, Stream};
 use crate::call::Call;
-use crate::caller::{self, Caller, Credential, CredentialHeaders};
+use crate::caller::{self, Caller, Credential, CredentialSource};
 use crate::endpoint::{Access, Endpoint, Limit};
 use crate::error::Error;
 use crate::forwarding::{self, LeaderForwarder, RetryReason};
@@ -32,10 +31,10 @@ use crate::limits::{RateLimitStatus, RateLimitSubject};
 use crate::lines::Pieces;
 use crate::observe::{Finished, InFlightGuard};
 use crate::output::Response;
-use crate::pages;
 use crate::request_head::RequestHead;
 use crate::{
-    access, cors, event_stream, forwarded, head, headers, idempotency, observe, request_id,
+    access, client_address, cors, event_stream, head_checks, idempotency, observe, request_id,
+    response_headers,
 };
 
 /// State of one request, kept across forwarding attempts.
@@ -104,13 +103,16 @@ where
     let _in_flight = InFlightGuard::in_gauge(&app.in_flight);
     let (mut head, body) = request.into_parts();
     app.base_path.strip(&mut head.uri, |path| app.router(listener).path(path).is_some());
-    pages::apply_cookie_credentials(app, listener, &mut head);
-    if forwarded::is_ignored(peer, &head.headers, &app.settings.trusted_proxies) {
+    let endpoint = app.find(listener, &head.method, head.uri.path()).ok().map(|found| found.0);
+    if let Some(endpoint) = endpoint {
+        endpoint.protocol.prepare(app, endpoint, &mut head);
+    }
+    if client_address::is_ignored(peer, &head.headers, &app.settings.trusted_proxies) {
         app.report_untrusted_proxy(peer);
     }
     let mut request = RequestHead {
         listener,
-        client: forwarded::client(peer, &head.headers, &app.settings.trusted_proxies),
+        client: client_address::client(peer, &head.headers, &app.settings.trusted_proxies),
         request_id: request_id::of(&head.headers, || app.request_id()),
         operation: None,
         method: head.method,
@@ -119,7 +121,7 @@ where
     };
     let mut body = RequestBody::Unread(body);
     let mut context = RequestContext { version: Some(head.version), ..RequestContext::default() };
-    let deadline = started + request_timeout(app, &request);
+    let deadline = started + request_timeout(app, endpoint);
     app.wait_until_open((listener, &request.method, request.uri.path()), deadline).await;
     request.operation = app.operation();
     let mut response = match attempt(app, &request, &mut body, &mut context, deadline).await {
@@ -145,7 +147,7 @@ where
         request_id: &request.request_id,
         node: &app.settings.node_name,
     });
-    if request.method == Method::HEAD { headers::without_body(response) } else { response }
+    if request.method == Method::HEAD { response_headers::without_body(response) } else { response }
 }
 
 /// Makes one attempt to process the request on this node.
@@ -163,7 +165,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
         Ok(response) => response,
         Err(error) => match error.retry_reason() {
             Some(route) => return Err(route),
-            None => pages::error_response(context.endpoint, request, error),
+            None => app.protocols.error_response(context.endpoint, request, error),
         },
     };
     add_response_headers(app, request, context, &mut response);
@@ -189,8 +191,8 @@ pub(crate) fn add_response_headers(
     let of_address = response.extensions_mut().remove::<RateLimitStatus>();
     let limit_status = nearest(context.counted.unwrap_or_else(uncounted), of_address);
     let headers = response.headers_mut();
-    headers.insert(headers::NODE, app.node.clone());
-    headers::rate_limit(headers, limit_status);
+    headers.insert(response_headers::NODE, app.node.clone());
+    response_headers::rate_limit(headers, limit_status);
 }
 
 async fn handle<'a, B: Stream>(
@@ -199,22 +201,25 @@ async fn handle<'a, B: Stream>(
     body: &mut RequestBody<B>,
     context: &mut RequestContext<'a>,
 ) -> Result<Response, Error> {
-    head::check(app, request, context.version)?;
+    head_checks::check(app, request, context.version)?;
     if request.method == Method::OPTIONS {
         return options(app, request);
     }
     let (endpoint, parameters) = app.find(request.listener, &request.method, request.uri.path())?;
     context.endpoint = Some(endpoint);
 
-    let claimed = CredentialHeaders { headers: &request.headers, listener: request.listener };
+    let wanted = endpoint.takes_body && endpoint.protocol.has_credentials_in_body();
+    let read = body.read_if(wanted, &request.headers, &app.settings).await.unwrap_or_default();
+    let claimed =
+        CredentialSource { headers: &request.headers, body: &read, listener: request.listener };
     let resolved =
-        caller::resolve(app, endpoint.access, claimed, context.credentials, context.admitted).await;
+        caller::resolve(app, endpoint, claimed, context.credentials, context.admitted).await;
     let client = match &resolved {
         Ok(caller) if caller.is_server() => {
             let wanted = endpoint.takes_body;
             let read = body.read_if(wanted, &request.headers, &app.settings).await;
             let (read, trusted) = (read.unwrap_or_default(), &app.settings.trusted_proxies);
-            forwarded::user(request.client, &request.headers, &read, trusted)
+            client_address::user(request.client, &request.headers, &read, trusted)
         }
         _ => request.client,
     };
@@ -226,9 +231,7 @@ async fn handle<'a, B: Stream>(
 
     let selected =
         access::select_organization(endpoint.access, request, client, &parameters, &caller).await;
-    // The first attempt of a repeated request may have removed the caller's permission. Responses of the SCIM service
-    // contain the present state of a resource, which needs the permission.
-    let may_be_repeated = !matches!(endpoint.access, Access::Scim(_))
+    let may_be_repeated = endpoint.protocol.allows_retry_without_permission()
         && (context.admitted || idempotency::is_given(&request.headers));
     let (organization, refusal) = match selected {
         Ok(organization) => (organization, None),
@@ -269,15 +272,17 @@ async fn handle<'a, B: Stream>(
     if endpoint.takes_lines {
         return Box::pin(handle_lines(endpoint, call, body)).await;
     }
-    let directory = match &call.caller.credential {
-        Credential::Directory(directory) => Some(directory.clone()),
-        _ => None,
+    let Credential::Client(client) = &call.caller.credential else {
+        return endpoint.handle(call, whole).await;
     };
-    let answer = endpoint.handle(call, whole).await;
-    if let Some(directory) = directory {
-        Box::pin(scim::record_request(directory, request, &answer)).await;
+    let client = Arc::clone(client);
+    let result = endpoint.handle(call, whole).await;
+    // After an error with a retry reason, another node handles the request.
+    if !result.as_ref().is_err_and(|error| error.retry_reason().is_some()) {
+        let observing = client.observe(request, result.as_ref());
+        observing.await;
     }
-    answer
+    result
 }
 
 /// Runs a handler while the body is still being received.
@@ -298,11 +303,10 @@ async fn handle_lines<B: Stream>(
 }
 
 /// Returns the timeout of a request.
-fn request_timeout(app: &App, request: &RequestHead) -> Duration {
-    let endpoint = app.find(request.listener, &request.method, request.uri.path());
+fn request_timeout(app: &App, endpoint: Option<&Endpoint>) -> Duration {
     let timeouts = &app.settings.timeouts;
     match endpoint {
-        Ok((endpoint, _)) if endpoint.takes_lines => timeouts.import,
+        Some(endpoint) if endpoint.takes_lines => timeouts.import,
         _ => timeouts.request,
     }
 }
@@ -343,7 +347,7 @@ fn count(
 fn options(app: &App, request: &RequestHead) -> Result<Response, Error> {
     if request.uri.path() == "*" {
         // `OPTIONS *` concerns the whole server (RFC 9110 §9.3.7).
-        return Ok(cors::options(&HeaderValue::from_static(head::METHODS), None));
+        return Ok(cors::options(&HeaderValue::from_static(head_checks::METHODS), None));
     }
     let allow = app.allow(request.listener, request.uri.path()).ok_or_else(Error::not_found)?;
     let is_preflight = cors::is_preflight(&request.method, &request.headers);
@@ -381,6 +385,6 @@ fn finish(app: &App, request: &RequestHead, response: &mut Response) {
     app.base_path.add(response);
     let headers = response.headers_mut();
     headers.insert(request_id::HEADER, request.request_id.clone());
-    headers::secure(headers, app.https);
+    response_headers::secure(headers, app.https);
     cors::vary(headers);
 }

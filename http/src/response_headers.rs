@@ -9,8 +9,6 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use crate::limits::RateLimitStatus;
 use crate::output::Response;
 
-/// Header that selects the organization of a request.
-pub const ORGANIZATION_ID: HeaderName = HeaderName::from_static("x-organization-id");
 /// Name of the node that produced the response.
 pub const NODE: HeaderName = HeaderName::from_static("x-janua-node");
 const LIMIT: HeaderName = HeaderName::from_static("x-ratelimit-limit");

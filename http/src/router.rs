@@ -18,6 +18,7 @@ impl Parameters {
 }
 
 /// The endpoints of one path.
+#[derive(Clone)]
 pub struct Path {
     methods: Vec<(Method, usize)>,
     /// Value of the `Allow` header.
@@ -65,14 +66,18 @@ impl Router {
             let consumes_any = methods.iter().any(|(_, index)| endpoints[*index].consumes_token);
             let (mut on_behalf, with_head) = (methods.clone(), !consumes_any);
             on_behalf.retain(|(_, index)| endpoints[*index].is_tenant_scoped());
+            let allows_slash =
+                methods.iter().any(|(_, index)| endpoints[*index].allows_trailing_slash);
             let has_methods = Path {
                 allow: allow(&methods, with_head),
                 allow_on_behalf: (!on_behalf.is_empty()).then(|| allow(&on_behalf, with_head)),
                 methods,
             };
-            router
-                .insert(path, has_methods)
-                .map_err(|error| InvalidRoutes::Conflict(path, error))?;
+            let conflict = |error| InvalidRoutes::Conflict(path, error);
+            if allows_slash {
+                router.insert(format!("{path}/"), has_methods.clone()).map_err(conflict)?;
+            }
+            router.insert(path, has_methods).map_err(conflict)?;
         }
         Ok(Self { paths: router, endpoints })
     }
@@ -80,7 +85,7 @@ impl Router {
     /// Finds the endpoint of a request and its path parameters. `HEAD` finds the `GET`, unless that
     /// consumes a single-use token.
     pub fn find(&self, method: &Method, path: &str) -> Result<(&Endpoint, Parameters), Error> {
-        let found = self.paths.at(route(path)).map_err(|_| Error::not_found())?;
+        let found = self.paths.at(path).map_err(|_| Error::not_found())?;
         let is_head = *method == Method::HEAD;
         let method = if is_head { &Method::GET } else { method };
         let index = found.value.methods.iter().find(|(known, index)| {
@@ -98,24 +103,12 @@ impl Router {
 
     /// Returns the endpoints of a path, regardless of the method.
     pub fn path(&self, path: &str) -> Option<&Path> {
-        self.paths.at(route(path)).ok().map(|found| found.value)
+        self.paths.at(path).ok().map(|found| found.value)
     }
 
     /// Returns all endpoints, in the order of their declaration.
     pub fn endpoints(&self) -> &[Endpoint] {
         &self.endpoints
-    }
-}
-
-/// Returns the path of the route. Visitors may type the root of the hosted pages with a slash at the
-/// end, and some directories send it after the name of a list. In other paths, an id is missing after
-/// such a slash.
-fn route(path: &str) -> &str {
-    match path {
-        "/ui/" => "/ui",
-        "/scim/v2/Users/" => "/scim/v2/Users",
-        "/scim/v2/Groups/" => "/scim/v2/Groups",
-        _ => path,
     }
 }
 

@@ -1,6 +1,7 @@
 //! Settings of the HTTP layer. `Default` has the default configuration; the program sets the values
 //! from its configuration.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -77,8 +78,8 @@ pub struct Rates {
     pub tenants_per_address: u32,
     /// Limit for all other endpoints, for each API key, session or client address.
     pub api: Rate,
-    /// Limit for the SCIM endpoints, for each organization or secret key.
-    pub scim: Rate,
+    /// Limits for each client of a protocol or secret key, by the name of their bucket.
+    pub clients: BTreeMap<&'static str, Rate>,
 }
 
 impl Default for Rates {
@@ -87,7 +88,7 @@ impl Default for Rates {
             authentication: Rate::new(10, Duration::from_secs(60)),
             tenants_per_address: 10,
             api: Rate::new(1000, Duration::from_secs(3600)),
-            scim: Rate::new(6000, Duration::from_secs(60)),
+            clients: BTreeMap::new(),
         }
     }
 }

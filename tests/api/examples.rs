@@ -1,6 +1,7 @@
 //! The examples of the reference, sent as curl commands. Each response has the documented status
 //! and exactly the documented fields.
 
+use janua_tests::endpoints;
 use janua_tests::reference::{self, Section, differences};
 use janua_tests::shell::run_commands;
 use janua_tests::{Authenticator, Node, Session};
@@ -153,7 +154,7 @@ async fn try_example(section: &Section) -> Vec<String> {
 
 #[tokio::test]
 async fn every_example_of_the_reference_is_answered_as_documented() {
-    let declared = janua_http::api::endpoints();
+    let declared = endpoints::all();
     let mut tried = 0;
     let mut wrong = Vec::new();
     for section in reference::sections() {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use janua_http::endpoint::{Access, Endpoint};
 use janua_storage::permission::Permission;
 use janua_tests::node::answer;
-use janua_tests::{Node, Response};
+use janua_tests::{Node, Response, endpoints};
 use reqwest::{Method, RequestBuilder};
 use serde_json::json;
 
@@ -34,7 +34,7 @@ async fn call_with_key(node: &Node, endpoint: &Endpoint, key: &str) -> Response 
 #[tokio::test]
 async fn every_protected_endpoint_requires_credentials() {
     let node = Node::start().await;
-    for endpoint in janua_http::api::endpoints() {
+    for endpoint in endpoints::all() {
         let answer = call(&node, &endpoint, None).await;
         match endpoint.access {
             Access::Session
@@ -52,8 +52,10 @@ async fn every_protected_endpoint_requires_credentials() {
                         .expect_error(401, "authentication_required");
                 }
             }
-            // The error has the form of SCIM.
-            Access::Scim(_) => assert_eq!(answer.status, 401, "{}", endpoint.path),
+            // The error has the format of the protocol.
+            Access::Client | Access::ClientOr(_) => {
+                assert_eq!(answer.status, 401, "{}", endpoint.path)
+            }
             Access::Public | Access::Service => {
                 assert_ne!(answer.code(), "authentication_required", "{}", endpoint.path);
             }
@@ -70,7 +72,7 @@ async fn unknown_credentials_are_rejected() {
         "jop_1_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
         &alice.session.refresh_token,
     ];
-    for endpoint in janua_http::api::endpoints() {
+    for endpoint in endpoints::all() {
         if !matches!(endpoint.access, Access::Public | Access::Service) {
             for token in made_up {
                 let answer = call(&node, &endpoint, Some(token)).await;
@@ -99,13 +101,14 @@ const PARTIES: [Party; 5] =
 fn admitted(access: Access) -> &'static [Party] {
     match access {
         Access::Public | Access::Service => &PARTIES,
+        Access::Client => &[],
         Access::Session => &[Party::User],
         Access::Operator => &[Party::Operator],
         Access::Permission(_) => &[Party::SecretKey, Party::Operator],
         Access::SessionOr(_)
         | Access::Organization(_)
         | Access::TenantOrOrganization(_)
-        | Access::Scim(_) => &[Party::User, Party::SecretKey, Party::Operator],
+        | Access::ClientOr(_) => &[Party::User, Party::SecretKey, Party::Operator],
     }
 }
 
@@ -119,7 +122,7 @@ async fn each_party_reaches_exactly_what_the_declarations_say() {
     let suspended = node.register("suspended").await;
     let path = format!("/users/{}/suspend", suspended.id);
     answer(node.server(Method::POST, &path)).await.expect_ok(200);
-    for (number, endpoint) in janua_http::api::endpoints().into_iter().enumerate() {
+    for (number, endpoint) in endpoints::all().into_iter().enumerate() {
         let access = endpoint.access;
         for party in PARTIES {
             let is_admitted = admitted(access).contains(&party);
@@ -154,7 +157,7 @@ async fn each_party_reaches_exactly_what_the_declarations_say() {
 async fn a_key_without_the_required_scope_is_rejected() {
     let node = Node::start().await;
     let mut keys = BTreeMap::new();
-    for endpoint in janua_http::api::endpoints() {
+    for endpoint in endpoints::all() {
         let Some(permission) = endpoint.access.tenant_permission() else { continue };
         assert!(
             Permission::predefined().any(|known| known == *permission),
@@ -177,7 +180,7 @@ async fn a_key_without_the_required_scope_is_rejected() {
 async fn a_foreign_resource_does_not_exist() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
-    for endpoint in janua_http::api::endpoints() {
+    for endpoint in endpoints::all() {
         if endpoint.access == Access::Session && endpoint.path.contains('{') {
             let answer = call(&node, &endpoint, Some(&alice.session.access_token)).await;
             let is_in_organization = endpoint.path.contains("{orgId}");

@@ -1,6 +1,7 @@
 //! Validation of the request bodies of every endpoint.
 
 use janua_http::endpoint::{Access, Endpoint};
+use janua_tests::endpoints;
 use janua_tests::node::answer;
 use janua_tests::{Node, Response, User};
 use reqwest::Method;
@@ -27,8 +28,8 @@ async fn send(
         | Access::SessionOr(_)
         | Access::Organization(_)
         | Access::TenantOrOrganization(_)
-        | Access::Scim(_) => request.header("X-API-Key", node.keys().secret),
-        Access::Public | Access::Service => request,
+        | Access::ClientOr(_) => request.header("X-API-Key", node.keys().secret),
+        Access::Public | Access::Service | Access::Client => request,
     })
     .await
 }
@@ -58,12 +59,12 @@ async fn an_array_is_not_accepted_as_an_object() {
         None => schema.clone(),
     };
     let (mut bodies, mut inner) = (0, 0);
-    let endpoints = janua_http::api::endpoints();
+    let endpoints = endpoints::all();
     let of_json =
         |endpoint: &&Endpoint| endpoint.takes_body && endpoint.media_types.contains(&JSON);
     for endpoint in endpoints.iter().filter(of_json) {
         // A body of SCIM is any object, and its errors have a form of their own.
-        if endpoint.is_scim() {
+        if endpoints::is_scim(endpoint) {
             for array in [json!([]), json!([null]), json!(["Mallory"])] {
                 let answer = send(&node, endpoint, caller, &array).await;
                 let answer = answer.expect_scim_error(400, "invalidSyntax");

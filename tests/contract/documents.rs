@@ -2,6 +2,7 @@
 
 use janua_http::endpoint::{Access, Endpoint};
 use janua_tests::Node;
+use janua_tests::endpoints;
 use janua_tests::node::answer;
 use reqwest::{Method, RequestBuilder};
 use serde_json::json;
@@ -29,7 +30,7 @@ async fn common_request_errors_are_documented() {
     let node = Node::with("tenancy.default_tenant", "").start().await;
     let keys = node.keys();
     let (mut met, mut undocumented) = (0, Vec::new());
-    for endpoint in janua_http::api::endpoints().into_iter().filter(|one| !one.is_scim()) {
+    for endpoint in endpoints::all().into_iter().filter(|one| !endpoints::is_scim(one)) {
         let sign = |request: RequestBuilder| match endpoint.access {
             Access::Operator => request.bearer_auth(&keys.operator),
             access if access.tenant_permission().is_some() => {

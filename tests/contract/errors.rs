@@ -7,6 +7,7 @@ use janua_tests::breach_service::{BREACHED, BreachService};
 use janua_tests::browser::{location, parameter};
 use janua_tests::customers::{self, Customer};
 use janua_tests::dns_server::DnsServer;
+use janua_tests::endpoints;
 use janua_tests::issuer::Issuer;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
@@ -35,10 +36,10 @@ async fn every_documented_error_occurs_with_its_status() {
         of_overload().await,
     ];
     let met: BTreeSet<(u16, String)> = met.into_iter().flatten().collect();
-    let documented: BTreeSet<_> = janua_http::api::endpoints()
+    let documented: BTreeSet<_> = endpoints::all()
         .iter()
         // SCIM has errors of its own, which its tests cause.
-        .filter(|endpoint| !endpoint.is_scim())
+        .filter(|endpoint| !endpoints::is_scim(endpoint))
         .flat_map(|endpoint| endpoint.codes())
         .filter(|code| OUT_OF_REACH.iter().all(|(known, _)| *known != code.as_str()))
         .map(|code: Code| (code.status().as_u16(), code.as_str().to_owned()))

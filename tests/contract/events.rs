@@ -1,6 +1,6 @@
 //! The page of event types derives from their declarations.
 
-use janua_http::api::events;
+use janua_api::events;
 use janua_tests::program::workspace;
 
 #[test]

@@ -64,15 +64,15 @@ fn a_capability_has_the_same_name_in_every_crate() {
     assert!(decided.is_empty(), "actors decide on {decided:?}, which storage does not record");
 }
 
-/// Returns the files of the HTTP crate that declare endpoints.
+/// Returns the files of the API crate that declare endpoints.
 fn endpoint_nouns() -> BTreeSet<String> {
     let declares = |noun: &String| {
-        let file = workspace().join("http/src/api").join(noun);
+        let file = workspace().join("http/api/src").join(noun);
         let text = fs::read_to_string(file.with_extension("rs"));
         text.or_else(|_| fs::read_to_string(file.join("mod.rs")))
-            .is_ok_and(|text| text.contains("pub fn endpoints("))
+            .is_ok_and(|text| text.contains("pub fn capability("))
     };
-    nouns("http/src/api").into_iter().filter(declares).collect()
+    nouns("http/api/src").into_iter().filter(declares).collect()
 }
 
 #[test]

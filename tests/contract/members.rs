@@ -6,13 +6,13 @@ use janua_http::endpoint::{Access, Endpoint};
 use janua_storage::capability::roles::SystemRole;
 use janua_storage::permission::Permission;
 use janua_tests::node::answer;
-use janua_tests::{Node, Response, User};
+use janua_tests::{Node, Response, User, endpoints};
 use reqwest::{Method, RequestBuilder};
 use serde_json::json;
 
 /// The endpoints that act in an organization, with the permission that they require.
 fn endpoints() -> Vec<(Endpoint, &'static Permission)> {
-    let endpoints = janua_http::api::endpoints().into_iter();
+    let endpoints = endpoints::all().into_iter();
     let found = endpoints.filter_map(|endpoint| match endpoint.access {
         Access::Organization(permission) | Access::TenantOrOrganization(permission) => {
             Some((endpoint, permission))

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use janua_tests::endpoints;
 use janua_tests::reference;
 
 /// Returns the endpoints of this version from the reference and its completion.
@@ -151,7 +152,7 @@ const SERVED: &[(&str, &str)] = &[
 
 /// Returns methods and paths without the names of parameters.
 fn declared() -> BTreeSet<(String, String)> {
-    let endpoints = janua_http::api::endpoints();
+    let endpoints = endpoints::all();
     endpoints
         .iter()
         .map(|endpoint| (endpoint.method.to_string(), nameless(endpoint.path)))
@@ -175,7 +176,7 @@ fn every_endpoint_of_this_version_is_declared() {
 
 #[test]
 fn no_endpoint_is_declared_twice() {
-    assert_eq!(declared().len(), janua_http::api::endpoints().len());
+    assert_eq!(declared().len(), endpoints::all().len());
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Isolation of tenants: no endpoint shows data to the keys and tokens of another tenant.
 
 use janua_http::endpoint::{Access, Endpoint};
+use janua_tests::endpoints;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use janua_tests::{Node, Response, Session, User};
@@ -77,9 +78,9 @@ impl Two {
 fn endpoints() -> impl Iterator<Item = Endpoint> {
     let of_tenants = |endpoint: &Endpoint| {
         !matches!(endpoint.access, Access::Public | Access::Service | Access::Operator)
-            && !endpoint.is_page()
+            && !endpoints::is_page(endpoint)
     };
-    janua_http::api::endpoints().into_iter().filter(of_tenants)
+    endpoints::all().into_iter().filter(of_tenants)
 }
 
 #[tokio::test]

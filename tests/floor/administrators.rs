@@ -5,7 +5,7 @@ use http::request::Builder;
 use http::{Method, Request};
 use serde_json::{Value, json};
 
-use crate::support::{Answer, send};
+use crate::support::{TestResponse, send};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 const TOOL: &str = "Admin-Tool/1.0";
@@ -18,7 +18,7 @@ fn request(method: Method, path: &str) -> Builder {
 }
 
 impl TestServer {
-    async fn by_key(&self, key: &str, method: Method, path: &str, body: Value) -> Answer {
+    async fn by_key(&self, key: &str, method: Method, path: &str, body: Value) -> TestResponse {
         let request = request(method, path).header("x-api-key", key);
         if body.is_null() {
             return send(&self.app, request, "").await;

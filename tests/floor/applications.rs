@@ -4,11 +4,11 @@ use http::Request;
 use http::request::Builder;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, send};
+use crate::support::{TestResponse, send};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 impl TestServer {
-    async fn set(&self, settings: Value) -> Answer {
+    async fn set(&self, settings: Value) -> TestResponse {
         let request = bearing(Request::patch("/admin/tenants/default"), &self.operator);
         self.send(request, &json!({ "settings": settings })).await
     }
@@ -25,7 +25,7 @@ impl TestServer {
         (mail["subject"].as_str().unwrap().to_owned(), token)
     }
 
-    async fn put_me(&self, token: &str, body: &Value) -> Answer {
+    async fn put_me(&self, token: &str, body: &Value) -> TestResponse {
         self.send(bearing(Request::put("/users/me"), token), body).await
     }
 }
@@ -89,7 +89,11 @@ async fn a_preflight_allows_the_headers_that_it_announces() {
 }
 
 /// Logs in through a back end with a secret key.
-async fn log_in_by_server(server: &TestServer, header: Option<&str>, device: Value) -> Answer {
+async fn log_in_by_server(
+    server: &TestServer,
+    header: Option<&str>,
+    device: Value,
+) -> TestResponse {
     let request = Request::post("/auth/login").header("x-api-key", server.secret.as_str());
     let request = match header {
         Some(address) => request.header("x-forwarded-for", address),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use http::{Method, Request};
 use serde_json::{Value, json};
 
-use crate::support::{Answer, send};
+use crate::support::{TestResponse, send};
 use crate::test_server::TestServer;
 
 /// A server that provisions users with its secret key.
@@ -28,7 +28,7 @@ impl ScimClient {
         Self { server, organization: Some(created["data"]["id"].as_str().unwrap().to_owned()) }
     }
 
-    async fn send(&self, method: Method, path: &str, body: Value) -> Answer {
+    async fn send(&self, method: Method, path: &str, body: Value) -> TestResponse {
         let request = Request::builder().method(method).uri(path);
         let mut request = request.header("x-api-key", self.server.secret.as_str());
         if let Some(id) = &self.organization {
@@ -55,16 +55,16 @@ impl ScimClient {
         self.create("Users", json!({ "userName": "ada@example.com" })).await
     }
 
-    async fn patch(&self, path: &str, operations: impl Into<Value>) -> Answer {
+    async fn patch(&self, path: &str, operations: impl Into<Value>) -> TestResponse {
         self.send(Method::PATCH, path, json!({ "Operations": operations.into() })).await
     }
 
-    async fn bulk(&self, operations: impl Iterator<Item = Value>) -> Answer {
+    async fn bulk(&self, operations: impl Iterator<Item = Value>) -> TestResponse {
         let operations: Value = operations.collect();
         self.send(Method::POST, "/scim/v2/Bulk", json!({ "Operations": operations })).await
     }
 
-    async fn search(&self, endpoint: &str, query: Value) -> Answer {
+    async fn search(&self, endpoint: &str, query: Value) -> TestResponse {
         self.send(Method::POST, &format!("/scim/v2/{endpoint}/.search"), query).await
     }
 
@@ -100,12 +100,12 @@ fn operation(op: &str, path: &str, value: impl Into<Value>) -> Value {
 }
 
 #[track_caller]
-fn expect_bound(answer: &Answer, status: u16, bound: &str) {
+fn expect_bound(answer: &TestResponse, status: u16, bound: &str) {
     let text = String::from_utf8_lossy(&answer.body[..answer.body.len().min(1000)]);
     assert!(answer.status == status && text.contains(bound), "{} {text}", answer.status);
 }
 
-fn count_members(group: &Answer) -> usize {
+fn count_members(group: &TestResponse) -> usize {
     assert!(group.status < 300, "{group:?}");
     group.json()["members"].as_array().map_or(0, Vec::len)
 }

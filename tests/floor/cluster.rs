@@ -34,6 +34,7 @@ use janua_storage::seal::Key;
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;
 use janua_storage::version::NEWEST;
+use janua_tests::endpoints;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::runtime::Handle;
@@ -41,7 +42,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
-use crate::support::{Answer, send, services};
+use crate::support::{TestResponse, send, services};
 use crate::test_server::{PASSWORD, bearing, token};
 
 const WAIT_LIMIT: Duration = Duration::from_secs(60);
@@ -93,7 +94,8 @@ impl Member {
         let runtime = runtime.await.unwrap();
         let mut settings = Settings { node_name: format!("node-{id}"), ..Settings::default() };
         (settings.rates.authentication, settings.rates.api) = (Rate::OFF, Rate::OFF);
-        let app = App::new(settings, Services { clock, ..services() }).unwrap();
+        let app = App::new(settings, Services { clock, ..services() }, endpoints::capabilities())
+            .unwrap();
         Self { app, shards, runtime, address, _folder: folder }
     }
 
@@ -183,7 +185,7 @@ impl Cluster {
     }
 }
 
-async fn post(app: &Arc<App>, path: &str, body: Value) -> Answer {
+async fn post(app: &Arc<App>, path: &str, body: Value) -> TestResponse {
     let request = Request::post(path).header("content-type", "application/json");
     send(app, request, &body.to_string()).await
 }
@@ -214,7 +216,7 @@ impl Traffic {
 async fn use_every_node(apps: Vec<Arc<App>>, email: String, traffic: Traffic) {
     let user = json!({ "email": email, "password": PASSWORD });
     let mut nodes = apps.iter().cycle();
-    let expect = |status: u16, answer: Answer| {
+    let expect = |status: u16, answer: TestResponse| {
         assert_eq!(answer.status, status, "{answer:?}");
         traffic.answers.fetch_add(1, Ordering::Relaxed);
         answer.json()["data"].clone()
@@ -305,7 +307,8 @@ async fn an_import_continues_when_leadership_moves() {
             .header("x-api-key", &cluster.secret_key);
         let (app, peer) = (&cluster.members[receiver].app, IpAddr::from([192, 0, 2, 1]));
         let request = import.body(body).unwrap();
-        let answer = Answer::of(pipeline::answer(app, Entrance::Public, peer, request).await).await;
+        let answer =
+            TestResponse::of(pipeline::answer(app, Entrance::Public, peer, request).await).await;
         assert_eq!(answer.status, 200, "{answer:?}");
         let imported = if receiver == 0 { 300 } else { 0 };
         assert_eq!(answer.json()["data"]["imported"], imported, "{answer:?}");

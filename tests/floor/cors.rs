@@ -4,7 +4,7 @@ use http::Request;
 use http::request::Builder;
 use serde_json::json;
 
-use crate::support::{Answer, send};
+use crate::support::{TestResponse, send};
 use crate::test_server::{PASSWORD, TestServer, bearing};
 
 const PAGE: &str = "https://app.example";
@@ -21,7 +21,7 @@ fn preflight(origin: &str, headers: &str) -> Builder {
 }
 
 #[track_caller]
-fn expect_preflight(answer: &Answer, origin: &str) {
+fn expect_preflight(answer: &TestResponse, origin: &str) {
     assert_eq!(answer.status, 204);
     assert_eq!(answer.header("access-control-allow-origin"), origin);
     assert_eq!(answer.header("access-control-allow-methods"), "GET, PUT, DELETE, HEAD, OPTIONS");
@@ -29,7 +29,7 @@ fn expect_preflight(answer: &Answer, origin: &str) {
 }
 
 #[track_caller]
-fn expect_no_cors_headers(answer: &Answer) {
+fn expect_no_cors_headers(answer: &TestResponse) {
     for header in ["origin", "methods", "headers", "credentials"] {
         assert_eq!(answer.header(&format!("access-control-allow-{header}")), "");
     }

@@ -4,7 +4,7 @@ use http::Request;
 use http::request::Builder;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, send};
+use crate::support::{TestResponse, send};
 use crate::test_server::{PASSWORD, TestServer, bearing};
 
 const ACME: &str = "https://acme.example";
@@ -64,7 +64,7 @@ fn invented(number: &str) -> Vec<(Builder, Value)> {
 }
 
 /// Returns a response without the parts that differ between requests.
-fn observable(answer: &Answer, number: &str) -> (u16, String, Vec<(String, String)>) {
+fn observable(answer: &TestResponse, number: &str) -> (u16, String, Vec<(String, String)>) {
     let changing = ["x-request-id", "x-ratelimit-remaining", "x-ratelimit-reset"];
     let headers = answer.headers.iter().filter(|(name, _)| !changing.contains(&name.as_str()));
     let headers = headers.map(|(name, value)| (name.to_string(), format!("{value:?}")));

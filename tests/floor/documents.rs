@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use http::{Method, Request};
 use janua_http::endpoint::{Access, Endpoint};
+use janua_tests::endpoints;
 use serde_json::{Map, Value, json};
 
 use crate::support::send;
@@ -84,7 +85,9 @@ async fn every_redirect_to_the_login_page_is_documented() {
     let server = TestServer::new().await;
     let document = openapi(&server).await;
     let needs_session = |endpoint: &&Endpoint| endpoint.access == Access::Session;
-    for endpoint in server.app.endpoints().filter(needs_session).filter(|page| page.is_page()) {
+    for endpoint in
+        server.app.endpoints().filter(needs_session).filter(|page| endpoints::is_page(page))
+    {
         let request = Request::builder().method(endpoint.method.clone()).uri(endpoint.path);
         let answer = send(&server.app, request.header("accept", "text/html"), "").await;
         assert_eq!(answer.status, 303, "{} {}", endpoint.method, endpoint.path);

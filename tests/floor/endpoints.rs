@@ -8,6 +8,7 @@ use futures::FutureExt;
 use http::Request;
 use janua_http::app::App;
 use janua_http::settings::Settings;
+use janua_tests::endpoints;
 use serde_json::{Value, json};
 
 use crate::support::{send, services};
@@ -266,7 +267,7 @@ async fn a_repeated_request_receives_the_same_response() {
 async fn a_node_that_does_not_start_in_time_answers_503() {
     let mut settings = Settings::default();
     settings.timeouts.request = Duration::from_millis(100);
-    let app = App::new(settings, services()).unwrap();
+    let app = App::new(settings, services(), endpoints::capabilities()).unwrap();
     assert_eq!(send(&app, Request::get("/health/live"), "").await.status, 200);
     let ready = send(&app, Request::get("/health/ready"), "").await;
     assert_eq!(ready.status, 503);

@@ -19,7 +19,7 @@ use janua_storage::replication;
 use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, complete, send};
+use crate::support::{TestResponse, complete, send};
 use crate::test_server::{TestServer, bearing, token};
 
 const ORGANIZATION: &str = "x-organization-id";
@@ -88,7 +88,7 @@ impl TestServer {
         answer.json()["data"].clone()
     }
 
-    async fn find_as(&self, token: &str, organization: Option<&str>) -> Answer {
+    async fn find_as(&self, token: &str, organization: Option<&str>) -> TestResponse {
         let mut request = bearing(Request::post("/audit/events"), token);
         if let Some(id) = organization {
             request = request.header(ORGANIZATION, id);

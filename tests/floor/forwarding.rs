@@ -24,6 +24,7 @@ use janua_storage::ids::ShardId;
 use janua_storage::replication::StateMachine;
 use janua_storage::seal::Key;
 use janua_storage::secret::Secret;
+use janua_tests::endpoints;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::sync::{Mutex, mpsc, watch};
@@ -85,16 +86,16 @@ impl Links for Pipe {
 
 /// A leader and a node that forwards requests to it.
 struct Two {
-    owner: Node,
-    receiver: Node,
+    owner: ForwardingNode,
+    receiver: ForwardingNode,
 }
 
-struct Node {
+struct ForwardingNode {
     app: Arc<App>,
     _folder: TempDir,
 }
 
-impl Node {
+impl ForwardingNode {
     async fn start(name: &str, links: Arc<Pipe>, change: impl Fn(&mut Settings)) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let (node, founds) = (links.node, links.node == OWNER);
@@ -114,45 +115,46 @@ impl Node {
         runtime.connect(links).await.unwrap();
         let mut settings = Settings { node_name: name.into(), ..Settings::default() };
         change(&mut settings);
-        let app = App::new(settings, services()).unwrap();
+        let app = App::new(settings, services(), endpoints::capabilities()).unwrap();
         app.open(runtime);
         Self { app, _folder: folder }
     }
 
-    async fn send(&self, request: http::request::Builder, body: &str) -> Answer {
+    async fn send(&self, request: http::request::Builder, body: &str) -> ForwardedResponse {
         let peer = IpAddr::from([192, 0, 2, 1]);
         let request = complete(request, body);
-        Answer::of(pipeline::answer(&self.app, Listener::Public, peer, request).await).await
+        ForwardedResponse::of(pipeline::answer(&self.app, Listener::Public, peer, request).await)
+            .await
     }
 
-    async fn get(&self, path: &str, token: &str) -> Answer {
+    async fn get(&self, path: &str, token: &str) -> ForwardedResponse {
         self.send(Request::get(path).header("authorization", format!("Bearer {token}")), "").await
     }
 
-    async fn post(&self, path: &str, body: Value) -> Answer {
+    async fn post(&self, path: &str, body: Value) -> ForwardedResponse {
         let request = Request::post(path).header("content-type", "application/json");
         self.send(request, &body.to_string()).await
     }
 
-    async fn register(&self, name: &str) -> Answer {
+    async fn register(&self, name: &str) -> ForwardedResponse {
         let email = format!("{name}@example.com");
         self.post("/auth/register", json!({ "email": email, "password": PASSWORD })).await
     }
 
-    async fn login(&self, name: &str, password: &str) -> Answer {
+    async fn login(&self, name: &str, password: &str) -> ForwardedResponse {
         let email = format!("{name}@example.com");
         self.post("/auth/login", json!({ "email": email, "password": password })).await
     }
 }
 
 #[derive(Debug)]
-struct Answer {
+struct ForwardedResponse {
     status: u16,
     headers: http::HeaderMap,
     json: Value,
 }
 
-impl Answer {
+impl ForwardedResponse {
     async fn of(response: Response) -> Self {
         let (head, body) = response.into_parts();
         let body = body.collect().await.unwrap().to_bytes();
@@ -188,8 +190,8 @@ impl Two {
     async fn with(change: impl Fn(&mut Settings)) -> Self {
         let (owners, inbox) = Pipe::of(OWNER, 2, "receiver", None);
         let (receivers, _) = Pipe::of(2, OWNER, "owner", Some(inbox));
-        let owner = Node::start("owner", owners, &change).await;
-        let receiver = Node::start("receiver", receivers, &change).await;
+        let owner = ForwardingNode::start("owner", owners, &change).await;
+        let receiver = ForwardingNode::start("receiver", receivers, &change).await;
         let gateway = receiver.app.runtime().unwrap().gateway().unwrap().clone();
         let mut changes = gateway.changes();
         let linked = changes.wait_for(|_| gateway.reaches(OWNER));

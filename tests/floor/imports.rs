@@ -3,7 +3,7 @@
 use http::Request;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, send};
+use crate::support::{TestResponse, send};
 use crate::test_server::TestServer;
 
 async fn import(server: &TestServer, lines: &[Value]) -> Value {
@@ -15,7 +15,7 @@ async fn import(server: &TestServer, lines: &[Value]) -> Value {
     answer.json()["data"].clone()
 }
 
-async fn get(server: &TestServer, path: &str) -> Answer {
+async fn get(server: &TestServer, path: &str) -> TestResponse {
     let request = Request::get(path).header("x-api-key", server.secret.as_str());
     send(&server.app, request, "").await
 }

@@ -19,6 +19,7 @@ mod imports;
 mod lists;
 mod pages;
 mod pipeline;
+mod protocols;
 mod server;
 mod support;
 mod test_server;

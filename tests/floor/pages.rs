@@ -4,11 +4,11 @@ use http::Request;
 use http::request::Builder;
 use serde_json::json;
 
-use crate::support::{Answer, send};
+use crate::support::{TestResponse, send};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 /// Submits a form. The request must have the cookie `janua-form=f`.
-async fn submit(server: &TestServer, request: Builder, fields: &str) -> Answer {
+async fn submit(server: &TestServer, request: Builder, fields: &str) -> TestResponse {
     let request = request.header("content-type", "application/x-www-form-urlencoded");
     send(&server.app, request, &format!("formToken=f&{fields}")).await
 }

@@ -10,6 +10,7 @@ use http::{HeaderValue, Request, StatusCode};
 use http_body_util::{BodyExt, Full};
 use janua_http::app::{App, Listener, Services};
 use janua_http::call::Call;
+use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::Error;
 use janua_http::input::{Empty, Json, reference};
@@ -58,7 +59,7 @@ async fn streams(_: Call, _: Empty) -> Result<Raw, Error> {
 
 /// Returns endpoints that need no tenant, including those of the service.
 pub fn endpoints() -> Vec<Endpoint> {
-    let mut endpoints = janua_http::api::service::endpoints();
+    let mut endpoints = janua_api::service::capability().endpoints;
     endpoints.extend([
         post("/notes", Access::Service, Limit::Api, echo).describes("Echo a note"),
         get("/notes", Access::Service, Limit::Authentication, fetch).describes("Fetch"),
@@ -102,13 +103,15 @@ pub fn floor(change: impl FnOnce(&mut Settings)) -> Arc<App> {
 pub fn floor_with(change: impl FnOnce(&mut Settings), endpoints: Vec<Endpoint>) -> Arc<App> {
     let mut settings = Settings::default();
     change(&mut settings);
-    App::with_endpoints(settings, services(), endpoints).unwrap()
+    let capability = Capability { endpoints, ..janua_api::service::capability() };
+    App::new(settings, services(), vec![capability]).unwrap()
 }
 
 /// Sends a request from 192.0.2.1 through the pipeline, without a socket.
-pub async fn send(app: &Arc<App>, request: http::request::Builder, body: &str) -> Answer {
+pub async fn send(app: &Arc<App>, request: http::request::Builder, body: &str) -> TestResponse {
     let peer = IpAddr::from([192, 0, 2, 1]);
-    Answer::of(pipeline::answer(app, Listener::Public, peer, complete(request, body)).await).await
+    TestResponse::of(pipeline::answer(app, Listener::Public, peer, complete(request, body)).await)
+        .await
 }
 
 /// Completes a request with a body and a `Host` header.
@@ -120,13 +123,13 @@ pub fn complete(request: http::request::Builder, body: &str) -> Request<Full<Byt
 
 /// A response with its complete body.
 #[derive(Debug)]
-pub struct Answer {
+pub struct TestResponse {
     pub status: u16,
     pub headers: http::HeaderMap,
     pub body: Bytes,
 }
 
-impl Answer {
+impl TestResponse {
     pub async fn of(response: Response) -> Self {
         let (head, body) = response.into_parts();
         let body = body.collect().await.unwrap().to_bytes();

@@ -7,6 +7,7 @@ use http::request::Builder;
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::runtime::{Options, Runtime};
 use janua_http::app::App;
+use janua_http::capability::Capability;
 use janua_http::settings::Settings;
 use janua_services::clock::{SharedClock, SystemClock};
 use janua_services::hashing::Cost;
@@ -14,10 +15,11 @@ use janua_storage::engine::{self, Components, Shards};
 use janua_storage::replication::StateMachine;
 use janua_storage::seal::Key;
 use janua_storage::version::NEWEST;
+use janua_tests::endpoints;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::support::{Answer, send, services};
+use crate::support::{TestResponse, send, services};
 
 /// A password that every policy accepts.
 pub const PASSWORD: &str = "SecurePassword123!";
@@ -48,6 +50,21 @@ impl TestServer {
 
     /// Creates a node with the given clock.
     pub async fn dated_by(clock: SystemClock, change: impl FnOnce(&mut Settings)) -> Self {
+        Self::start(clock, change, endpoints::capabilities()).await
+    }
+
+    /// Creates a node that also serves the endpoints of an extension.
+    pub async fn with_extension(extension: Capability) -> Self {
+        let mut capabilities = endpoints::capabilities();
+        capabilities.push(extension);
+        Self::start(SystemClock::default(), |_| {}, capabilities).await
+    }
+
+    async fn start(
+        clock: SystemClock,
+        change: impl FnOnce(&mut Settings),
+        capabilities: Vec<Capability>,
+    ) -> Self {
         let data = tempfile::tempdir().unwrap();
         let options = engine::Options::new(data.path());
         let storage = engine::Options { shards: 1, agreed: NEWEST, ..options };
@@ -62,7 +79,7 @@ impl TestServer {
         settings.rates.authentication = "1000/min".parse().unwrap();
         change(&mut settings);
         let services = janua_http::app::Services { clock, ..services() };
-        let app = App::new(settings, services).unwrap();
+        let app = App::new(settings, services, capabilities).unwrap();
         app.open(runtime);
         Self {
             app,
@@ -74,11 +91,11 @@ impl TestServer {
         }
     }
 
-    pub async fn post(&self, path: &str, body: Value) -> Answer {
+    pub async fn post(&self, path: &str, body: Value) -> TestResponse {
         self.send(Request::post(path), &body).await
     }
 
-    pub async fn send(&self, request: Builder, body: &Value) -> Answer {
+    pub async fn send(&self, request: Builder, body: &Value) -> TestResponse {
         let request = request.header("content-type", "application/json");
         send(&self.app, request, &body.to_string()).await
     }
@@ -97,7 +114,7 @@ impl TestServer {
         answer.json()["data"].clone()
     }
 
-    pub async fn get(&self, path: &str, token: &str) -> Answer {
+    pub async fn get(&self, path: &str, token: &str) -> TestResponse {
         send(&self.app, bearing(Request::get(path), token), "").await
     }
 }

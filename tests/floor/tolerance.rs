@@ -3,12 +3,12 @@
 use http::Request;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, send};
+use crate::support::{TestResponse, send};
 use crate::test_server::{PASSWORD, TestServer, bearing, token};
 
 const JSON: &str = "application/json";
 
-async fn log_in(server: &TestServer, email: &str, media_type: &str, mark: &str) -> Answer {
+async fn log_in(server: &TestServer, email: &str, media_type: &str, mark: &str) -> TestResponse {
     let body = json!({ "email": email, "password": PASSWORD, "deviceInfo": null });
     let request = Request::post("/auth/login").header("content-type", media_type);
     send(&server.app, request, &format!("{mark}{body}")).await

@@ -26,6 +26,7 @@ pub mod command;
 pub mod concurrently;
 pub mod customers;
 pub mod dns_server;
+pub mod endpoints;
 pub mod fault_injection;
 pub mod flood;
 pub mod folders;

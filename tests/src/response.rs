@@ -6,6 +6,8 @@ use janua_http::endpoint::Endpoint;
 use reqwest::header::{CONTENT_TYPE, HeaderMap};
 use serde_json::{Value, json};
 
+use crate::endpoints;
+
 /// A completely read response.
 #[derive(Debug, Clone)]
 pub struct Response {
@@ -103,7 +105,7 @@ impl Response {
     /// Asserts the error response of an endpoint. Errors of SCIM have no code.
     #[track_caller]
     pub fn expect_error_of(self, endpoint: &Endpoint, status: u16, code: &str) -> Self {
-        if endpoint.is_scim() {
+        if endpoints::is_scim(endpoint) {
             self.expect_scim_error(status, "")
         } else {
             self.expect_error(status, code)

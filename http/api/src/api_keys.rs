@@ -2,6 +2,17 @@
 
 use garde::Validate;
 use janua_actors::capability::api_keys::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::limits::rate::Rate;
+use janua_http::openapi::Tag;
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_http::{json, schemas, serialize, validation};
 use janua_storage::capability::api_keys::ApiKeyKind;
 use janua_storage::permission::Permission;
 use janua_storage::timestamp::Timestamp;
@@ -9,26 +20,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use crate::error::{Code, Detail, Error};
-use crate::input::{Empty, Json};
-use crate::limits::rate::Rate;
-use crate::openapi::Tag;
-use crate::output::{Created, Data, Done};
-use crate::page::{ListId, PageInfo, PageQuery};
-use crate::query::Query;
-use crate::{json, schemas, serialize, validation};
-
 const READ: Access = Access::Permission(&Permission::new("api_keys:read"));
 const WRITE: Access = Access::Permission(&Permission::new("api_keys:write"));
 
 /// OpenAPI tag of these endpoints.
-pub(crate) const TAG: Tag =
+const TAG: Tag =
     Tag { name: "api-keys", description: "API keys of applications", segments: &["api-keys"] };
 
 /// The endpoints for API keys.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/api-keys", READ, Limit::Api, list).describes("List the tenant's API keys"),
         post("/api-keys", WRITE, Limit::Api, create)

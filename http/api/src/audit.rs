@@ -7,6 +7,17 @@ use futures::stream;
 use garde::Validate;
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, StatusCode};
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, OptionalJson, plain_text};
+use janua_http::openapi::Tag;
+use janua_http::output::{self, Data, Raw, Response};
+use janua_http::pagination::{ListId, PageInfo};
+use janua_http::query::Query;
+use janua_http::stream::{Body, Broken};
+use janua_http::validation;
 use janua_storage::capability::audit::{self, EventFilter, SignedHead};
 use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::event::Event;
@@ -20,16 +31,6 @@ use utoipa::ToSchema;
 
 use super::events::{parse_types, type_names};
 use super::tenants::key_set;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::{Empty, OptionalJson, plain_text};
-use crate::openapi::Tag;
-use crate::output::{self, Data, Raw, Response};
-use crate::page::{ListId, PageInfo};
-use crate::query::Query;
-use crate::stream::{Body, Broken};
-use crate::validation;
 
 const PERMISSION: Permission = Permission::new("audit:read");
 /// For the whole tenant, or for the selected organization.
@@ -40,10 +41,14 @@ const READ_ALL: Access = Access::Permission(&PERMISSION);
 const NDJSON: &str = "application/x-ndjson";
 
 /// OpenAPI tag of these endpoints.
-pub(crate) const TAG: Tag = Tag { name: "audit", description: "Audit log", segments: &["audit"] };
+const TAG: Tag = Tag { name: "audit", description: "Audit log", segments: &["audit"] };
 
 /// The endpoints for the audit log.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/audit/events", READ, Limit::Api, find)
             .describes("Find events in the audit log, newest first")

@@ -8,6 +8,14 @@ use futures::stream;
 use garde::Validate;
 use http::header::CONTENT_TYPE;
 use http::{HeaderName, HeaderValue, StatusCode};
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, put};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::{Empty, Json, Schemas};
+use janua_http::json;
+use janua_http::output::{Data, Raw, Response};
+use janua_http::stream::{Body, Broken};
 use janua_storage::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_storage::command::Rejection;
 use serde::{Deserialize, Serialize};
@@ -15,18 +23,14 @@ use utoipa::ToSchema;
 use utoipa::openapi::schema::{KnownFormat, SchemaFormat, Type};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
 
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, put};
-use crate::error::{Code, Detail, Error};
-use crate::input::{Empty, Json, Schemas};
-use crate::json;
-use crate::output::{Data, Raw, Response};
-use crate::stream::{Body, Broken};
-
 const RECOVERY_KEY: HeaderName = HeaderName::from_static("x-janua-recovery-key");
 
 /// The endpoints for backups.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/admin/backup", Access::Operator, Limit::Api, back_up)
             .describes("Create a backup, encrypted to the recovery key")

@@ -5,6 +5,14 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use garde::Validate;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::openapi::Tag;
+use janua_http::output::{Data, Done};
+use janua_http::{schemas, validation};
 use janua_storage::capability::cluster::{Node, NodeState, REPLICAS};
 use janua_storage::command::Rejection;
 use janua_storage::membership::node_identity::hex;
@@ -12,25 +20,21 @@ use janua_storage::membership::{ProposalError, ShardStatus, Status};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use crate::error::{Code, Detail, Error};
-use crate::input::{Empty, Json};
-use crate::openapi::Tag;
-use crate::output::{Data, Done};
-use crate::{schemas, validation};
-
 /// `Retry-After` if the cluster has no leader that can decide.
 const ONE_SECOND: Duration = Duration::from_secs(1);
 /// `Retry-After` for a change that requires all nodes to run a newer version.
 const ONE_MINUTE: Duration = Duration::from_secs(60);
 
 /// OpenAPI tag of all endpoints for operators.
-pub(crate) const TAG: Tag =
+const TAG: Tag =
     Tag { name: "admin", description: "For operators of the cluster", segments: &["admin"] };
 
 /// The endpoints for the cluster.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/admin/cluster", Access::Operator, Limit::Api, show)
             .describes("Get the nodes of the cluster, and the leader and replicas of each shard"),

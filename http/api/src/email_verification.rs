@@ -3,20 +3,24 @@
 use garde::Validate;
 use janua_actors::capability::email_verification::TokenHolder;
 use janua_actors::mail::PostLoginRedirect;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::limits::counted::Counted;
+use janua_http::output::Done;
+use janua_http::validation;
 use janua_storage::secret::{Purpose, Secret};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, post};
-use crate::error::{Code, Error};
-use crate::input::{Empty, Json};
-use crate::limits::counted::Counted;
-use crate::output::Done;
-use crate::validation;
-
 /// The endpoints for e-mail verification.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/users/me/verify-email/send", Access::Session, Limit::Api, send)
             .describes("Send a verification mail to the current user"),

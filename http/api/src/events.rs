@@ -6,6 +6,16 @@ use std::fmt::Write;
 use garde::Validate;
 use http::{HeaderName, StatusCode};
 use janua_actors::tokens::key_of;
+use janua_http::call::Call;
+use janua_http::caller;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, get};
+use janua_http::error::{Detail, Error};
+use janua_http::event_stream;
+use janua_http::input::{Empty, Schemas};
+use janua_http::openapi::Tag;
+use janua_http::output::{Data, Raw};
+use janua_http::query::Query;
 use janua_storage::capability::audit;
 use janua_storage::event::EventType;
 use janua_storage::event_type::{DetailType, Example};
@@ -16,30 +26,21 @@ use utoipa::ToSchema;
 use utoipa::openapi::schema::{SchemaType, Type};
 use utoipa::openapi::{Array, ArrayBuilder, Object, ObjectBuilder, RefOr, Schema};
 
-use crate::call::Call;
-use crate::caller;
-use crate::endpoint::{Access, Endpoint, Limit, get};
-use crate::error::{Detail, Error};
-use crate::event_stream;
-use crate::input::{Empty, Schemas};
-use crate::openapi::Tag;
-use crate::output::{Data, Raw};
-use crate::query::Query;
-
 const READ: Access = Access::TenantOrOrganization(&Permission::new("audit:read"));
 
 /// Position from which a client continues a stream.
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// OpenAPI tag of events and webhooks.
-pub(crate) const TAG: Tag = Tag {
-    name: "events",
-    description: "Events, webhooks and event streams",
-    segments: &["events", "webhooks"],
-};
+const TAG: Tag =
+    Tag { name: "events", description: "Events and event streams", segments: &["events"] };
 
 /// The endpoints for events.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/events", READ, Limit::Api, list)
             .describes("List events after a sequence number, oldest first"),

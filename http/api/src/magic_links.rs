@@ -12,6 +12,15 @@ use janua_actors::capability::magic_links::{LinkRequest, MagicLinkResult, TTL_SE
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::pkce;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Json, Schemas};
+use janua_http::limits::counted::Counted;
+use janua_http::output::{Data, Output, Redirect, Response};
+use janua_http::query::Query;
+use janua_http::{schemas, serialize, validation};
 use janua_storage::capability::magic_links::MagicLinkId;
 use janua_storage::capability::users::Profile;
 use janua_storage::ids::UserId;
@@ -21,17 +30,13 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::sessions::SessionTokens;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::{Json, Schemas};
-use crate::limits::counted::Counted;
-use crate::output::{Data, Output, Redirect, Response};
-use crate::query::Query;
-use crate::{schemas, serialize, validation};
 
 /// The endpoints for magic links.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     let errors = &[Code::TokenUsed, Code::AccountSuspended, Code::SsoRequired];
     vec![
         post("/auth/magic-link/send", Access::Public, Limit::Authentication, send)

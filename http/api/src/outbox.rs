@@ -2,20 +2,24 @@
 
 use garde::Validate;
 use janua_actors::mail::StoredMail;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, get};
+use janua_http::error::{Code, Error};
+use janua_http::output::Data;
+use janua_http::pagination::{Filtered, ListId, PageInfo};
+use janua_http::serialize;
 use janua_storage::ids::{MessageId, TenantId};
 use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get};
-use crate::error::{Code, Error};
-use crate::output::Data;
-use crate::page::{Filtered, ListId, PageInfo};
-use crate::serialize;
-
 /// The endpoints for the development outbox.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/admin/outbox", Access::Operator, Limit::Api, list)
             .describes("List the stored mails of a server without a mail relay, newest first")

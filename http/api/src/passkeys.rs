@@ -1,32 +1,33 @@
 //! Passkeys (WebAuthn Level 3).
 
-mod credential;
-mod options;
-
 use garde::Validate;
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::passkeys::PasskeyOwner;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Detail, Error, REAUTHENTICATION};
+use janua_http::input::{Empty, Json, OptionalJson};
+use janua_http::output::{Created, Data, Done};
+use janua_http::resources::Passkey;
+use janua_http::webauthn::{
+    AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
+};
+use janua_http::{json, serialize, validation};
 use janua_services::hashing::Plaintext;
-use janua_storage::capability::passkeys;
 use janua_storage::ids::{CredentialId, UserId};
 use janua_storage::secret::{Purpose, Secret};
-use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-pub use self::credential::AttestedCredential;
-pub use self::credential::SignedCredential;
-pub use self::options::{CreationOptions, RequestOptions, Selection};
 use super::sessions::SessionTokens;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use crate::error::{Code, Detail, Error, REAUTHENTICATION};
-use crate::input::{Empty, Json, OptionalJson};
-use crate::output::{Created, Data, Done};
-use crate::{json, serialize, validation};
 
 /// The endpoints for passkeys.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/passkeys/register/begin", Access::Session, Limit::Api, begin_registration)
             .describes("Start the registration of a passkey")
@@ -237,37 +238,4 @@ pub struct PasskeyUser {
 #[derive(Serialize, ToSchema)]
 pub struct Passkeys {
     passkeys: Vec<Passkey>,
-}
-
-/// A passkey.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct Passkey {
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, example = "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    id: CredentialId,
-    name: String,
-    /// True if the passkey is backed up, for example synchronized to other devices of its owner.
-    backed_up: bool,
-    /// Transports that reach the authenticator.
-    transports: Vec<String>,
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, format = DateTime)]
-    created_at: Timestamp,
-    #[serde(serialize_with = "serialize::optional_as_text")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    last_used_at: Option<Timestamp>,
-}
-
-impl From<passkeys::Passkey> for Passkey {
-    fn from(passkey: passkeys::Passkey) -> Self {
-        Self {
-            id: passkey.id,
-            name: passkey.name,
-            backed_up: passkey.backed_up,
-            transports: passkey.transports,
-            created_at: passkey.created,
-            last_used_at: passkey.last_used,
-        }
-    }
 }

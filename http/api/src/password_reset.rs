@@ -2,22 +2,27 @@
 
 use garde::Validate;
 use janua_actors::mail::PostLoginRedirect;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::input::Json;
+use janua_http::limits::counted::Counted;
+use janua_http::output::{Done, DoneWith};
+use janua_http::validation;
 use janua_services::hashing::Plaintext;
 use janua_storage::secret::{Purpose, Secret};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::users::PasswordChanged;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, post};
-use crate::error::{Code, Error, NEW_PASSWORD};
-use crate::input::Json;
-use crate::limits::counted::Counted;
-use crate::output::{Done, DoneWith};
-use crate::validation;
 
 /// The endpoints for password resets.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/password/forgot", Access::Public, Limit::Authentication, forgot)
             .describes("Send a mail with a link to reset the password, if the account exists"),

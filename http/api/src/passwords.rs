@@ -5,6 +5,14 @@ use janua_actors::capability::passwords::Credentials;
 use janua_actors::capability::users::{self, Registered};
 use janua_actors::context;
 use janua_actors::mail::PostLoginRedirect;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::input::Json;
+use janua_http::openapi::Tag;
+use janua_http::output::{CreatedWith, Data};
+use janua_http::{json, serialize, validation};
 use janua_services::hashing::Plaintext;
 use janua_storage::capability::users::Profile;
 use janua_storage::ids::UserId;
@@ -15,13 +23,6 @@ use utoipa::ToSchema;
 
 use super::mfa::LogIn;
 use super::sessions::SessionTokens;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, post};
-use crate::error::{Code, Error, NEW_PASSWORD};
-use crate::input::Json;
-use crate::openapi::Tag;
-use crate::output::{CreatedWith, Data};
-use crate::{json, serialize, validation};
 
 /// Message after a registration without a session. It is the same if the address already has an
 /// account.
@@ -34,14 +35,18 @@ const REGISTRATION_CLOSED: &str = "Registration is not open; ask an administrato
 const LOGIN_FAILED: &str = "Invalid e-mail address or password";
 
 /// OpenAPI tag of all sign-in methods.
-pub(crate) const TAG: Tag = Tag {
+const TAG: Tag = Tag {
     name: "auth",
     description: "Sign-in, registration and account recovery",
     segments: &["auth", "passkeys"],
 };
 
 /// The endpoints for passwords.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/register", Access::Public, Limit::Authentication, register)
             .describes("Create a new user account with e-mail and password")

@@ -1,20 +1,24 @@
 //! Verification of phone numbers by a code.
 
 use garde::Validate;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::output::Done;
 use serde::Deserialize;
 use utoipa::ToSchema;
-
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, post};
-use crate::error::{Code, Error};
-use crate::input::{Empty, Json};
-use crate::output::Done;
 
 /// Message if the tenant has no `sms.webhookUrl`.
 const NO_MESSAGES: &str = "Text messages are not available; an administrator has to set them up";
 
 /// The endpoints for phone numbers.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/users/me/verify-phone/send", Access::Session, Limit::Authentication, send)
             .describes("Send a code to the current user's phone number, at most 5 per hour")

@@ -4,19 +4,20 @@ use garde::Validate;
 use janua_actors::capability::roles::{
     NewRole, PermissionCheck, PermissionResult, RoleChanges, RoleInfo,
 };
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::input::{Empty, Json};
+use janua_http::openapi::Tag;
+use janua_http::output::{Created, Data, Done};
+use janua_http::{access, json, schemas, serialize, validation};
 use janua_storage::capability::roles::{PermissionDefinition, RoleId, Source};
 use janua_storage::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::organizations::Member;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use crate::error::{Code, Error, IN_ORGANIZATION};
-use crate::input::{Empty, Json};
-use crate::openapi::Tag;
-use crate::output::{Created, Data, Done};
-use crate::{access, json, schemas, serialize, validation};
 
 const READ_ROLES: &Permission = &Permission::new("roles:read");
 const WRITE_ROLES: &Permission = &Permission::new("roles:write");
@@ -25,14 +26,18 @@ const WRITE: Access = Access::Organization(WRITE_ROLES);
 const CHECK: Access = Access::SessionOr(&Permission::new("users:read"));
 
 /// OpenAPI tag of these endpoints.
-pub(crate) const TAG: Tag = Tag {
+const TAG: Tag = Tag {
     name: "roles",
     description: "Roles, permissions and permission checks",
     segments: &["roles", "permissions"],
 };
 
 /// The endpoints for roles and permissions.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/roles", READ, Limit::Api, list).describes("List the roles of the organization"),
         post("/roles", WRITE, Limit::Api, create)

@@ -1,34 +1,35 @@
 //! Health, metrics and API documents: endpoints that belong to no tenant.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use bytes::Bytes;
 use http::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use http::{HeaderValue, StatusCode};
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::document::Document;
+use janua_http::endpoint::{Access, Endpoint, Limit, get};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Schemas, plain_text, reference};
+use janua_http::openapi::{self, Tag};
+use janua_http::output::{self, Raw, Response};
+use janua_http::stream::Body;
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa::openapi::schema::Type;
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
 
-use crate::app::App;
-use crate::call::Call;
-use crate::document::Document;
-use crate::endpoint::{Access, Endpoint, Limit, get};
-use crate::error::{Code, Error};
-use crate::input::{Empty, Schemas, plain_text, reference};
-use crate::openapi;
-use crate::openapi::Tag;
-use crate::output::{self, Raw, Response};
-use crate::stream::Body;
-
 const JSON: &str = "application/json";
 
 /// OpenAPI tag of all paths that have no other tag.
-pub(crate) const TAG: Tag =
-    Tag { name: "service", description: "Health, metrics, documents", segments: &[] };
+const TAG: Tag = Tag { name: "service", description: "Health, metrics, documents", segments: &[] };
 
 /// The endpoints of the service.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/health/live", Access::Service, Limit::Free, live)
             .describes("Liveness of the process")
@@ -123,19 +124,19 @@ async fn metrics(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn openapi_json(call: Call, _: Empty) -> Result<Raw, Error> {
-    Ok(Raw(documents(&call.app).await?.openapi_json.respond(&call.headers)))
+    Ok(Raw(openapi::published(&call.app).await?.json.respond(&call.headers)))
 }
 
 async fn openapi_yaml(call: Call, _: Empty) -> Result<Raw, Error> {
-    Ok(Raw(documents(&call.app).await?.openapi_yaml.respond(&call.headers)))
+    Ok(Raw(openapi::published(&call.app).await?.yaml.respond(&call.headers)))
 }
 
 async fn postman(call: Call, _: Empty) -> Result<Raw, Error> {
-    Ok(Raw(documents(&call.app).await?.postman.respond(&call.headers)))
+    Ok(Raw(openapi::published(&call.app).await?.postman.respond(&call.headers)))
 }
 
 async fn docs(call: Call, _: Empty) -> Result<Raw, Error> {
-    let mut response = documents(&call.app).await?.page.respond(&call.headers);
+    let mut response = swagger_ui().await?.page.respond(&call.headers);
     response
         .headers_mut()
         .insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(PAGE_SECURITY_POLICY));
@@ -143,11 +144,11 @@ async fn docs(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn docs_file(call: Call, _: Empty) -> Result<Raw, Error> {
-    let documents = documents(&call.app).await?;
+    let files = swagger_ui().await?;
     let file = match call.parameters.get("file") {
-        Some("swagger-ui.css") => &documents.style,
-        Some("swagger-ui-bundle.js") => &documents.script,
-        Some("start.js") => &documents.start,
+        Some("swagger-ui.css") => &files.style,
+        Some("swagger-ui-bundle.js") => &files.script,
+        Some("start.js") => &files.start,
         _ => return Err(Error::not_found()),
     };
     Ok(Raw(file.respond(&call.headers)))
@@ -187,41 +188,26 @@ const START: &str = r##"SwaggerUIBundle({
 });
 "##;
 
-/// The API documents. They are built on the first request for one of them, because most nodes never
-/// receive one.
-pub struct Documents {
-    openapi_json: Document,
-    openapi_yaml: Document,
-    postman: Document,
+/// The files of the interactive documentation.
+struct SwaggerUi {
     page: Document,
     start: Document,
     style: Document,
     script: Document,
 }
 
-/// Returns the documents and builds them if necessary. Building takes CPU time, so it runs on a
-/// blocking thread.
-async fn documents(app: &Arc<App>) -> Result<&Documents, Error> {
-    if app.documents.get().is_none() {
-        let app = Arc::clone(app);
-        let making = tokio::task::spawn_blocking(move || {
-            app.documents.get_or_init(|| Documents::of(&app));
-        });
-        making.await.map_err(|error| {
-            tracing::error!(%error, "the API documents could not be built");
-            Error::internal()
-        })?;
-    }
-    app.documents.get().ok_or_else(Error::internal)
+/// Returns the files. They are compressed on the first call, on a blocking thread.
+async fn swagger_ui() -> Result<&'static SwaggerUi, Error> {
+    static FILES: LazyLock<SwaggerUi> = LazyLock::new(SwaggerUi::new);
+    tokio::task::spawn_blocking(|| &*FILES).await.map_err(|error| {
+        tracing::error!(%error, "the interactive documentation could not be built");
+        Error::internal()
+    })
 }
 
-impl Documents {
-    fn of(app: &App) -> Self {
-        let openapi = openapi::publish(app.endpoints(), &app.settings.public_url);
+impl SwaggerUi {
+    fn new() -> Self {
         Self {
-            openapi_json: Document::new(JSON, openapi.json.into()),
-            openapi_yaml: Document::new("application/yaml", openapi.yaml.into()),
-            postman: Document::new(JSON, openapi.postman.into()),
             page: Document::new("text/html; charset=utf-8", Bytes::from_static(PAGE.as_bytes())),
             start: Document::new("text/javascript", Bytes::from_static(START.as_bytes())),
             style: Document::new("text/css", asset("swagger-ui.css")),

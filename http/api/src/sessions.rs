@@ -3,31 +3,34 @@
 use garde::Validate;
 use janua_actors::capability::sessions::Tokens;
 use janua_actors::error::RequestError;
-use janua_services::geoip::GeoLocation;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
+use janua_http::error::{Code, Detail, Error, RESTRICTED_SESSION};
+use janua_http::input::{Empty, Json, OptionalJson};
+use janua_http::openapi::Tag;
+use janua_http::output::{Data, Done};
+use janua_http::pagination::{ListId, PageInfo};
+use janua_http::resources::Session;
+use janua_http::{serialize, validation};
 use janua_storage::capability::sessions;
 use janua_storage::command::Rejection;
-use janua_storage::ids::{DeviceId, SessionId};
 use janua_storage::page::{Page, PageRequest};
 use janua_storage::secret::{Purpose, Secret};
 use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
-use crate::error::{Code, Detail, Error, RESTRICTED_SESSION};
-use crate::input::{Empty, Json, OptionalJson};
-use crate::openapi::Tag;
-use crate::output::{Data, Done};
-use crate::page::{ListId, PageInfo};
-use crate::{serialize, validation};
-
 /// OpenAPI tag of these endpoints.
-pub(crate) const TAG: Tag =
+const TAG: Tag =
     Tag { name: "sessions", description: "Sessions of the current user", segments: &["sessions"] };
 
 /// The endpoints for sessions.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/refresh", Access::Public, Limit::Api, refresh)
             .describes("Exchange a refresh token for a new refresh token and access token")
@@ -170,79 +173,12 @@ pub struct Sessions {
     page: PageInfo,
 }
 
-/// An active session.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct Session {
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, example = "sess_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    id: SessionId,
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    device_id: DeviceId,
-    user_agent: Option<String>,
-    ip_address: Option<String>,
-    location: Option<Location>,
-    is_current: bool,
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, format = DateTime)]
-    created_at: Timestamp,
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, format = DateTime)]
-    last_active_at: Timestamp,
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, format = DateTime)]
-    expires_at: Timestamp,
-}
-
 impl Sessions {
     /// Converts a page of sessions.
     pub fn of(call: &Call, list: &ListId, page: Page<sessions::Session>) -> Result<Self, Error> {
         let page = page.try_filter_map(|session| Session::of(call, session, None).map(Some))?;
         let (sessions, page) = list.split(page);
         Ok(Self { sessions, page })
-    }
-}
-
-impl Session {
-    /// Converts a session. `current` is the session of the caller.
-    pub fn of(
-        call: &Call,
-        session: sessions::Session,
-        current: Option<SessionId>,
-    ) -> Result<Self, Error> {
-        let address = session.origin.ip_address;
-        let runtime = call.app.runtime()?;
-        Ok(Self {
-            is_current: Some(session.id) == current,
-            id: session.id,
-            device_id: session.device,
-            user_agent: session.origin.user_agent,
-            location: address.as_deref().and_then(|it| runtime.locate(it)).map(Location::from),
-            ip_address: address,
-            created_at: session.created,
-            last_active_at: session.last_active,
-            expires_at: session.expires,
-        })
-    }
-}
-
-/// Location of an IP address. Available only if a GeoIP database is configured.
-#[derive(Serialize, ToSchema)]
-pub struct Location {
-    /// Country code (ISO 3166-1 alpha-2).
-    #[schema(example = "US")]
-    country: Option<String>,
-    #[schema(example = "San Francisco")]
-    city: Option<String>,
-    /// Subdivision part of the ISO 3166-2 code.
-    #[schema(example = "CA")]
-    region: Option<String>,
-}
-
-impl From<GeoLocation> for Location {
-    fn from(location: GeoLocation) -> Self {
-        Self { country: location.country, city: location.city, region: location.region }
     }
 }
 

@@ -4,12 +4,11 @@
 //! module adds only constraints that a type does not express.
 
 use janua_actors::settings::{LONGEST_ACCESS_TTL, Settings, UpstreamProvider};
+use janua_http::error::{Detail, Error};
+use janua_http::validation;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Schema};
-
-use crate::error::{Detail, Error};
-use crate::validation;
 
 /// Returns the schema of complete settings, as operators receive them.
 pub fn complete() -> Schema {

@@ -6,6 +6,17 @@ use http::{HeaderValue, StatusCode};
 use janua_actors::capability::tenants::NewTenant;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::cors;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::{Empty, Json, Schemas};
+use janua_http::openapi::Tag;
+use janua_http::output::{self, Created, Data, Done, Raw};
+use janua_http::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_http::validation;
 use janua_storage::capability::tenants::Tenant as Record;
 use janua_storage::ids::TenantId;
 use serde::{Deserialize, Serialize};
@@ -15,26 +26,20 @@ use utoipa::openapi::schema::Type;
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema};
 
 use super::tenant_settings;
-use crate::call::Call;
-use crate::cors;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use crate::error::{Code, Detail, Error};
-use crate::input::{Empty, Json, Schemas};
-use crate::openapi::Tag;
-use crate::output::{self, Created, Data, Done, Raw};
-use crate::page::{ListId, PageInfo, PageQuery};
-use crate::query::Query;
-use crate::validation;
 
 /// OpenAPI tag of the public keys.
-pub(crate) const TAG: Tag = Tag {
+const TAG: Tag = Tag {
     name: "keys",
     description: "Public keys of access tokens",
     segments: &["tenants", ".well-known"],
 };
 
 /// The endpoints for tenants.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/.well-known/jwks.json", Access::Public, Limit::Api, jwks)
             .describes("Get the public keys of the tenant's access tokens (RFC 7517)")

@@ -11,6 +11,11 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::output::{Raw, Redirect};
 use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::capability::sessions::Session;
 use janua_storage::page::PageRequest;
@@ -22,23 +27,25 @@ use super::cookies::Cookie;
 use super::form::Form;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
-use super::notice::Link;
+use super::notice::Anchor;
 use super::page::Page;
 use super::texts::{Texts, fill};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::{Raw, Redirect};
 
 const PATH: &str = "/ui/account";
+
+/// The redirects from the roots of the server and of the pages, as visitors type them.
+pub fn redirects() -> [Endpoint; 2] {
+    [
+        get("/", Access::Service, Limit::Free, redirect).describes("Redirect to the account page"),
+        get("/ui", Access::Service, Limit::Free, redirect)
+            .describes("Hosted page: redirect to the account page")
+            .allows_trailing_slash(),
+    ]
+}
 
 /// The endpoints of the account page.
 pub fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
-        get("/", Access::Service, Limit::Free, redirect).describes("Redirect to the account page"),
-        get("/ui", Access::Service, Limit::Free, redirect)
-            .describes("Hosted page: redirect to the account page"),
         super::page(get(PATH, Access::Session, Limit::Api, show))
             .describes("Hosted page: the account and its sessions")
             .allows_restricted_session(),
@@ -60,9 +67,9 @@ struct Account<'a> {
     page: &'a Frame,
     lead: String,
     done: Option<&'static str>,
-    application: Option<Link>,
+    application: Option<Anchor>,
     /// Links to the pages of the account.
-    links: Vec<Link>,
+    links: Vec<Anchor>,
     sessions: Vec<SessionRow>,
 }
 
@@ -126,7 +133,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let application = page.frame.flow.application();
     let application = application.map(|(address, host)| {
         let label = fill(t.account_application, "host", &host);
-        Link { address, label }
+        Anchor { address, label }
     });
     let has_password = caller.active.user.password.is_some();
     let links = [
@@ -138,8 +145,8 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         ("/ui/organizations", t.organizations_title),
         (data::PATH, t.data_title),
     ];
-    let links =
-        links.map(|(path, label)| Link { address: page.frame.flow.to(path), label: label.into() });
+    let links = links
+        .map(|(path, label)| Anchor { address: page.frame.flow.to(path), label: label.into() });
     let account =
         Account { page: &page.frame, lead, done, application, links: links.into(), sessions };
     page.show(StatusCode::OK, &account)

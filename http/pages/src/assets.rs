@@ -5,23 +5,23 @@ use std::sync::LazyLock;
 
 use bytes::Bytes;
 use http::StatusCode;
+use janua_http::call::Call;
+use janua_http::document::Document;
+use janua_http::endpoint::{Access, Endpoint, Limit, get};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, plain_text};
+use janua_http::output::Raw;
 
 use super::theme::Colour;
-use crate::call::Call;
-use crate::document::Document;
-use crate::endpoint::{Access, Endpoint, Limit, get};
-use crate::error::{Code, Error};
-use crate::input::{Empty, plain_text};
-use crate::output::Raw;
 
 const CSS: &str = "text/css";
 const JAVASCRIPT: &str = "text/javascript";
 
 static STYLE: LazyLock<Asset> =
-    LazyLock::new(|| Asset::new("css", CSS, include_str!("assets/pages.css")));
+    LazyLock::new(|| Asset::new("css", CSS, include_str!("../assets/pages.css")));
 
 static SCRIPT: LazyLock<Asset> =
-    LazyLock::new(|| Asset::new("js", JAVASCRIPT, include_str!("assets/pages.js")));
+    LazyLock::new(|| Asset::new("js", JAVASCRIPT, include_str!("../assets/pages.js")));
 
 /// The endpoint of the static files.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -3,10 +3,9 @@
 
 use http::HeaderMap;
 use http::header::SET_COOKIE;
-
-use crate::app::App;
-use crate::cookies;
-use crate::output::Response;
+use janua_http::app::App;
+use janua_http::cookies;
+use janua_http::output::Response;
 
 /// A cookie of the hosted pages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,14 +38,14 @@ impl Cookie {
 
     /// Returns the value of the cookie in a request.
     pub fn of(self, app: &App, headers: &HeaderMap) -> Option<String> {
-        let value = cookies::get(headers, &cookies::name(self.name(), app.https));
+        let value = cookies::get(headers, &cookies::name(self.name(), app.settings.is_https()));
         value.filter(|value| !value.is_empty()).map(str::to_owned)
     }
 
     /// Sets the cookie for the given number of seconds.
     pub fn set(self, app: &App, response: &mut Response, value: &str, seconds: u64) {
-        let name = cookies::name(self.name(), app.https);
-        if let Some(mut line) = cookies::set(&name, value, seconds, app.https) {
+        let name = cookies::name(self.name(), app.settings.is_https());
+        if let Some(mut line) = cookies::set(&name, value, seconds, app.settings.is_https()) {
             line.set_sensitive(true);
             response.headers_mut().append(SET_COOKIE, line);
         }

@@ -2,19 +2,18 @@
 
 use http::StatusCode;
 use http::header::{ACCEPT, ALLOW, RETRY_AFTER};
+use janua_http::endpoint::{Access, Endpoint};
+use janua_http::error::{Code, Error};
+use janua_http::language::Language;
+use janua_http::output::Response;
+use janua_http::request_head::RequestHead;
 use janua_storage::command::Rejection;
 
-use super::PREFIX;
 use super::form_errors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
-use super::language::Language;
-use super::notice::{Link, Notice};
+use super::notice::{Anchor, Notice};
 use super::page::{html, see_other};
-use crate::endpoint::{Access, Endpoint};
-use crate::error::{Code, Error};
-use crate::output::Response;
-use crate::request_head::RequestHead;
 
 /// A person who requested a page with a browser.
 #[derive(Debug)]
@@ -26,24 +25,19 @@ pub struct ErrorPage {
 
 impl ErrorPage {
     /// Returns the reader of a response, or `None` for a program. A person's browser accepts HTML.
-    /// The endpoint must be a hosted page or the target of a link or redirect. Without an endpoint,
-    /// the path decides.
     pub fn of(endpoint: Option<&Endpoint>, request: &RequestHead) -> Option<Self> {
         let accepts = request.headers.get_all(ACCEPT).iter().filter_map(|line| line.to_str().ok());
         let is_person = accepts.flat_map(|line| line.split(',')).any(|range| {
             let essence = range.split(';').next().unwrap_or_default();
             essence.trim().eq_ignore_ascii_case("text/html")
         });
-        let is_page =
-            endpoint.map_or_else(|| request.uri.path().starts_with(PREFIX), Endpoint::is_page);
-        let consumes_token = endpoint.is_some_and(|endpoint| endpoint.consumes_token);
-        if !(is_page || consumes_token) || !is_person {
+        if !is_person {
             return None;
         }
         let query = request.uri.query().unwrap_or_default();
         let chosen = parameter(query, "lang").and_then(|tag| Language::of_tag(&tag));
         // The link to the login page keeps the parameters of the flow, but no token or code.
-        let keeps_flow = is_page && !consumes_token;
+        let keeps_flow = endpoint.is_none_or(|endpoint| !endpoint.consumes_token);
         let query = Some(query).filter(|query| !query.is_empty() && !query.contains("token="));
         let query = query.filter(|_| keeps_flow);
         let sign_in = query.map_or("/ui/sign-in".into(), |query| format!("/ui/sign-in?{query}"));
@@ -87,11 +81,11 @@ impl ErrorPage {
         };
         let link = match error.code() {
             // The page of linked accounts offers the connections of the user's organizations.
-            Code::SsoRequired if self.needs_session => Link {
+            Code::SsoRequired if self.needs_session => Anchor {
                 address: self.sign_in.replacen("/ui/sign-in", "/ui/identities", 1),
                 label: t.continue_.into(),
             },
-            _ => Link { address: address.into(), label: t.start_again.into() },
+            _ => Anchor { address: address.into(), label: t.start_again.into() },
         };
         let page = Notice::new(&frame, t.problem_title, [text]).with(link);
         let mut response = html(error.code().status(), self.language, None, &page)?;

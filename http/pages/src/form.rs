@@ -10,6 +10,9 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use garde::Validate;
 use http::header::{HOST, ORIGIN};
 use http::{HeaderMap, HeaderName};
+use janua_http::call::Call;
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::{FORM, Input, Schemas, reference};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
@@ -17,10 +20,6 @@ use utoipa::ToSchema;
 use utoipa::openapi::Required;
 use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::request_body::{RequestBody, RequestBodyBuilder};
-
-use crate::call::Call;
-use crate::error::{Code, Detail, Error};
-use crate::input::{FORM, Input, Schemas, reference};
 
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 

@@ -1,10 +1,10 @@
 //! Errors of a form, in the visitor's language and beside the fields that they concern.
 
 use janua_actors::capability::passwords::LONGEST;
+use janua_http::error::{Code, Detail, Error, Problem};
 
 use super::frame::Frame;
 use super::texts::{Texts, fill};
-use crate::error::{Code, Detail, Error, Problem};
 
 /// Errors of a form; empty when the form is first displayed.
 #[derive(Debug, Default)]
@@ -117,7 +117,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::pages::language::Language;
+    use janua_http::language::Language;
 
     fn explain(error: Error) -> FormErrors {
         let frame = Frame { shortest_password: 8, ..Frame::plain(Language::English) };

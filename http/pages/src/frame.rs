@@ -2,11 +2,11 @@
 //! and errors.
 
 use janua_actors::settings::Settings;
+use janua_http::language::Language;
 
 use super::assets;
 use super::form_errors::FormErrors;
 use super::hosted_flow::HostedFlow;
-use super::language::Language;
 use super::texts::{Texts, fill};
 use super::theme::Colour;
 
@@ -91,7 +91,7 @@ impl Frame {
     /// Creates the data of a page without a tenant and without a form.
     pub fn plain(language: Language) -> Self {
         Self {
-            t: language.texts(),
+            t: Texts::of(language),
             language,
             branding: PageBranding::plain("Janua".into()),
             flow: HostedFlow::default(),

@@ -7,15 +7,15 @@ use janua_actors::mail::PostLoginRedirect;
 use janua_actors::pkce;
 use janua_actors::redirect::{self, ReturnUrl};
 use janua_actors::settings::Settings;
+use janua_http::error::{Detail, Error};
+use janua_http::language::Language;
+use janua_http::validation;
 use janua_storage::ids::TenantId;
 use janua_storage::pkce::Challenge;
 use janua_storage::secret::Secret;
 use url::{Url, form_urlencoded};
 
 use super::PREFIX;
-use super::language::Language;
-use crate::error::{Detail, Error};
-use crate::validation;
 
 /// Maximum length of the `state` that is returned to the application.
 const LONGEST_STATE: usize = 512;

@@ -9,6 +9,12 @@ use http::StatusCode;
 use janua_actors::capability::organizations::{NewMember, ReceivedInvitation};
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
+use janua_http::validation;
 use janua_services::hashing::Plaintext;
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::command::Rejection;
@@ -21,15 +27,9 @@ use super::form::{Form, optional};
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::mailed::incomplete;
-use super::notice::{Link, Notice};
+use super::notice::{Anchor, Notice};
 use super::page::Page;
 use super::texts::{Texts, fill};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error, NEW_PASSWORD};
-use crate::input::Empty;
-use crate::output::Raw;
-use crate::validation;
 
 /// Path of the page.
 pub const PATH: &str = "/ui/invitation";
@@ -210,7 +210,7 @@ async fn find(page: &Page, token: &Secret) -> Result<Option<ReceivedInvitation>,
 
 fn ended(page: &Page, call: &Call) -> Result<Raw, Error> {
     let (frame, t) = (&page.frame, page.frame.t);
-    let link = Link { address: frame.flow.to("/ui/account"), label: t.account_title.into() };
+    let link = Anchor { address: frame.flow.to("/ui/account"), label: t.account_title.into() };
     let notice = Notice::new(frame, t.invitation_ended_title, [t.invitation_ended_lead]).with(link);
     let Raw(mut response) = page.show(StatusCode::OK, &notice)?;
     if Cookie::Invitation.of(&call.app, &call.headers).is_some() {

@@ -22,7 +22,6 @@ mod form_errors;
 mod frame;
 mod hosted_flow;
 mod invitation;
-pub(crate) mod language;
 mod magic_link;
 mod mailed;
 mod mfa;
@@ -33,42 +32,34 @@ mod page;
 mod passkeys;
 mod password;
 mod password_reset;
-mod provider;
+mod protocol;
 mod setup;
 mod sign_in;
 mod sign_up;
 mod texts;
 mod theme;
+mod upstream;
 mod verify;
 
-use http::header::AUTHORIZATION;
-use http::request::Parts;
-use http::{HeaderValue, StatusCode};
-use janua_actors::capability::upstream::HOSTED_PAGE;
+use http::StatusCode;
+use janua_http::capability::Capability;
+use janua_http::endpoint::Endpoint;
+use janua_http::input::plain_text;
+use janua_http::openapi::Tag;
+use janua_http::schemas;
 use utoipa::openapi::ObjectBuilder;
 use utoipa::openapi::schema::Type;
 
-use error_page::ErrorPage;
-
-use crate::api::scim;
-use crate::app::{App, Listener};
-use crate::endpoint::{Access, Endpoint};
-use crate::error::Error;
-use crate::input::plain_text;
-use crate::openapi::Tag;
-use crate::output::Response;
-use crate::request_head::RequestHead;
-use crate::schemas;
+pub use self::protocol::PageProtocol;
 
 /// Path prefix of the hosted pages.
-pub const PREFIX: &str = "/ui/";
+const PREFIX: &str = "/ui/";
 
 /// OpenAPI tag of these endpoints.
-pub(crate) const TAG: Tag =
-    Tag { name: "pages", description: "Hosted pages", segments: &["", "ui"] };
+const TAG: Tag = Tag { name: "pages", description: "Hosted pages", segments: &["", "ui"] };
 
 /// Returns the endpoints of the pages, of their forms and of their static files.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
     let pages = [
         sign_in::endpoints(),
         sign_up::endpoints(),
@@ -78,7 +69,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         verify::endpoints(),
         mfa::endpoints(),
         passkeys::endpoints(),
-        provider::endpoints(),
+        upstream::endpoints(),
         setup::endpoints(),
         invitation::endpoints(),
         organizations::endpoints(),
@@ -86,7 +77,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         notice::endpoints(),
         assets::endpoints(),
     ];
-    pages.into_iter().flatten().collect()
+    let pages = pages.into_iter().flatten().map(|page| page.with_protocol(&PageProtocol));
+    Capability::new(pages.chain(account::redirects()).collect()).with_tag(TAG)
 }
 
 /// Marks an endpoint that returns a page.
@@ -110,46 +102,21 @@ fn page(mut endpoint: Endpoint) -> Endpoint {
     endpoint.sends(StatusCode::OK, "text/html", plain_text).answers(StatusCode::SEE_OTHER)
 }
 
-/// Converts query parameters and cookies of a page request into headers, because a browser
-/// navigation cannot set headers. Cookies are accepted only for pages, whose forms have CSRF
-/// protection (`form`).
-pub fn apply_cookie_credentials(app: &App, listener: Listener, head: &mut Parts) {
-    if !head.uri.path().starts_with(PREFIX) {
-        return;
-    }
-    let Ok((endpoint, _)) = app.router(listener).find(&head.method, head.uri.path()) else {
-        return;
-    };
-    let query = head.uri.query().unwrap_or_default();
-    let tenant = hosted_flow::parameter(query, "tenant").or_else(|| {
-        // A redirect from a provider has all parameters of the flow in `state`.
-        let state =
-            hosted_flow::parameter(query, "state").filter(|_| endpoint.path == HOSTED_PAGE)?;
-        hosted_flow::parameter(provider::split_state(&state).1, "tenant")
-    });
-    if let Some(Ok(tenant)) = tenant.map(|tenant| HeaderValue::from_str(&tenant))
-        && !head.headers.contains_key("x-tenant-id")
-    {
-        head.headers.insert("x-tenant-id", tenant);
-    }
-    if endpoint.access == Access::Session
-        && !head.headers.contains_key(AUTHORIZATION)
-        && let Some(token) = cookies::Cookie::Session.of(app, &head.headers)
-        && let Ok(mut bearer) = HeaderValue::try_from(format!("Bearer {token}"))
-    {
-        bearer.set_sensitive(true);
-        head.headers.insert(AUTHORIZATION, bearer);
-    }
-}
+#[cfg(test)]
+mod tests {
+    use janua_http::base_path::ATTRIBUTES;
 
-/// Creates the response for an error: an HTML page for a person, a message of SCIM, or the JSON envelope.
-pub fn error_response(
-    endpoint: Option<&Endpoint>,
-    request: &RequestHead,
-    error: Error,
-) -> Response {
-    match ErrorPage::of(endpoint, request) {
-        Some(page) => page.error_response(error),
-        None => scim::error::error_response(request.uri.path(), error),
+    #[test]
+    fn every_attribute_with_an_address_is_known() {
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/templates");
+        for file in std::fs::read_dir(folder).unwrap() {
+            let template = std::fs::read_to_string(file.unwrap().path()).unwrap();
+            for value in ["=\"/", "=\"{{ page.flow."] {
+                for (at, _) in template.match_indices(value) {
+                    let name = template[..at].rsplit(char::is_whitespace).next().unwrap();
+                    assert!(ATTRIBUTES.contains(&name), "{name}");
+                }
+            }
+        }
     }
 }

@@ -2,18 +2,18 @@
 
 use http::StatusCode;
 use janua_actors::capability::magic_links::{LinkRequest, USUAL_TTL};
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
+use janua_http::validation;
 use janua_storage::secret::{Purpose, Secret};
 
 use super::form::Form;
 use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, Confirm, TokenForm, incomplete};
 use super::page::Page;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::Raw;
-use crate::validation;
 
 const PATH: &str = "/ui/magic-link";
 const SEND: &str = "/ui/magic-link/send";

@@ -4,14 +4,14 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
+use janua_http::error::Error;
+use janua_http::output::Raw;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::frame::Frame;
-use super::notice::{Link, Notice};
+use super::notice::{Anchor, Notice};
 use super::page::Page;
-use crate::error::Error;
-use crate::output::Raw;
 
 /// Page with a form for the address that receives a link.
 #[derive(Template)]
@@ -85,7 +85,7 @@ pub struct TokenForm {
 /// link.
 pub fn incomplete(page: &Page, again: &str) -> Result<Raw, Error> {
     let (frame, t) = (&page.frame, page.frame.t);
-    let link = Link { address: frame.flow.to(again), label: t.start_again.into() };
+    let link = Anchor { address: frame.flow.to(again), label: t.start_again.into() };
     let notice = Notice::new(frame, t.token_missing_title, [t.token_missing_lead]).with(link);
     page.show(StatusCode::BAD_REQUEST, &notice)
 }

@@ -7,6 +7,13 @@ use janua_actors::capability::mfa::{Factor, LoginResult};
 use janua_actors::capability::passkeys::PasskeyOwner;
 use janua_actors::context::DeviceInfo;
 use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::output::{Data, Raw};
+use janua_http::validation;
+use janua_http::webauthn::RequestOptions;
 use janua_storage::capability::mfa::SecondFactor;
 use janua_storage::command::Rejection;
 use janua_storage::secret::Secret;
@@ -18,18 +25,11 @@ use super::form::Form;
 use super::form_errors::{FormErrors, minutes};
 use super::frame::Frame;
 use super::hosted_flow::parameter;
-use super::notice::Link;
+use super::notice::Anchor;
 use super::outcome::second_factor;
 use super::page::Page;
 use super::passkeys::{self, signed};
 use super::texts::fill;
-use crate::api::passkeys::RequestOptions;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::{Data, Raw};
-use crate::validation;
 
 const PATH: &str = "/ui/mfa";
 const DISOWN: &str = "/ui/mfa/disown";
@@ -63,7 +63,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 struct Mfa<'a> {
     page: &'a Frame,
     method: SecondFactor,
-    others: Vec<Link>,
+    others: Vec<Anchor>,
     can_disown: bool,
 }
 
@@ -198,7 +198,7 @@ async fn render(
             SecondFactor::Passkey => t.mfa_use_passkey,
         };
         let address = page.frame.flow.with(PATH, &format!("method={}", other.name()));
-        Link { address, label: label.into() }
+        Anchor { address, label: label.into() }
     });
     let others = others.collect();
     let can_disown = page.owner.can_disown_second_factor(&pending.token).await?;

@@ -2,18 +2,18 @@
 
 use askama::Template;
 use http::StatusCode;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
 
 use super::frame::Frame;
 use super::page::Page;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::Raw;
 
 /// Link to the next step.
 #[derive(Debug)]
-pub struct Link {
+pub struct Anchor {
     /// Target of the link.
     pub address: String,
     /// Label of the link.
@@ -27,7 +27,7 @@ pub struct Notice<'a> {
     page: &'a Frame,
     title: String,
     lines: Vec<String>,
-    link: Option<Link>,
+    link: Option<Anchor>,
     /// Address of the login page, for visitors who want to correct their input.
     back: Option<String>,
 }
@@ -44,7 +44,7 @@ impl<'a> Notice<'a> {
     }
 
     /// Adds a link to the next step.
-    pub fn with(mut self, link: Link) -> Self {
+    pub fn with(mut self, link: Anchor) -> Self {
         self.link = Some(link);
         self
     }
@@ -69,11 +69,11 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
     let mut page = Page::of(&call, "/ui/sign-in").await?;
     page.frame.path = None;
     let (frame, t) = (&page.frame, page.frame.t);
-    let sign_in = || Link { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
+    let sign_in = || Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
     // Without a session, the account page redirects to the login page.
     let next = || match frame.flow.redirect {
         Some(_) => sign_in(),
-        None => Link { address: frame.flow.to("/ui/account"), label: t.continue_.into() },
+        None => Anchor { address: frame.flow.to("/ui/account"), label: t.continue_.into() },
     };
     let notice = match call.parameters.get("what") {
         Some("mail-sent") => {
@@ -92,7 +92,7 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
         }
         Some("address-restored") => {
             let address = frame.flow.to("/ui/forgot");
-            let link = Link { address, label: t.reset_title.into() };
+            let link = Anchor { address, label: t.reset_title.into() };
             Notice::new(frame, t.undone_title, [t.undone_lead]).with(link)
         }
         Some("signed-out") => {

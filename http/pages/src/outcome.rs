@@ -6,18 +6,18 @@ use janua_actors::capability::mfa::{LoginResult, MfaChallenge};
 use janua_actors::capability::sessions::Tokens;
 use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
+use janua_http::call::Call;
+use janua_http::error::{Code, Error};
+use janua_http::output::{Raw, Response};
 use janua_storage::capability::mfa::SecondFactor;
 use janua_storage::ids::{SessionId, UserId};
 use url::Url;
 
 use super::cookies::Cookie;
 use super::invitation;
-use super::notice::{Link, Notice};
+use super::notice::{Anchor, Notice};
 use super::page::{Page, see_other};
 use super::texts::fill;
-use crate::call::Call;
-use crate::error::{Code, Error};
-use crate::output::{Raw, Response};
 
 impl Page {
     /// Continues after the first or the second factor.
@@ -143,7 +143,7 @@ impl Page {
         // The URL of a native application may have a scheme and no host.
         let host = url.as_ref().map_or("", |url| url.host_str().unwrap_or(url.scheme()));
         let refresh = HeaderValue::try_from(format!("0;url={address}"));
-        let link = Link { address, label: t.continue_.into() };
+        let link = Anchor { address, label: t.continue_.into() };
         let lead = fill(lead, "host", host);
         let page = Notice::new(&self.frame, title, [lead]).with(link);
         let Raw(mut response) = self.show(StatusCode::OK, &page)?;

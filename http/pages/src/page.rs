@@ -12,6 +12,11 @@ use janua_actors::mail::PostLoginRedirect;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Registration;
 use janua_actors::tenant::TenantRef;
+use janua_http::app::App;
+use janua_http::call::Call;
+use janua_http::error::{Code, Error};
+use janua_http::language::Language;
+use janua_http::output::{Raw, Response};
 use janua_storage::command::Rejection;
 use janua_storage::secret::{Purpose, Secret};
 use url::Url;
@@ -21,11 +26,7 @@ use super::form;
 use super::form_errors::FormErrors;
 use super::frame::{Frame, PageBranding};
 use super::hosted_flow::{HostedFlow, parameter};
-use super::language::Language;
-use crate::app::App;
-use crate::call::Call;
-use crate::error::{Code, Error};
-use crate::output::{Raw, Response};
+use super::texts::Texts;
 
 const OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
 
@@ -116,7 +117,7 @@ impl Page {
         let has_cookie = cookie.is_some();
         let draw = || URL_SAFE_NO_PAD.encode(call.app.services.clock.random::<32>());
         let frame = Frame {
-            t: language.texts(),
+            t: Texts::of(language),
             language,
             branding: PageBranding::of(&settings),
             flow,

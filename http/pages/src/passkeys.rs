@@ -5,6 +5,15 @@ use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::passkeys::{AssertionResponse, PasskeyOwner};
 use janua_actors::context::DeviceInfo;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Input, Json};
+use janua_http::output::{Data, Raw};
+use janua_http::validation;
+use janua_http::webauthn::{
+    AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
+};
 use janua_storage::capability::passkeys::Passkey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -19,15 +28,6 @@ use super::hosted_flow::parameter;
 use super::page::Page;
 use super::sign_in;
 use super::texts::fill;
-use crate::api::passkeys::{
-    AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
-};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::{Empty, Input, Json};
-use crate::output::{Data, Raw};
-use crate::validation;
 
 const PATH: &str = "/ui/passkeys";
 

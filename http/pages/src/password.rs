@@ -5,6 +5,12 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
+use janua_http::validation;
 use janua_services::hashing::Plaintext;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -14,12 +20,6 @@ use super::form::Form;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::Page;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::Raw;
-use crate::validation;
 
 const PATH: &str = "/ui/password";
 

@@ -3,6 +3,12 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
+use janua_http::validation;
 use janua_services::hashing::Plaintext;
 use janua_storage::secret::{Purpose, Secret};
 use serde::Deserialize;
@@ -13,12 +19,6 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, incomplete};
 use super::page::Page;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error, NEW_PASSWORD};
-use crate::input::Empty;
-use crate::output::Raw;
-use crate::validation;
 
 const FORGOT: &str = "/ui/forgot";
 const RESET: &str = "/ui/reset";

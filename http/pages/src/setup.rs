@@ -7,11 +7,16 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::scim::GRACE;
+use janua_actors::capability::scim::{GRACE, SERVICE_PATH};
 use janua_actors::capability::single_sign_on::{ConnectionUpdate, Setup, txt_name, without_scheme};
 use janua_actors::capability::upstream::SETUP_PAGE;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::Empty;
+use janua_http::output::{Raw, Response};
 use janua_storage::capability::scim::DirectoryRequest;
 use janua_storage::capability::single_sign_on::{Domain, TestLogin, TestResult};
 use janua_storage::command::Rejection;
@@ -26,14 +31,8 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::Notice;
 use super::page::Page;
-use super::provider::redirect_to_provider;
 use super::texts::{Texts, fill};
-use crate::api::scim;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Detail, Error};
-use crate::input::Empty;
-use crate::output::{Raw, Response};
+use super::upstream::redirect_to_provider;
 
 /// Lifetime of the cookie with the token, in seconds.
 const COOKIE_TTL: u64 = 3600;
@@ -157,7 +156,8 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
         }
         "issue-scim-token" => {
             let (_, issued) = page.owner.issue_scim_token(&context, GRACE).await?;
-            let access = ScimAccess { url: scim::base_url(&call), token: issued };
+            let url = format!("{}{SERVICE_PATH}", call.app.settings.public_url);
+            let access = ScimAccess { url, token: issued };
             let form = values(&token, &setup);
             render(&page, StatusCode::OK, &setup, false, &form, Some(access))
                 .map(|Raw(response)| response)

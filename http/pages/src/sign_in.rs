@@ -7,6 +7,12 @@ use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::passwords::Credentials;
 use janua_actors::capability::upstream::ProviderInfo;
 use janua_actors::context::DeviceInfo;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
+use janua_http::validation;
 use janua_services::hashing::Plaintext;
 use janua_storage::capability::organizations::ConnectionId;
 use serde::Deserialize;
@@ -15,14 +21,8 @@ use utoipa::ToSchema;
 use super::form::Form;
 use super::frame::Frame;
 use super::page::Page;
-use super::provider::redirect_to_connection;
 use super::texts::fill;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::Raw;
-use crate::validation;
+use super::upstream::redirect_to_connection;
 
 /// Path of the page.
 pub const PATH: &str = "/ui/sign-in";

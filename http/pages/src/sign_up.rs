@@ -4,20 +4,20 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::users::{Registered, Registration};
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
+use janua_http::validation;
 use janua_services::hashing::Plaintext;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::form::{Form, optional};
 use super::frame::Frame;
-use super::notice::{Link, Notice};
+use super::notice::{Anchor, Notice};
 use super::page::Page;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error, NEW_PASSWORD};
-use crate::input::Empty;
-use crate::output::Raw;
-use crate::validation;
 
 const PATH: &str = "/ui/sign-up";
 
@@ -97,7 +97,7 @@ fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, E
     if frame.registration_is_open {
         return page.show(status, &SignUp { page: frame, fields });
     }
-    let sign_in = Link { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
+    let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
     let notice = Notice::new(frame, t.closed_title, [frame.branded(t.closed_lead)]);
     page.show(status, &notice.with(sign_in))
 }

@@ -15,6 +15,12 @@ use janua_actors::capability::upstream::{
     FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow,
 };
 use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::flow_cookie;
+use janua_http::input::Empty;
+use janua_http::output::Raw;
 use janua_storage::capability::organizations::ConnectionId;
 use janua_storage::command::Rejection;
 use janua_storage::pkce::{Challenge, Proof};
@@ -25,15 +31,9 @@ use utoipa::ToSchema;
 use super::form::Form;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
-use super::notice::{Link, Notice};
+use super::notice::{Anchor, Notice};
 use super::page::Page;
 use super::texts::fill;
-use crate::api::oauth::flow_cookie;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::Raw;
 
 const LINK: &str = "/ui/link";
 
@@ -127,7 +127,7 @@ pub fn redirect_to_provider(page: &Page, call: &Call, started: &StartedFlow) -> 
     let left =
         page.redirect_to_site(t.departing_title, t.departing_lead, site, started.location.clone());
     let Raw(mut response) = left?;
-    response.headers_mut().append(SET_COOKIE, flow_cookie(call, started)?);
+    response.headers_mut().append(SET_COOKIE, flow_cookie::set(call, started)?);
     Ok(Raw(response))
 }
 
@@ -190,7 +190,7 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
         page.frame.flow.provider = None;
     }
     let (frame, t) = (&page.frame, page.frame.t);
-    let sign_in = Link { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
+    let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
     let (title, lead) = match error {
         "account_link_required" => (t.link_required_title, t.link_required_lead),
         "identity_already_linked" => (t.problem_title, t.provider_taken),

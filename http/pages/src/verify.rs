@@ -5,6 +5,11 @@
 use http::StatusCode;
 use janua_actors::capability::email_verification::TokenHolder;
 use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
 use janua_storage::capability::email_verification::Confirmation;
 use janua_storage::command::Rejection;
 use janua_storage::secret::{Purpose, Secret};
@@ -13,14 +18,9 @@ use super::cookies::Cookie;
 use super::form::Form;
 use super::hosted_flow::{HostedFlow, parameter};
 use super::mailed::{Confirm, TokenForm, incomplete};
-use super::notice::{Link, Notice};
+use super::notice::{Anchor, Notice};
 use super::page::Page;
 use super::texts::fill;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::Raw;
 
 /// Path of the page.
 pub const PATH: &str = "/ui/verify";
@@ -99,7 +99,7 @@ fn ask_for_login(
 ) -> Result<Raw, Error> {
     let (frame, t) = (&page.frame, page.frame.t);
     let flow = HostedFlow { return_page: Some(PATH.into()), ..frame.flow.clone() };
-    let link = Link { address: flow.to("/ui/sign-in"), label: t.sign_in.into() };
+    let link = Anchor { address: flow.to("/ui/sign-in"), label: t.sign_in.into() };
     let lead = match current {
         Some(current) => fill(t.change_other_account, "email", current),
         None => t.change_sign_in.into(),

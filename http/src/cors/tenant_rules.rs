@@ -29,7 +29,6 @@ use crate::app::App;
 use crate::caller;
 use crate::forwarding::RetryReason;
 use crate::output::Response;
-use crate::pages;
 use crate::pipeline::RequestContext;
 use crate::request_head::RequestHead;
 
@@ -41,7 +40,7 @@ pub(crate) async fn apply(
     response: &mut Response,
 ) -> Result<(), RetryReason> {
     let headers = response.headers_mut();
-    let origin = match foreign_origin(request) {
+    let origin = match foreign_origin(app, request) {
         Some(origin) if !allows_an_origin(headers) => origin,
         _ => {
             remove_preflight_headers(headers);
@@ -79,18 +78,18 @@ pub(crate) fn apply_from_replica(app: &App, request: &RequestHead, response: &mu
 
 /// Applies the rules of this node's replica, which may be a follower.
 pub(crate) fn add_replica_headers(app: &App, request: &RequestHead, headers: &mut HeaderMap) {
-    if let Some(origin) = foreign_origin(request)
+    if let Some(origin) = foreign_origin(app, request)
         && let Some(settings) = caller::replica_settings(app, &request.headers)
     {
         allow_origin(headers, origin, &settings.allowed_origins);
     }
 }
 
-/// Returns the origin of the page that sent the request. Returns `None` for hosted pages, which no
-/// other origin may read.
-fn foreign_origin(request: &RequestHead) -> Option<&HeaderValue> {
-    let is_ours = request.uri.path().starts_with(pages::PREFIX);
-    super::origin(&request.headers).filter(|_| !is_ours)
+/// Returns the origin of the page that sent the request. Returns `None` if the protocol of the path
+/// allows no other origin.
+fn foreign_origin<'a>(app: &App, request: &'a RequestHead) -> Option<&'a HeaderValue> {
+    let protocol = app.protocols.at(request.uri.path());
+    super::origin(&request.headers).filter(|_| protocol.allows_cross_origin())
 }
 
 async fn rules(

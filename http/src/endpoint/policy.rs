@@ -2,6 +2,8 @@
 
 use janua_storage::permission::Permission;
 
+use crate::limits::Bucket;
+
 /// Access level of an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Access {
@@ -23,9 +25,11 @@ pub enum Access {
     /// A caller with this permission for the whole tenant, or for the organization that the request selects. A server
     /// need not select one; a user has access to one organization at a time.
     TenantOrOrganization(&'static Permission),
-    /// The directory of an organization, or a caller with this permission: in the selected organization, or for the whole
-    /// tenant.
-    Scim(&'static Permission),
+    /// A client that the protocol of the endpoint authenticates.
+    Client,
+    /// A client of an organization that the protocol of the endpoint authenticates, or a caller as for
+    /// `TenantOrOrganization`.
+    ClientOr(&'static Permission),
 }
 
 impl Access {
@@ -36,8 +40,8 @@ impl Access {
             | Self::SessionOr(permission)
             | Self::Organization(permission)
             | Self::TenantOrOrganization(permission)
-            | Self::Scim(permission) => Some(permission),
-            Self::Public | Self::Service | Self::Session | Self::Operator => None,
+            | Self::ClientOr(permission) => Some(permission),
+            Self::Public | Self::Service | Self::Session | Self::Operator | Self::Client => None,
         }
     }
 
@@ -48,7 +52,7 @@ impl Access {
 
     /// True if a request acts in an organization.
     pub fn selects_organization(self) -> bool {
-        matches!(self, Self::Organization(_) | Self::TenantOrOrganization(_) | Self::Scim(_))
+        matches!(self, Self::Organization(_) | Self::TenantOrOrganization(_) | Self::ClientOr(_))
     }
 }
 
@@ -59,8 +63,8 @@ pub enum Limit {
     Authentication,
     /// `api`: all other endpoints.
     Api,
-    /// `scim`: the endpoints for directories, with a SCIM token or a secret key. Otherwise `api`.
-    Scim,
+    /// A separate bucket for the clients of a protocol and for secret keys. Other callers count in `api`.
+    Clients(&'static Bucket),
     /// No limit: documents and health checks.
     Free,
 }

@@ -3,7 +3,7 @@
 use http::StatusCode;
 
 use super::Code;
-use crate::pages::language::Language;
+use crate::language::Language;
 
 /// Declaration of an error code: a row of the catalogue, or of an extension.
 #[derive(Debug, PartialEq, Eq, Hash)]

@@ -37,7 +37,7 @@ impl From<Rejection> for Error {
 
 impl Error {
     /// True if the error reports a rejection that shares its code with others.
-    pub(crate) fn is(&self, rejection: &Rejection) -> bool {
+    pub fn is(&self, rejection: &Rejection) -> bool {
         own_message(rejection).is_some_and(|message| message == self.0.message)
     }
 }

@@ -3,7 +3,7 @@
 use http::StatusCode;
 
 use super::*;
-use crate::pages::language::Language;
+use crate::language::Language;
 
 #[test]
 fn no_two_codes_share_a_name() {

@@ -111,7 +111,7 @@ pub(super) fn request(
 }
 
 /// Decodes a request from another node. Returns `None` if it is malformed.
-pub(super) fn read_request(mut from: Bytes) -> Option<Request> {
+pub(super) fn read_request(mut from: Bytes, buckets: &[&'static str]) -> Option<Request> {
     (from.try_get_u8().ok()? == VERSION).then_some(())?;
     let listener = if from.try_get_u8().ok()? == 0 { Listener::Public } else { Listener::Admin };
     let fault = BodyError::from_code(from.try_get_u8().ok()?);
@@ -128,7 +128,7 @@ pub(super) fn read_request(mut from: Bytes) -> Option<Request> {
         incarnation: from.try_get_u64().ok()?,
         number: from.try_get_u64().ok()?,
     };
-    let (credentials, counted, admitted) = read_known(&mut from)?;
+    let (credentials, counted, admitted) = read_known(&mut from, buckets)?;
     let sender_has_replica = from.try_get_u8().ok()? != 0;
     let headers = read_headers(&mut from)?.into();
     let operation = (operation != Operation::default()).then_some(operation);
@@ -165,7 +165,10 @@ pub(super) fn outcome_unknown(shard: ShardId) -> Bytes {
 }
 
 /// Decodes the reply of another node. Returns `None` if it is malformed.
-pub(super) fn reply(CallReply { bytes: mut from, rest }: CallReply) -> Option<Reply> {
+pub(super) fn reply(
+    CallReply { bytes: mut from, rest }: CallReply,
+    buckets: &[&'static str],
+) -> Option<Reply> {
     match from.try_get_u8().ok()? {
         kind @ (0 | 3) => {
             let status = StatusCode::from_u16(from.try_get_u16().ok()?).ok()?;
@@ -179,7 +182,7 @@ pub(super) fn reply(CallReply { bytes: mut from, rest }: CallReply) -> Option<Re
         1 => {
             let shard = ShardId(from.try_get_u16().ok()?);
             let hint = Some(from.try_get_u64().ok()?).filter(|node| *node != 0);
-            let (credentials, counted, admitted) = read_known(&mut from)?;
+            let (credentials, counted, admitted) = read_known(&mut from, buckets)?;
             let not_leader = NotLeader { shard, credentials };
             Some(Reply::NotLeader(NotLeaderReply { not_leader, hint, counted, admitted }))
         }
@@ -222,11 +225,12 @@ fn known(
 
 type Known = (VerifiedCredentials, Option<Option<RateLimitStatus>>, bool);
 
-fn read_known(from: &mut Bytes) -> Option<Known> {
+fn read_known(from: &mut Bytes, buckets: &[&'static str]) -> Option<Known> {
     let flags = from.try_get_u8().ok()?;
     let has = |flag: u8| flags & flag != 0;
     let token = if has(HAS_TOKEN) { Some(read_token(from)?) } else { None };
-    let limit_status = if has(HAS_LIMIT_STATUS) { Some(read_limit_status(from)?) } else { None };
+    let limit_status =
+        if has(HAS_LIMIT_STATUS) { Some(read_limit_status(from, buckets)?) } else { None };
     let counted = has(IS_COUNTED).then_some(limit_status);
     Some((VerifiedCredentials { token, operator: has(IS_OPERATOR) }, counted, has(IS_ADMITTED)))
 }
@@ -246,10 +250,11 @@ fn read_token(from: &mut Bytes) -> Option<VerifiedToken> {
     })
 }
 
-fn read_limit_status(from: &mut Bytes) -> Option<RateLimitStatus> {
+/// Decodes the status of a rate limit. A bucket that is not in `buckets` is reported as `api`.
+fn read_limit_status(from: &mut Bytes, buckets: &[&'static str]) -> Option<RateLimitStatus> {
     let bucket = read_short(from)?;
     Some(RateLimitStatus {
-        bucket: RateLimitStatus::bucket_named(std::str::from_utf8(&bucket).ok()?),
+        bucket: buckets.iter().copied().find(|name| name.as_bytes() == bucket).unwrap_or("api"),
         limit: from.try_get_u32().ok()?,
         remaining: from.try_get_u32().ok()?,
         reset: from.try_get_u64().ok()?,

@@ -28,7 +28,6 @@ use janua_actors::routing::Leader;
 use janua_storage::ids::ShardId;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
-use crate::api::scim;
 use crate::app::App;
 use crate::body::{OutgoingBody, RequestBody, Stream};
 use crate::cors;
@@ -171,8 +170,8 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         };
         let answered = answered.and_then(|response| self.check_outcome(outcome_unknown, response));
         answered.unwrap_or_else(|error| {
-            let path = self.request.uri.path();
-            let mut response = scim::error::error_response(path, error);
+            let endpoint = self.context.endpoint;
+            let mut response = self.app.protocols.error_response(endpoint, self.request, error);
             pipeline::add_response_headers(self.app, self.request, self.context, &mut response);
             cors::add_replica_headers(self.app, self.request, response.headers_mut());
             response
@@ -250,7 +249,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             () = gateway.wait_for_silence(peer) => Err(CallError::Unknown),
         };
         let retry = |reason, hint| Err(AttemptError::Retry(Retry { reason, hint }));
-        match replied.map(codec::reply) {
+        match replied.map(|reply| codec::reply(reply, self.app.limits.bucket_names())) {
             Ok(Some(Reply::Answer(mut response))) => {
                 event_stream::relay(self.app, &mut response);
                 Ok(response)

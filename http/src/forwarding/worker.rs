@@ -40,7 +40,10 @@ impl RequestHandler for ForwardedRequestHandler {
             let deadline = Instant::now() + within;
             // An empty reply stands for a node that is stopping and for a request that cannot be
             // decoded. The sender handles both cases.
-            let (Some(app), Some(request)) = (app, codec::read_request(request)) else {
+            let request = app
+                .as_ref()
+                .and_then(|app| codec::read_request(request, app.limits.bucket_names()));
+            let (Some(app), Some(request)) = (app, request) else {
                 return ReplyContent::Whole(Bytes::new(), Bytes::new());
             };
             answer(&app, request, pieces, deadline).await

@@ -2,7 +2,6 @@
 
 use std::net::IpAddr;
 
-use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::ids::{ApiKeyId, SessionId};
 
 /// Client network that counts as one client: an IPv4 address or an IPv6 /64.
@@ -34,8 +33,8 @@ pub enum Key {
     PublishableKey(ApiKeyId, Network),
     /// A session without an API key.
     Session(SessionId),
-    /// The directory of an organization, with any of its SCIM tokens.
-    Directory(OrganizationId),
+    /// The client of a protocol, with any of its credentials.
+    Client([u8; 16]),
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ pub mod key;
 mod meter;
 pub mod ticks;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use dashmap::DashMap;
@@ -60,23 +61,13 @@ pub struct RateLimitStatus {
     pub reset: u64,
 }
 
-/// Names of all limits.
-const BUCKETS: [&str; 8] = [
-    "auth",
-    "api",
-    "scim",
-    "password_reset",
-    "email_verification",
-    "magic_link",
-    "webhook_delivery",
-    "invitations",
-];
-
-impl RateLimitStatus {
-    /// Returns the static name of a limit that another node has sent.
-    pub fn bucket_named(name: &str) -> &'static str {
-        BUCKETS.into_iter().find(|known| *known == name).unwrap_or("api")
-    }
+/// A rate limit that a capability declares for the clients of its protocol.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Bucket {
+    /// Name in the response headers and in [`Rates::clients`].
+    pub name: &'static str,
+    /// Rate that applies unless the settings contain another one.
+    pub default_rate: Rate,
 }
 
 /// All rate limits of this node.
@@ -87,13 +78,21 @@ pub struct Limits {
     /// the password hashes and mails that one client can cause.
     all_tenants: Option<Meter>,
     api: Option<Meter>,
-    scim: Option<Meter>,
+    /// Meters of the buckets that endpoints declare, by name.
+    clients: BTreeMap<&'static str, Option<Meter>>,
+    bucket_names: Vec<&'static str>,
     own_rates: DashMap<Rate, Option<Arc<Meter>>>,
 }
 
 impl Limits {
-    /// Creates the limits with these rates.
-    pub fn new(rates: &Rates, ticks: Ticks) -> Self {
+    /// Creates the limits with these rates, for the limits that the endpoints declare.
+    pub fn new(rates: &Rates, declared: impl Iterator<Item = Limit>, ticks: Ticks) -> Self {
+        let mut clients = BTreeMap::new();
+        for limit in declared {
+            let Limit::Clients(bucket) = limit else { continue };
+            let rate = rates.clients.get(bucket.name).unwrap_or(&bucket.default_rate);
+            clients.entry(bucket.name).or_insert_with(|| Meter::new(*rate, ticks.clone()));
+        }
         Self {
             authentication: Meter::new(rates.authentication, ticks.clone()),
             all_tenants: Meter::new(
@@ -101,10 +100,16 @@ impl Limits {
                 ticks.clone(),
             ),
             api: Meter::new(rates.api, ticks.clone()),
-            scim: Meter::new(rates.scim, ticks.clone()),
+            bucket_names: ["auth", "api"].into_iter().chain(clients.keys().copied()).collect(),
+            clients,
             own_rates: DashMap::new(),
             ticks,
         }
+    }
+
+    /// Returns the names of the buckets in which the pipeline counts requests.
+    pub(crate) fn bucket_names(&self) -> &[&'static str] {
+        &self.bucket_names
     }
 
     /// Counts a request. Returns the limit for the response headers, and an error if the limit is
@@ -118,9 +123,9 @@ impl Limits {
             Limit::Free => (self.peek(subject), Ok(())),
             Limit::Authentication => self.take_authentication(subject),
             Limit::Api => self.take_api("api", self.api.as_ref(), subject),
-            Limit::Scim => match subject.api {
-                Key::Directory(_) | Key::SecretKey(_) => {
-                    self.take_api("scim", self.scim.as_ref(), subject)
+            Limit::Clients(bucket) => match (subject.api, self.clients.get(bucket.name)) {
+                (Key::Client(_) | Key::SecretKey(_), Some(meter)) => {
+                    self.take_api(bucket.name, meter.as_ref(), subject)
                 }
                 _ => self.take_api("api", self.api.as_ref(), subject),
             },
@@ -166,8 +171,9 @@ impl Limits {
 
     /// Removes counters that are no longer needed. Call it about once a minute.
     pub fn tidy(&self) {
-        let meters = [&self.authentication, &self.all_tenants, &self.api, &self.scim];
-        meters.into_iter().flatten().for_each(|meter| meter.tidy(MOST_KEYS));
+        let meters = [&self.authentication, &self.all_tenants, &self.api];
+        let meters = meters.into_iter().chain(self.clients.values());
+        meters.flatten().for_each(|meter| meter.tidy(MOST_KEYS));
         self.own_rates.iter().filter_map(|own| own.clone()).for_each(|own| own.tidy(MOST_KEYS));
         self.own_rates.retain(|_, own| own.as_ref().is_some_and(|own| own.len() > 0));
     }
@@ -208,10 +214,10 @@ impl Limits {
 mod tests {
     use std::time::Duration;
 
-    use janua_storage::capability::organizations::OrganizationId;
-
     use super::*;
     use crate::error::Code;
+
+    const DEVICES: Limit = Limit::Clients(&Bucket { name: "devices", default_rate: Rate::OFF });
 
     fn subject(tenant: u32, last: u8) -> RateLimitSubject {
         RateLimitSubject::anonymous(tenant, Network::of([192, 0, 2, last].into()))
@@ -223,9 +229,9 @@ mod tests {
             authentication: authentication.parse().unwrap(),
             tenants_per_address: 3,
             api: api.parse().unwrap(),
-            scim: "3/min".parse().unwrap(),
+            clients: [("devices", "3/min".parse().unwrap())].into(),
         };
-        (Limits::new(&rates, ticks), advance)
+        (Limits::new(&rates, [DEVICES].into_iter(), ticks), advance)
     }
 
     #[test]
@@ -297,20 +303,19 @@ mod tests {
     }
 
     #[test]
-    fn directories_have_their_own_bucket() {
+    fn the_clients_of_a_protocol_have_their_own_bucket() {
         let (limits, _) = limits("10/min", "1/min");
-        let organization = |number| Key::Directory(OrganizationId::new(1, number));
         for number in [1, 2] {
-            let directory = RateLimitSubject { api: organization(number), ..subject(1, 1) };
+            let client = RateLimitSubject { api: Key::Client([number; 16]), ..subject(1, 1) };
             for left in [2, 1, 0] {
-                let (status, taken) = limits.take(Limit::Scim, &directory);
+                let (status, taken) = limits.take(DEVICES, &client);
                 assert!(taken.is_ok());
                 let status = status.map(|status| (status.bucket, status.remaining));
-                assert_eq!(status, Some(("scim", left)));
+                assert_eq!(status, Some(("devices", left)));
             }
-            assert!(limits.take(Limit::Scim, &directory).1.is_err());
+            assert!(limits.take(DEVICES, &client).1.is_err());
         }
-        let (status, _) = limits.take(Limit::Scim, &subject(1, 1));
+        let (status, _) = limits.take(DEVICES, &subject(1, 1));
         assert_eq!(status.map(|status| (status.bucket, status.remaining)), Some(("api", 0)));
     }
 }

@@ -6,6 +6,8 @@ mod shared;
 mod version_3_0;
 mod yaml;
 
+use std::sync::Arc;
+
 use http::Method;
 use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::example::ExampleBuilder;
@@ -23,10 +25,11 @@ use utoipa::openapi::{
     Ref, RefOr, Required, ResponseBuilder, Schema, ServerBuilder,
 };
 
-use crate::api::{self, scim};
+use crate::app::App;
+use crate::document::Document;
 use crate::endpoint::{Access, Endpoint, Limit};
 use crate::error::{Code, Error};
-use crate::input::Schemas;
+use crate::input::{JSON, Schemas};
 use crate::schemas::TENANT_ID;
 
 /// URL of the project's repository.
@@ -37,52 +40,84 @@ const LICENSE: &str = "https://www.apache.org/licenses/LICENSE-2.0";
 
 /// Group of endpoints in the API documents. A capability declares it beside its endpoints.
 #[derive(Clone, Copy)]
-pub(crate) struct Tag {
+pub struct Tag {
+    /// Name of the tag in OpenAPI and of the folder in Postman.
     pub name: &'static str,
+    /// One line about the endpoints of the group.
     pub description: &'static str,
-    /// First segments of the paths that have this tag.
+    /// First segments of the paths that have this tag. A tag without segments covers all other paths.
     pub segments: &'static [&'static str],
+}
+
+/// Credential of the clients of a protocol in the API documents.
+pub struct ClientScheme {
+    /// Name of the security scheme.
+    pub name: &'static str,
+    /// Noun phrase for the description of an operation: "the secret of a client".
+    pub credential: &'static str,
+    /// The security scheme.
+    pub scheme: SecurityScheme,
 }
 
 /// The API document in all formats.
 pub struct Published {
     /// Content of `/openapi.json`.
-    pub json: String,
+    pub json: Document,
     /// Content of `/openapi.yaml`.
-    pub yaml: String,
+    pub yaml: Document,
     /// Content of `/postman/collection.json`.
-    pub postman: String,
+    pub postman: Document,
 }
 
-/// Creates the API document for these endpoints, in OpenAPI 3.0.
-pub fn publish<'a>(endpoints: impl Iterator<Item = &'a Endpoint>, public_url: &str) -> Published {
+/// Returns the API document of all endpoints. It is built on the first call, because most nodes never
+/// need it. Building takes CPU time, so it runs on a blocking thread.
+pub async fn published(app: &Arc<App>) -> Result<&Published, Error> {
+    if app.documents.get().is_none() {
+        let app = Arc::clone(app);
+        let building = tokio::task::spawn_blocking(move || {
+            app.documents.get_or_init(|| publish(&app));
+        });
+        building.await.map_err(|error| {
+            tracing::error!(%error, "the API documents could not be built");
+            Error::internal()
+        })?;
+    }
+    app.documents.get().ok_or_else(Error::internal)
+}
+
+/// Creates the API document, in OpenAPI 3.0.
+fn publish(app: &App) -> Published {
+    let public_url = &app.settings.public_url;
     // Serialization cannot fail for this type; a test reads the document back.
-    let document = serde_json::to_value(document(endpoints, public_url)).unwrap_or_default();
+    let document = serde_json::to_value(document(app, public_url)).unwrap_or_default();
     let document = version_3_0::of(shared::of(common::of(document)));
     Published {
-        json: document.to_string(),
-        yaml: yaml::of(&document),
-        postman: postman::of(&document, public_url).to_string(),
+        json: Document::new(JSON, document.to_string().into()),
+        yaml: Document::new("application/yaml", yaml::of(&document).into()),
+        postman: Document::new(JSON, postman::of(&document, public_url).to_string().into()),
     }
 }
 
-fn document<'a>(endpoints: impl Iterator<Item = &'a Endpoint>, public_url: &str) -> OpenApi {
-    let mut schemas: Schemas = vec![("Error".into(), error()), ("ScimError".into(), scim_error())];
-    let endpoints: Vec<_> = endpoints.collect();
+fn document(app: &App, public_url: &str) -> OpenApi {
+    let mut schemas: Schemas = vec![("Error".into(), error())];
     let mut paths = PathsBuilder::new();
-    for endpoint in &endpoints {
+    for endpoint in app.endpoints() {
         let Some(method) = method(&endpoint.method) else { continue };
-        paths = paths.path(endpoint.path, PathItem::new(method, operation(endpoint, &mut schemas)));
+        paths = paths
+            .path(endpoint.path, PathItem::new(method, operation(app, endpoint, &mut schemas)));
     }
     let components = ComponentsBuilder::new()
         .schemas_from_iter(schemas)
         .security_scheme("accessToken", bearer("The access token of a session", Some("JWT")))
         .security_scheme("operatorToken", bearer("The operator token, jop_…", None))
-        .security_scheme("scimToken", bearer("The SCIM token of an organization, scim_…", None))
         .security_scheme("apiKey", api_key("A publishable or secret key, jpk_… or jsk_…"))
         .security_scheme("secretKey", api_key("A secret key, jsk_…, whose scopes cover it"));
-    let of_endpoints = endpoints.iter().flat_map(|endpoint| endpoint.errors.iter());
-    let components = Code::ALL.iter().chain(of_endpoints).fold(components, |components, code| {
+    let clients = app.protocols.iter().filter_map(|protocol| protocol.client_scheme());
+    let components = clients.fold(components, |components, client| {
+        components.security_scheme(client.name, client.scheme)
+    });
+    let declared = app.endpoints().flat_map(|endpoint| &endpoint.errors);
+    let components = Code::ALL.iter().chain(declared).fold(components, |components, code| {
         // Serialization cannot fail for this type, as for the error response.
         let value = serde_json::to_value(Error::sample(*code).envelope()).ok();
         components.example(code.as_str(), ExampleBuilder::new().value(value).build())
@@ -92,7 +127,7 @@ fn document<'a>(endpoints: impl Iterator<Item = &'a Endpoint>, public_url: &str)
     };
     OpenApiBuilder::new()
         .info(info())
-        .tags(Some(api::tags().map(described)))
+        .tags(Some(app.tags.iter().copied().map(described)))
         // The relative server is first, so that the interactive documentation calls the server that
         // it was loaded from.
         .servers(Some([
@@ -116,7 +151,7 @@ fn info() -> Info {
         .build()
 }
 
-fn operation(endpoint: &Endpoint, schemas: &mut Schemas) -> Operation {
+fn operation(app: &App, endpoint: &Endpoint, schemas: &mut Schemas) -> Operation {
     let (status, mut answer) = (endpoint.output)(schemas);
     for content in endpoint.contents.iter().filter(|content| content.status == status) {
         let schema = (content.schema)(schemas);
@@ -125,7 +160,7 @@ fn operation(endpoint: &Endpoint, schemas: &mut Schemas) -> Operation {
     }
     let mut operation = OperationBuilder::new()
         .operation_id(Some(operation_id(endpoint)))
-        .tag(tag(endpoint.path))
+        .tags(tag(&app.tags, endpoint.path).map(|name| [name]))
         .summary(Some(endpoint.summary))
         .description(Some(conditions(endpoint)))
         .request_body((endpoint.input)(schemas))
@@ -150,17 +185,25 @@ fn operation(endpoint: &Endpoint, schemas: &mut Schemas) -> Operation {
         let key = text().pattern(Some("^[!-~]([ -~]{0,253}[!-~])?$"));
         operation = operation.parameter(parameter("Idempotency-Key", ParameterIn::Header, key));
     }
-    operation = operation.securities(Some(securities(endpoint.access)));
+    operation = operation.securities(Some(securities(endpoint)));
     for status in &endpoint.statuses_without_body {
         let reason = status.canonical_reason().unwrap_or_default();
         let response = ResponseBuilder::new().description(reason);
         operation = operation.response(status.as_str(), response);
     }
-    error_responses(endpoint, operation, schemas).build()
+    let protocol = app.protocols.for_errors_of(endpoint);
+    for codes in endpoint.codes().chunk_by(|one, next| one.status() == next.status()) {
+        let names: Vec<_> = codes.iter().map(|code| format!("`{}`", code.as_str())).collect();
+        let response = protocol.describe_errors(endpoint, codes, schemas);
+        let response = response.description(names.join(", "));
+        operation = operation.response(codes[0].status().as_str(), response);
+    }
+    operation.build()
 }
 
 /// Returns a text with the required credential and the rate limit of an endpoint.
 fn conditions(endpoint: &Endpoint) -> String {
+    let client = endpoint.protocol.client_scheme().map_or("a credential", |one| one.credential);
     let needed = match endpoint.access {
         Access::Public => "Needs no key where there is a default tenant.".into(),
         Access::Service => "Needs no credential.".into(),
@@ -180,63 +223,44 @@ fn conditions(endpoint: &Endpoint) -> String {
                 "Needs the permission `{permission}`, in the tenant or in the selected organization."
             )
         }
-        Access::Scim(permission) => {
-            format!("Needs the SCIM token of an organization, or the permission `{permission}`.")
+        Access::Client => format!("Needs {client}."),
+        Access::ClientOr(permission) => {
+            format!("Needs {client}, or the permission `{permission}`.")
         }
     };
-    let counted = match endpoint.limit {
-        Limit::Authentication => "Counts in the bucket `auth`.",
-        Limit::Api => "Counts in the bucket `api`.",
-        Limit::Scim => "Counts in the bucket `scim`.",
-        Limit::Free => "Counts in no bucket.",
+    let bucket = match endpoint.limit {
+        Limit::Authentication => "auth",
+        Limit::Api => "api",
+        Limit::Clients(bucket) => bucket.name,
+        Limit::Free => return format!("{needed} Counts in no bucket."),
     };
-    format!("{needed} {counted}")
+    format!("{needed} Counts in the bucket `{bucket}`.")
 }
 
-/// Adds one error response for each status. Its description lists the error codes.
-fn error_responses(
+/// Describes the JSON envelope for error codes that have the same status.
+pub fn error_envelope(
     endpoint: &Endpoint,
-    mut operation: OperationBuilder,
+    codes: &[Code],
     schemas: &mut Schemas,
-) -> OperationBuilder {
-    let codes = endpoint.codes();
-    for group in codes.chunk_by(|one, next| one.status() == next.status()) {
-        let names: Vec<_> = group.iter().map(|code| format!("`{}`", code.as_str())).collect();
-        if endpoint.is_scim() {
-            let schema = Ref::from_schema_name("ScimError");
-            let content = ContentBuilder::new().schema(Some(schema)).build();
-            let response = ResponseBuilder::new().description(names.join(", "));
-            let response = response.content(scim::MEDIA_TYPE, content);
-            operation = operation.response(group[0].status().as_str(), response);
-            continue;
-        }
-        let mut schema: RefOr<Schema> = Ref::from_schema_name("Error").into();
-        let own = endpoint.contents.iter().find(|content| content.status == group[0].status());
-        if let Some(own) = own {
-            let either = OneOfBuilder::new().item((own.schema)(schemas)).item(schema);
-            schema = Schema::OneOf(either.build()).into();
-        }
-        let examples = group.iter().map(|code| {
-            let example = Ref::new(format!("#/components/examples/{}", code.as_str()));
-            (code.as_str(), RefOr::Ref(example))
-        });
-        let content = ContentBuilder::new().schema(Some(schema)).examples_from_iter(examples);
-        let content = content.build();
-        let mut response = ResponseBuilder::new()
-            .description(names.join(", "))
-            .content("application/json", content);
-        if endpoint.is_page() || endpoint.consumes_token {
-            let page = ContentBuilder::new().schema(Some(text())).build();
-            response = response.content("text/html", page);
-        }
-        operation = operation.response(group[0].status().as_str(), response);
+) -> ResponseBuilder {
+    let mut schema: RefOr<Schema> = Ref::from_schema_name("Error").into();
+    let status = codes.first().map(|code| code.status());
+    if let Some(own) = endpoint.contents.iter().find(|content| Some(content.status) == status) {
+        let either = OneOfBuilder::new().item((own.schema)(schemas)).item(schema);
+        schema = Schema::OneOf(either.build()).into();
     }
-    operation
+    let examples = codes.iter().map(|code| {
+        let example = Ref::new(format!("#/components/examples/{}", code.as_str()));
+        (code.as_str(), RefOr::Ref(example))
+    });
+    let content = ContentBuilder::new().schema(Some(schema)).examples_from_iter(examples);
+    ResponseBuilder::new().content(JSON, content.build())
 }
 
-fn securities(access: Access) -> Vec<SecurityRequirement> {
+fn securities(endpoint: &Endpoint) -> Vec<SecurityRequirement> {
     let scheme = |name: &str| SecurityRequirement::new(name, Vec::<String>::new());
-    match access {
+    let client = endpoint.protocol.client_scheme().into_iter().map(|client| scheme(client.name));
+    match endpoint.access {
         Access::Service => vec![],
         Access::Public => vec![scheme("apiKey"), SecurityRequirement::default()],
         Access::Session => vec![scheme("accessToken")],
@@ -245,7 +269,8 @@ fn securities(access: Access) -> Vec<SecurityRequirement> {
         Access::SessionOr(_) | Access::Organization(_) | Access::TenantOrOrganization(_) => {
             vec![scheme("accessToken"), scheme("secretKey"), scheme("operatorToken")]
         }
-        Access::Scim(_) => vec![scheme("scimToken"), scheme("secretKey")],
+        Access::Client => client.collect(),
+        Access::ClientOr(_) => client.chain([scheme("secretKey")]).collect(),
     }
 }
 
@@ -295,9 +320,10 @@ fn operation_id(endpoint: &Endpoint) -> String {
 }
 
 /// Returns the name of the tag of a path.
-fn tag(path: &str) -> &'static str {
+fn tag(tags: &[Tag], path: &str) -> Option<&'static str> {
     let segment = path.split('/').nth(1).unwrap_or_default();
-    api::tags().find(|tag| tag.segments.contains(&segment)).unwrap_or(api::service::TAG).name
+    let tag = tags.iter().find(|tag| tag.segments.contains(&segment));
+    tag.or_else(|| tags.iter().find(|tag| tag.segments.is_empty())).map(|tag| tag.name)
 }
 
 fn method(method: &Method) -> Option<HttpMethod> {
@@ -311,7 +337,8 @@ fn method(method: &Method) -> Option<HttpMethod> {
     }
 }
 
-fn bearer(description: &str, format: Option<&str>) -> SecurityScheme {
+/// Returns the security scheme of a bearer token.
+pub fn bearer(description: &str, format: Option<&str>) -> SecurityScheme {
     let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(description));
     let scheme = match format {
         Some(format) => scheme.bearer_format(format),
@@ -339,18 +366,6 @@ fn error() -> RefOr<Schema> {
         .property("error", error)
         .required("success")
         .required("error")
-        .build()
-        .into()
-}
-
-fn scim_error() -> RefOr<Schema> {
-    ObjectBuilder::new()
-        .property("schemas", ArrayBuilder::new().items(text()))
-        .property("status", text())
-        .property("scimType", text())
-        .property("detail", text())
-        .required("schemas")
-        .required("status")
         .build()
         .into()
 }

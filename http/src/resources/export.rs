@@ -1,47 +1,18 @@
 //! Export of all personal data that is stored about a user.
 
-use garde::Validate;
-use janua_actors::capability::users::{EventsPage, MOST_EVENTS};
+use janua_actors::capability::users::EventsPage;
 use janua_storage::capability::oauth::Identity;
 use janua_storage::capability::users::Device;
 use janua_storage::ids::DeviceId;
 use janua_storage::timestamp::Timestamp;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::managed::ManagedUser;
-use crate::api::mfa::SecondFactorStatus;
-use crate::api::passkeys::Passkey;
-use crate::api::sessions::Session;
+use super::{ManagedUser, Passkey, SecondFactorStatus, Session};
 use crate::call::Call;
 use crate::error::Error;
-use crate::output::Data;
-use crate::query::Query;
 use crate::serialize;
-
-/// Page of events in an export. One response may not hold all events.
-#[derive(Default, Deserialize, Validate, ToSchema)]
-pub struct ExportQuery {
-    /// Returns only events after this position: the `next` value of the previous response. No event
-    /// is skipped.
-    #[garde(skip)]
-    #[schema(minimum = 0, default = 0)]
-    after: Option<u64>,
-    /// Maximum number of events.
-    #[garde(range(min = 1, max = 1000))]
-    #[schema(minimum = 1, maximum = 1000, default = 1000)]
-    limit: Option<u32>,
-}
-
-/// Handles `GET /users/me/export`.
-pub async fn export(call: Call, Query(query): Query<ExportQuery>) -> Result<Data<Exported>, Error> {
-    let page = EventsPage {
-        after: query.after.unwrap_or_default(),
-        limit: query.limit.unwrap_or(MOST_EVENTS) as usize,
-    };
-    Ok(Data(Exported::of(&call, page).await?))
-}
 
 /// All data that is stored about a user. Secrets (password hashes, tokens, codes) are excluded,
 /// because they contain no personal information.

@@ -141,7 +141,8 @@ fn descriptors(credentials: Vec<Vec<u8>>) -> Vec<Descriptor> {
 }
 
 impl CreationOptions {
-    pub(crate) fn of(options: RegistrationOptions, selection: Selection) -> Self {
+    /// Converts the options of a registration, with the requirements of the client.
+    pub fn of(options: RegistrationOptions, selection: Selection) -> Self {
         let resident_key = selection.resident_key.unwrap_or(Requirement::Preferred);
         let parameters = |alg| Parameters { kind: PUBLIC_KEY, alg };
         Self {

@@ -233,7 +233,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Failure> {
             authentication: rate(config.limits.authentication),
             tenants_per_address: saturate(config.limits.tenants_per_address),
             api: rate(config.limits.api),
-            scim: rate(config.limits.scim),
+            clients: [(janua_api::scim::BUCKET.name, rate(config.limits.scim))].into(),
         },
         sizes: Sizes {
             body: saturate(http.max_body_bytes),

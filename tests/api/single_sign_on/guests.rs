@@ -1,6 +1,7 @@
 //! The connection of an organization gives no access to the account of a guest.
 
 use janua_http::endpoint::Access;
+use janua_tests::endpoints;
 use janua_tests::issuer::Issuer;
 use janua_tests::node::answer;
 use janua_tests::{Node, Response, Session};
@@ -36,7 +37,7 @@ async fn link(session: &Session, issuer: &Issuer, connection: &Value, claims: &V
 /// Sends an empty request to every endpoint for sessions, and returns those that do not answer 403.
 async fn reachable(node: &Node, session: &Session, organization: &str) -> Vec<String> {
     let mut found = Vec::new();
-    for endpoint in janua_http::api::endpoints() {
+    for endpoint in endpoints::all() {
         if !endpoint.access.allows_sessions() || endpoint.path.starts_with("/ui/organization/") {
             continue;
         }

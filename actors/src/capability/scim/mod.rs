@@ -14,6 +14,7 @@ pub mod write;
 
 use janua_scim::budget::Budget;
 use janua_scim::projection::Projection;
+use janua_services::fair::Party;
 use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::capability::scim::Scope;
 use janua_storage::command::Rejection;
@@ -22,9 +23,7 @@ use janua_storage::view::View;
 use serde_json::Value;
 
 use self::resource::{Members, Reader, ResourceId};
-pub use self::tokens::{GRACE, ScimCaller};
-use janua_services::fair::Party;
-
+pub use self::tokens::{GRACE, SERVICE_PATH, ScimCaller};
 use crate::error::RequestError;
 use crate::tenant::TenantRef;
 

@@ -16,6 +16,9 @@ use crate::proposal::PreparedCommand;
 use crate::runtime::Runtime;
 use crate::tenant::TenantRef;
 
+/// Path of the service below the public URL. A directory receives it with its token.
+pub const SERVICE_PATH: &str = "/scim/v2";
+
 /// Time for which a replaced token remains valid.
 pub const GRACE: Duration = Duration::from_secs(24 * 3600);
 

@@ -1,21 +1,20 @@
 //! Enrolment and removal of the current user's second factor.
 
 use garde::Validate;
-use janua_actors::capability::mfa::{Enrolment, SecondFactors};
+use janua_actors::capability::mfa::Enrolment;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
+use janua_http::error::{Code, Error, REAUTHENTICATION};
+use janua_http::input::{Empty, Json, OptionalJson};
+use janua_http::output::{Data, Done};
+use janua_http::resources::SecondFactorStatus;
+use janua_http::{serialize, validation};
 use janua_services::hashing::Plaintext;
-use janua_storage::capability::mfa::SecondFactor;
 use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 
 use super::explain_lock;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
-use crate::error::{Code, Error, REAUTHENTICATION};
-use crate::input::{Empty, Json, OptionalJson};
-use crate::output::{Data, Done};
-use crate::{serialize, validation};
 
 /// The endpoints for the current user's second factor.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -126,29 +125,6 @@ async fn step_up(call: Call, Json(body): Json<CodeRequest>) -> Result<Data<Stepp
     Ok(Data(SteppedUp { valid_for: counts.as_secs() }))
 }
 
-/// Second factors of a user.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct SecondFactorStatus {
-    /// True if login requires a second factor.
-    enabled: bool,
-    /// Accepted second factors: `totp`, `backup_code`, `passkey`.
-    methods: Vec<&'static str>,
-    totp: TotpStatus,
-    backup_codes_remaining: usize,
-    passkeys: usize,
-}
-
-/// Authenticator app of a user.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct TotpStatus {
-    enabled: bool,
-    #[serde(serialize_with = "serialize::optional_as_text")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    enrolled_at: Option<Timestamp>,
-}
-
 /// TOTP secret for an authenticator app, in three forms.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -187,25 +163,6 @@ fn exposed<S: Serializer>(secrets: &[Secret], json: S) -> Result<S::Ok, S::Error
 pub struct SteppedUp {
     /// Duration in seconds.
     valid_for: u64,
-}
-
-impl From<SecondFactors> for SecondFactorStatus {
-    fn from(factors: SecondFactors) -> Self {
-        let SecondFactors { totp, backup_codes, passkeys } = factors;
-        let ways = [
-            (SecondFactor::Totp, totp.is_some()),
-            (SecondFactor::BackupCode, backup_codes > 0),
-            (SecondFactor::Passkey, passkeys > 0),
-        ];
-        let methods = ways.into_iter().filter(|(_, has)| *has).map(|(way, _)| way.name());
-        Self {
-            enabled: totp.is_some(),
-            methods: methods.collect(),
-            totp: TotpStatus { enabled: totp.is_some(), enrolled_at: totp },
-            backup_codes_remaining: backup_codes,
-            passkeys,
-        }
-    }
 }
 
 impl From<Enrolment> for TotpEnrolment {

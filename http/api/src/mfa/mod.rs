@@ -3,11 +3,18 @@
 
 mod enrolment;
 
-pub use enrolment::SecondFactorStatus;
 use garde::Validate;
 use janua_actors::capability::mfa::{Factor, LoginResult, MfaChallenge};
 use janua_actors::capability::sessions::LoggedIn;
 use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::Json;
+use janua_http::output::Data;
+use janua_http::webauthn::SignedCredential;
+use janua_http::{json, serialize, validation};
 use janua_storage::capability::users::Profile;
 use janua_storage::ids::{DeviceId, UserId};
 use janua_storage::secret::{Purpose, Secret};
@@ -15,21 +22,18 @@ use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::passkeys::SignedCredential;
 use super::passwords::DeviceInfo;
 use super::sessions::SessionTokens;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, post};
-use crate::error::{Code, Detail, Error};
-use crate::input::Json;
-use crate::output::Data;
-use crate::{json, serialize, validation};
 
 /// Message after too many wrong codes. A new password does not remove this lock.
 const CODES_LOCKED: &str = "Too many wrong codes; wait, or use a passkey";
 
 /// The endpoints for second factors.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
         post("/auth/login/mfa", Access::Public, Limit::Authentication, log_in)
             .describes("Complete a login with a second factor")

@@ -4,6 +4,14 @@ use garde::Validate;
 use janua_actors::capability::organizations::{
     AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation,
 };
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
+use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::input::{Empty, Json};
+use janua_http::limits::counted::Counted;
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{Filtered, ListId, PageInfo};
+use janua_http::{json, schemas, serialize, validation};
 use janua_services::hashing::Plaintext;
 use janua_storage::capability::organizations::{self as storage, InvitationId, OrganizationId};
 use janua_storage::capability::roles::{RoleId, SystemRole};
@@ -15,16 +23,8 @@ use utoipa::ToSchema;
 
 use super::CreatedOrganization;
 use super::lists::ListQuery;
-use crate::api::passwords::NewUser;
-use crate::api::sessions::SessionTokens;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
-use crate::error::{Code, Error, NEW_PASSWORD};
-use crate::input::{Empty, Json};
-use crate::limits::counted::Counted;
-use crate::output::{Created, Data, Done};
-use crate::page::{Filtered, ListId, PageInfo};
-use crate::{json, schemas, serialize, validation};
+use crate::passwords::NewUser;
+use crate::sessions::SessionTokens;
 
 const READ: Access = Access::Organization(&Permission::new("invites:read"));
 const WRITE: Access = Access::Organization(&Permission::new("invites:write"));

@@ -1,12 +1,11 @@
 //! Filters of the lists of organizations, members and invitations.
 
 use garde::Validate;
+use janua_http::error::Error;
+use janua_http::validation;
 use janua_storage::capability::organizations::ListFilter;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use crate::error::Error;
-use crate::validation;
 
 /// Filters of a list.
 #[derive(Default, Serialize, Deserialize, Validate, ToSchema)]

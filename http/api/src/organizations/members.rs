@@ -2,6 +2,14 @@
 
 use garde::Validate;
 use janua_actors::capability::organizations::MemberInfo;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{Filtered, ListId, PageInfo};
+use janua_http::resources::UserStatus;
+use janua_http::{json, schemas, serialize, validation};
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::ids::UserId;
 use janua_storage::permission::Permission;
@@ -11,14 +19,6 @@ use utoipa::ToSchema;
 
 use super::lists::ListQuery;
 use super::organization_of;
-use crate::api::users::UserStatus;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
-use crate::error::{Code, Error};
-use crate::input::{Empty, Json};
-use crate::output::{Created, Data, Done};
-use crate::page::{Filtered, ListId, PageInfo};
-use crate::{json, schemas, serialize, validation};
 
 const READ: &Permission = &Permission::new("members:read");
 const WRITE: &Permission = &Permission::new("members:write");

@@ -7,6 +7,15 @@ mod requests;
 
 use garde::Validate;
 use janua_actors::capability::organizations::{AccessToken, OrganizationInfo};
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
+use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::input::{Empty, Json};
+use janua_http::openapi::Tag;
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{Filtered, ListId, PageInfo};
+use janua_http::{serialize, validation};
 use janua_storage::capability::organizations::{self as storage, OrganizationId};
 use janua_storage::capability::roles::RoleId;
 use janua_storage::permission::Permission;
@@ -17,28 +26,24 @@ use utoipa::ToSchema;
 use self::lists::ListQuery;
 pub use self::members::Member;
 use self::requests::{CreateOrganizationRequest, UpdateOrganizationRequest};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
-use crate::error::{Code, Error, IN_ORGANIZATION};
-use crate::input::{Empty, Json};
-use crate::openapi::Tag;
-use crate::output::{Created, Data, Done};
-use crate::page::{Filtered, ListId, PageInfo};
-use crate::{serialize, validation};
 
 const READ: &Permission = &Permission::new("organizations:read");
 const WRITE: &Permission = &Permission::new("organizations:write");
 const DELETE: &Permission = &Permission::new("organizations:delete");
 
 /// OpenAPI tag of these endpoints.
-pub(crate) const TAG: Tag = Tag {
+const TAG: Tag = Tag {
     name: "organizations",
     description: "Organizations, their members and invitations",
     segments: &["organizations"],
 };
 
 /// The endpoints for organizations.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     let organizations = vec![
         get("/organizations", Access::SessionOr(READ), Limit::Api, list)
             .describes("List the organizations of the current user, or of the tenant for a server"),

@@ -2,12 +2,11 @@
 
 use garde::Validate;
 use janua_actors::capability::organizations::NewOrganization;
+use janua_http::error::Error;
+use janua_http::{json, schemas, validation};
 use janua_storage::capability::organizations::{Changes, Settings, SettingsChanges};
 use serde::Deserialize;
 use utoipa::ToSchema;
-
-use crate::error::Error;
-use crate::{json, schemas, validation};
 
 /// Request to create an organization.
 #[derive(Default, Deserialize, Validate, ToSchema)]

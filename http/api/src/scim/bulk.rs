@@ -6,16 +6,15 @@ use http::StatusCode;
 use janua_actors::capability::scim::error::scim_error;
 use janua_actors::capability::scim::write::{Action, BulkOutcome, Operation};
 use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::error::{Code, Error};
 use janua_scim::error::{INVALID_SYNTAX, INVALID_VALUE};
 use janua_scim::schema::ResourceType;
 use janua_scim::{patch, path};
 use serde_json::{Value, json};
 
-use super::error;
 use super::message::{Scim, ScimBody};
-use super::{base_url, service};
-use crate::call::Call;
-use crate::error::{Code, Error};
+use super::{base_url, error, service};
 
 /// Maximum number of operations in one request. So many new users always fit into one log entry.
 pub const MAX_OPERATIONS: usize = 200;

@@ -1,6 +1,10 @@
 //! Description of the service: its features, types of resources and schemas (RFC 7644 §4).
 
 use janua_actors::capability::scim::list::MOST_RESULTS;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
 use janua_scim::schema::{
     Attribute, DataType, ENTERPRISE_URN, Mutability, ResourceType, SCHEMAS, Schema,
 };
@@ -9,10 +13,6 @@ use serde_json::{Value, json};
 use super::bulk::MAX_OPERATIONS;
 use super::message::Scim;
 use super::{base_url, list_response};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get};
-use crate::error::{Code, Error};
-use crate::input::Empty;
 
 /// The endpoints that describe the service. They need no credential (RFC 7643 §5).
 pub fn endpoints() -> Vec<Endpoint> {

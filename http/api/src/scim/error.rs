@@ -2,19 +2,19 @@
 
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, StatusCode};
+use janua_http::error::{Code, Error, Problem};
+use janua_http::input::Schemas;
+use janua_http::output::Response;
+use janua_http::stream::Body;
 use janua_scim::error::{INVALID_SYNTAX, INVALID_VALUE, UNIQUENESS};
 use serde_json::{Value, json};
+use utoipa::openapi::schema::Type;
+use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Ref, RefOr, Schema};
 
-use super::{MEDIA_TYPE, PREFIX};
-use crate::error::{Code, Error, Problem};
-use crate::output::Response;
-use crate::stream::Body;
+use super::MEDIA_TYPE;
 
-/// Creates the response for an error at a path: that of SCIM, or the JSON envelope.
-pub fn error_response(path: &str, error: Error) -> Response {
-    if !path.starts_with(PREFIX) {
-        return error.into_response();
-    }
+/// Creates the response for an error.
+pub fn response(error: Error) -> Response {
     let (status, body) = (status(&error), body(&error));
     let mut response = error.into_response();
     *response.status_mut() = status;
@@ -34,6 +34,20 @@ pub fn body(error: &Error) -> Value {
         body["scimType"] = scim_type.into();
     }
     body
+}
+
+/// Adds the schema of an error body, and returns a reference to it.
+pub fn schema(schemas: &mut Schemas) -> RefOr<Schema> {
+    let text = || ObjectBuilder::new().schema_type(Type::String);
+    let body = ObjectBuilder::new()
+        .property("schemas", ArrayBuilder::new().items(text()))
+        .property("status", text())
+        .property("scimType", text())
+        .property("detail", text())
+        .required("schemas")
+        .required("status");
+    schemas.push(("ScimError".into(), body.build().into()));
+    Ref::from_schema_name("ScimError").into()
 }
 
 /// The status of an error. SCIM has none for values that a policy rejects.

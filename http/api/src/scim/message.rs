@@ -3,6 +3,12 @@
 use http::header::{CONTENT_TYPE, ETAG, LOCATION};
 use http::{HeaderValue, StatusCode};
 use janua_actors::capability::scim::ShownResource;
+use janua_http::call::Call;
+use janua_http::error::Error;
+use janua_http::input::{Input, Schemas};
+use janua_http::json;
+use janua_http::output::{Output, Response};
+use janua_http::stream::Body;
 use janua_scim::path::Attributes;
 use serde_json::Value;
 use utoipa::openapi::content::ContentBuilder;
@@ -11,12 +17,6 @@ use utoipa::openapi::schema::Type;
 use utoipa::openapi::{ObjectBuilder, RefOr, Required, ResponseBuilder, Schema};
 
 use super::MEDIA_TYPE;
-use crate::call::Call;
-use crate::error::Error;
-use crate::input::{Input, Schemas};
-use crate::json;
-use crate::output::{Output, Response};
-use crate::stream::Body;
 
 /// A body that is any JSON object.
 pub struct ScimBody(pub Attributes);

@@ -2,44 +2,52 @@
 
 mod bulk;
 mod discovery;
-pub(crate) mod error;
+mod error;
 mod message;
+mod protocol;
 mod query;
-mod recording;
 mod tokens;
+
+use std::time::Duration;
 
 use http::StatusCode;
 use http::header::{ETAG, HeaderName, IF_MATCH, IF_NONE_MATCH};
-use janua_actors::capability::scim::ScimService;
 use janua_actors::capability::scim::resource::ResourceId;
 use janua_actors::capability::scim::write::{Action, Operation, is_same_version};
+use janua_actors::capability::scim::{SERVICE_PATH, ScimService};
 use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{self, Access, Endpoint, Limit};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::limits::Bucket;
+use janua_http::limits::rate::Rate;
+use janua_http::openapi::Tag;
+use janua_http::output::Response;
+use janua_http::query::Query;
 use janua_scim::patch;
 use janua_scim::projection::Projection;
 use janua_scim::schema::ResourceType;
 use janua_storage::permission::Permission;
 
 use self::message::{Scim, ScimBody};
+pub use self::protocol::ScimProtocol;
 use self::query::{AttributesQuery, ResourceQuery};
-pub(crate) use self::recording::record_request;
-use crate::call::Call;
-use crate::endpoint::{self, Access, Endpoint, Limit};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::openapi::Tag;
-use crate::output::Response;
-use crate::query::Query;
 
-/// Path prefix of the service.
-pub const PREFIX: &str = "/scim/v2";
+/// Rate limit for each organization or secret key.
+pub const BUCKET: Bucket =
+    Bucket { name: "scim", default_rate: Rate::new(6000, Duration::from_secs(60)) };
+
+const LIMIT: Limit = Limit::Clients(&BUCKET);
 
 /// The media type of SCIM (RFC 7644 §8.1).
-pub const MEDIA_TYPE: &str = "application/scim+json";
+const MEDIA_TYPE: &str = "application/scim+json";
 
 static WRITE_PERMISSION: Permission = Permission::new("scim:write");
 
-const READ: Access = Access::Scim(&Permission::new("scim:read"));
-const WRITE: Access = Access::Scim(&WRITE_PERMISSION);
+const READ: Access = Access::ClientOr(&Permission::new("scim:read"));
+const WRITE: Access = Access::ClientOr(&WRITE_PERMISSION);
 
 /// Errors of changes.
 const CHANGE: &[Code] = &[
@@ -51,17 +59,20 @@ const CHANGE: &[Code] = &[
 ];
 
 /// OpenAPI tag of these endpoints.
-pub(crate) const TAG: Tag = Tag {
+const TAG: Tag = Tag {
     name: "scim",
     description: "Provisioning of users and groups by directories (SCIM 2.0)",
     segments: &["scim"],
 };
 
 /// The endpoints for directories, and for their tokens.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     let (users, groups) = (ResourceType::User, ResourceType::Group);
-    [
-        tokens::endpoints(),
+    let service = [
         discovery::endpoints(),
         resources(users, "/scim/v2/Users", "/scim/v2/Users/.search", "/scim/v2/Users/{userId}"),
         resources(
@@ -71,19 +82,18 @@ pub fn endpoints() -> Vec<Endpoint> {
             "/scim/v2/Groups/{groupId}",
         ),
         vec![
-            endpoint::post("/scim/v2/.search", READ, Limit::Scim, |call, body| {
+            endpoint::post("/scim/v2/.search", READ, LIMIT, |call, body| {
                 search(call, body, ResourceType::ALL)
             })
             .describes("Search for users and groups")
             .idempotent(),
-            endpoint::post("/scim/v2/Bulk", WRITE, Limit::Scim, bulk::bulk)
+            endpoint::post("/scim/v2/Bulk", WRITE, LIMIT, bulk::bulk)
                 .describes("Change several users and groups, or none of them")
                 .errors(&[Code::PayloadTooLarge]),
         ],
-    ]
-    .into_iter()
-    .flatten()
-    .collect()
+    ];
+    let service = service.into_iter().flatten().map(|one| one.with_protocol(&ScimProtocol));
+    tokens::endpoints().into_iter().chain(service).collect()
 }
 
 fn resources(
@@ -113,35 +123,36 @@ fn resources(
         ],
     };
     let [lists, searches, creates, gets, replaces, changes, deletes] = texts;
-    let limit = Limit::Scim;
     vec![
-        endpoint::get(list_path, READ, limit, move |call, query| list(call, query, of))
-            .describes(lists),
-        endpoint::post(search_path, READ, limit, move |call, body| search(call, body, [of]))
+        endpoint::get(list_path, READ, LIMIT, move |call, query| list(call, query, of))
+            .describes(lists)
+            .allows_trailing_slash(),
+        endpoint::post(search_path, READ, LIMIT, move |call, body| search(call, body, [of]))
             .describes(searches)
             .idempotent(),
-        endpoint::post(list_path, WRITE, limit, move |call, body| create(call, body, of))
+        endpoint::post(list_path, WRITE, LIMIT, move |call, body| create(call, body, of))
             .describes(creates)
+            .allows_trailing_slash()
             .errors(CHANGE),
-        endpoint::get(path, READ, limit, move |call, query| get(call, query, of))
+        endpoint::get(path, READ, LIMIT, move |call, query| get(call, query, of))
             .describes(gets)
             .answers(StatusCode::NOT_MODIFIED)
             .errors(&[Code::ResourceNotFound]),
-        endpoint::put(path, WRITE, limit, move |call, body| replace(call, body, of))
+        endpoint::put(path, WRITE, LIMIT, move |call, body| replace(call, body, of))
             .describes(replaces)
             .errors(CHANGE),
-        endpoint::patch(path, WRITE, limit, move |call, body| change(call, body, of))
+        endpoint::patch(path, WRITE, LIMIT, move |call, body| change(call, body, of))
             .describes(changes)
             .errors(CHANGE),
-        endpoint::delete(path, WRITE, limit, move |call, empty| delete(call, empty, of))
+        endpoint::delete(path, WRITE, LIMIT, move |call, empty| delete(call, empty, of))
             .describes(deletes)
             .errors(CHANGE),
     ]
 }
 
 /// URL of the service.
-pub(crate) fn base_url(call: &Call) -> String {
-    format!("{}{PREFIX}", call.app.settings.public_url)
+fn base_url(call: &Call) -> String {
+    format!("{}{SERVICE_PATH}", call.app.settings.public_url)
 }
 
 fn service(call: &Call) -> Result<ScimService, Error> {

@@ -1,29 +1,111 @@
-//! Records the requests of directories for the page of a set-up link.
+//! The protocol of the SCIM endpoints: tokens of directories, and the error format of RFC 7644.
 
-use janua_actors::capability::scim::ScimCaller;
+use std::sync::Arc;
 
-use super::error;
-use crate::error::Error;
-use crate::output::Response;
-use crate::request_head::RequestHead;
+use futures::future::BoxFuture;
+use janua_actors::capability::scim::{SERVICE_PATH, ScimCaller};
+use janua_http::caller::{Caller, Client, ClientRequest};
+use janua_http::endpoint::Endpoint;
+use janua_http::error::{Code, Error};
+use janua_http::input::Schemas;
+use janua_http::openapi::{self, ClientScheme};
+use janua_http::output::Response;
+use janua_http::protocol::Protocol;
+use janua_http::request_head::RequestHead;
+use janua_storage::authorization::Principal;
+use janua_storage::capability::organizations::OrganizationId;
+use janua_storage::secret::Secret;
+use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 
-/// Records a request with a SCIM token, if the set-up of the organization is in progress. Parameters are omitted: they
-/// contain personal data.
-pub fn record_request(
-    directory: ScimCaller,
-    request: &RequestHead,
-    answer: &Result<Response, Error>,
-) -> impl Future<Output = ()> + use<> {
-    let outcome = match answer {
-        Ok(response) => Some((response.status(), None)),
-        // Another node answers the request.
-        Err(error) if error.retry_reason().is_some() => None,
-        Err(error) => Some((error::status(error), Some(error.in_one_line()))),
-    };
-    let text = format!("{} {}", request.method, request.uri.path());
-    async move {
-        if let Some((status, reason)) = outcome {
-            directory.record_request(text, status.as_u16(), reason).await;
+use super::{MEDIA_TYPE, error};
+
+/// The protocol of the endpoints for directories.
+pub struct ScimProtocol;
+
+impl Protocol for ScimProtocol {
+    fn name(&self) -> &'static str {
+        "scim"
+    }
+
+    fn prefix(&self) -> Option<&'static str> {
+        Some(SERVICE_PATH)
+    }
+
+    fn authenticate<'a>(&self, request: ClientRequest<'a>) -> BoxFuture<'a, Result<Caller, Error>> {
+        Box::pin(authenticate(request))
+    }
+
+    /// A response contains the present state of a resource, which needs the permission.
+    fn allows_retry_without_permission(&self) -> bool {
+        false
+    }
+
+    fn error_response(&self, _: Option<&Endpoint>, _: &RequestHead, error: Error) -> Response {
+        error::response(error)
+    }
+
+    fn describe_errors(&self, _: &Endpoint, _: &[Code], schemas: &mut Schemas) -> ResponseBuilder {
+        let content = ContentBuilder::new().schema(Some(error::schema(schemas)));
+        ResponseBuilder::new().content(MEDIA_TYPE, content.build())
+    }
+
+    fn client_scheme(&self) -> Option<ClientScheme> {
+        Some(ClientScheme {
+            name: "scimToken",
+            credential: "the SCIM token of an organization",
+            scheme: openapi::bearer("The SCIM token of an organization, scim_…", None),
+        })
+    }
+}
+
+/// Authenticates a request. Directories can send only a bearer token, so a secret key may be one too.
+async fn authenticate(mut request: ClientRequest<'_>) -> Result<Caller, Error> {
+    match request.claims.bearer {
+        Some(token) if token.starts_with("scim_") => {
+            let caller = request.app.runtime()?.scim_caller(&Secret::given(token)).await?;
+            let caller = caller.ok_or_else(Error::invalid_token)?;
+            request.accept(caller.tenant.clone(), Arc::new(DirectoryClient(caller)))
         }
+        Some(token) if token.starts_with("jsk_") => {
+            (request.claims.api_key, request.claims.bearer) = (Some(token), None);
+            request.authenticate_without_client().await
+        }
+        _ => request.authenticate_without_client().await,
+    }
+}
+
+/// The directory of an organization, with any of its tokens.
+struct DirectoryClient(ScimCaller);
+
+impl Client for DirectoryClient {
+    fn name(&self) -> String {
+        format!("scim {}", self.0.organization)
+    }
+
+    fn rate_limit_id(&self) -> [u8; 16] {
+        *self.0.organization.as_bytes()
+    }
+
+    fn principal(&self) -> Principal {
+        Principal::Directory { token: self.0.token }
+    }
+
+    fn organization(&self) -> Option<OrganizationId> {
+        Some(self.0.organization)
+    }
+
+    /// Records the request for the page of a setup link. The query is omitted, because it contains
+    /// personal data.
+    fn observe(
+        &self,
+        request: &RequestHead,
+        result: Result<&Response, &Error>,
+    ) -> BoxFuture<'_, ()> {
+        let (status, reason) = match result {
+            Ok(response) => (response.status(), None),
+            Err(error) => (error::status(error), Some(error.in_one_line())),
+        };
+        let text = format!("{} {}", request.method, request.uri.path());
+        Box::pin(self.0.record_request(text, status.as_u16(), reason))
     }
 }

@@ -4,6 +4,7 @@ use garde::Validate;
 use janua_actors::capability::scim::error::scim_error;
 use janua_actors::capability::scim::list::{ListQuery, MOST_RESULTS};
 use janua_actors::error::RequestError;
+use janua_http::error::Error;
 use janua_scim::error::{INVALID_VALUE, TOO_MANY};
 use janua_scim::filter;
 use janua_scim::path::{self, Attributes};
@@ -12,8 +13,6 @@ use janua_scim::schema::ResourceType;
 use serde::Deserialize;
 use serde_json::Value;
 use utoipa::ToSchema;
-
-use crate::error::Error;
 
 /// Maximum number of names in `attributes` and in `excludedAttributes`.
 const MAX_NAMES: usize = 100;

@@ -4,18 +4,18 @@ use std::time::Duration;
 
 use garde::Validate;
 use janua_actors::capability::scim::GRACE;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, OptionalJson};
+use janua_http::output::{Created, Done};
+use janua_http::serialize;
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{WRITE_PERMISSION, base_url};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, post};
-use crate::error::{Code, Error};
-use crate::input::{Empty, OptionalJson};
-use crate::output::{Created, Done};
-use crate::serialize;
 
 /// The endpoints for tokens.
 pub fn endpoints() -> Vec<Endpoint> {

@@ -2,19 +2,19 @@
 
 use garde::Validate;
 use janua_actors::capability::single_sign_on::txt_name;
+use janua_http::call::Call;
+use janua_http::endpoint::{Endpoint, Limit, delete, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_http::{schemas, validation};
 use janua_storage::capability::single_sign_on;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{READ, WRITE};
-use crate::call::Call;
-use crate::endpoint::{Endpoint, Limit, delete, get, post};
-use crate::error::{Code, Error};
-use crate::input::{Empty, Json};
-use crate::output::{Created, Data, Done};
-use crate::page::{ListId, PageInfo, PageQuery};
-use crate::query::Query;
-use crate::{schemas, validation};
 
 const LIST: &str = "/organizations/{orgId}/domains";
 

@@ -5,26 +5,31 @@ mod domains;
 mod setup_links;
 
 use garde::Validate;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::Json;
+use janua_http::output::{Data, Redirect};
+use janua_http::query::Query;
+use janua_http::{serialize, validation};
 use janua_storage::capability::organizations::ConnectionId;
 use janua_storage::permission::Permission;
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded;
 use utoipa::ToSchema;
 
-use crate::api::oauth::{StartQuery, start_login};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Json;
-use crate::output::{Data, Redirect};
-use crate::query::Query;
-use crate::{serialize, validation};
+use crate::upstream::{StartQuery, start_login};
 
 const READ: Access = Access::Organization(&Permission::new("settings:read"));
 const WRITE: Access = Access::Organization(&Permission::new("settings:write"));
 
 /// The endpoints for single sign-on.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
         post("/auth/sso/discover", Access::Public, Limit::Api, discover)
             .describes("Find the identity provider with which the owner of an address signs in"),

@@ -1,19 +1,19 @@
 //! Links by which a customer's administrator sets up single sign-on.
 
 use garde::Validate;
+use janua_http::call::Call;
+use janua_http::endpoint::{Endpoint, Limit, delete, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, OptionalJson};
+use janua_http::limits::counted::Counted;
+use janua_http::output::{Created, Done};
+use janua_http::{serialize, validation};
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::WRITE;
-use crate::call::Call;
-use crate::endpoint::{Endpoint, Limit, delete, post};
-use crate::error::{Code, Error};
-use crate::input::{Empty, OptionalJson};
-use crate::limits::counted::Counted;
-use crate::output::{Created, Done};
-use crate::{serialize, validation};
 
 const PATH: &str = "/organizations/{orgId}/setup-links";
 

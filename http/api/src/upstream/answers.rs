@@ -2,6 +2,7 @@
 
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::upstream::ProviderLogin;
+use janua_http::serialize;
 use janua_storage::capability::oauth::Identity;
 use janua_storage::capability::users::Profile;
 use janua_storage::ids::UserId;
@@ -10,9 +11,8 @@ use janua_storage::timestamp::Timestamp;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::api::mfa::LogIn;
-use crate::api::sessions::SessionTokens;
-use crate::serialize;
+use crate::mfa::LogIn;
+use crate::sessions::SessionTokens;
 
 /// Result of a login through an identity provider. It contains a session, a token for the second
 /// factor, or the linked identity.

@@ -3,17 +3,17 @@
 
 use garde::Validate;
 use janua_actors::pkce;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, post};
+use janua_http::error::{Code, Error, RESTRICTED_SESSION};
+use janua_http::input::Json;
+use janua_http::output::Data;
+use janua_http::validation;
 use janua_storage::secret::{Purpose, Secret};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::answers::ExchangedLogIn;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, post};
-use crate::error::{Code, Error, RESTRICTED_SESSION};
-use crate::input::Json;
-use crate::output::Data;
-use crate::validation;
 
 /// The endpoint that exchanges codes.
 pub fn endpoints() -> Vec<Endpoint> {

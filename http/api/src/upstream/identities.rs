@@ -2,18 +2,17 @@
 
 use garde::Validate;
 use janua_actors::capability::upstream::FlowParams;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
+use janua_http::error::{Code, Error, REAUTHENTICATION};
+use janua_http::input::{Empty, Json, OptionalJson};
+use janua_http::output::{Data, Done, WithCookies};
+use janua_http::{flow_cookie, validation};
 use janua_services::hashing::Plaintext;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::answers::LinkedIdentity;
-use super::flow_cookie;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, post};
-use crate::error::{Code, Error, REAUTHENTICATION};
-use crate::input::{Empty, Json, OptionalJson};
-use crate::output::{Data, Done, WithCookies};
-use crate::validation;
 
 /// The endpoints for identities.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -97,7 +96,7 @@ async fn link(
     let started = caller.tenant.start_link(&context, caller, &provider, start, password).await;
     let started =
         started.map_err(|error| Error::from(error).rename_field("redirect_uri", "redirectUri"))?;
-    let cookies = vec![flow_cookie(&call, &started)?];
+    let cookies = vec![flow_cookie::set(&call, &started)?];
     Ok(WithCookies(Data(StartedLink { authorization_url: started.location }), cookies))
 }
 

@@ -8,25 +8,25 @@ mod identities;
 mod posted;
 
 use garde::Validate;
-use http::{HeaderValue, StatusCode};
+use http::StatusCode;
 use janua_actors::capability::upstream::{
-    CallbackParams, CallbackRedirect, FLOW_SECONDS, FlowOwner, FlowParams, Outcome,
-    ProviderResponse, StartedFlow,
+    CallbackParams, CallbackRedirect, FlowOwner, FlowParams, Outcome, ProviderResponse,
 };
 use janua_actors::pkce;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::cookies;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::Empty;
+use janua_http::output::{Data, Redirect};
+use janua_http::query::Query;
+use janua_http::{flow_cookie, schemas, validation};
 use janua_storage::secret::{Purpose, Secret};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use self::posted::{CallbackResponse, PostedCallback};
-use crate::call::Call;
-use crate::cookies;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Detail, Error};
-use crate::input::Empty;
-use crate::output::{Data, Redirect};
-use crate::query::Query;
-use crate::{schemas, validation};
 
 /// Error codes of a login through an identity provider.
 const LOGIN_ERRORS: &[Code] = &[
@@ -45,7 +45,11 @@ const LOGIN_ERRORS: &[Code] = &[
 ];
 
 /// The endpoints for identity providers.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints())
+}
+
+fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
         get("/auth/oauth/providers", Access::Public, Limit::Api, providers)
             .describes("List the identity providers"),
@@ -191,7 +195,7 @@ pub(crate) async fn start_login(
         login_hint: query.login_hint,
     };
     let started = tenant.start_oauth(&call.context(), provider, start).await?;
-    let cookies = vec![flow_cookie(call, &started)?];
+    let cookies = vec![flow_cookie::set(call, &started)?];
     Ok(Redirect { location: started.location, cookies })
 }
 
@@ -235,7 +239,7 @@ async fn redirect_callback(
         CallbackParams { state: Secret::given(&query.state), response, issuer: query.iss };
     let provider: String = call.parameter("provider")?;
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
-    let cookie = cookie_name(&call, &returned.flow());
+    let cookie = flow_cookie::name(&call, &returned.flow());
     let browser = cookies::get(&call.headers, &cookie).map(Secret::given);
     let redirect = tenant
         .complete_redirect_flow(&call.context(), &provider, &returned, browser.as_ref())
@@ -259,17 +263,4 @@ fn redirect_url(redirect: CallbackRedirect, provider: &str) -> String {
     };
     let state = redirect.page_state.as_deref().map(|state| ("state", state));
     redirect.page.with_parameters([(name, value.as_str())].into_iter().chain(state))
-}
-
-/// Creates the cookie that binds the flow to this browser.
-pub(crate) fn flow_cookie(call: &Call, started: &StartedFlow) -> Result<HeaderValue, Error> {
-    let name = cookie_name(call, &started.flow);
-    let https = call.app.settings.is_https();
-    cookies::set(&name, started.browser.expose(), FLOW_SECONDS, https).ok_or_else(Error::internal)
-}
-
-/// Returns the cookie name of a flow. Each flow has its own cookie, so that two tabs do not
-/// interfere.
-fn cookie_name(call: &Call, flow: &str) -> String {
-    cookies::name(&format!("janua_oauth_{flow}"), call.app.settings.is_https())
 }

@@ -5,16 +5,16 @@
 //! of the same path, which checks the cookie of the flow.
 
 use http::StatusCode;
+use janua_http::body::has_media_type;
+use janua_http::call::Call;
+use janua_http::error::Error;
+use janua_http::input::{FORM, Input, JSON, Json, Schemas};
+use janua_http::output::{Data, Output, Redirect, Response};
 use url::form_urlencoded::{Serializer, parse};
 use utoipa::openapi::request_body::RequestBody;
 
 use super::CallbackRequest;
 use super::answers::FederatedLogIn;
-use crate::body::has_media_type;
-use crate::call::Call;
-use crate::error::Error;
-use crate::input::{FORM, Input, JSON, Json, Schemas};
-use crate::output::{Data, Output, Redirect, Response};
 
 /// Parameters of the form that the redirect keeps. Others, such as the name of the user, must not
 /// appear in an address.

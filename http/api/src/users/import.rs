@@ -5,16 +5,15 @@ use janua_actors::capability::users::{
     BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport,
 };
 use janua_actors::context::Context;
+use janua_http::call::Call;
+use janua_http::error::{Code, Detail, Error};
+use janua_http::lines::{Line, Lines};
+use janua_http::output::Data;
+use janua_http::{input, json, schemas, validation};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
-
-use crate::call::Call;
-use crate::error::{Code, Detail, Error};
-use crate::lines::{Line, Lines};
-use crate::output::Data;
-use crate::{input, json, schemas, validation};
 
 /// Maximum number of errors in the response. Further errors are only counted.
 const MOST_ERRORS: usize = 1000;

@@ -2,26 +2,25 @@
 
 use garde::Validate;
 use janua_actors::capability::users::{NewUser, Search, UserUpdate};
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::input::{Empty, Json};
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_http::resources::{ManagedUser, UserStatus};
+use janua_http::{json, schemas, validation};
 use janua_services::hashing::Plaintext;
-use janua_storage::capability::users::{self, Action, Changes, Status};
+use janua_storage::capability::users::{Action, Changes, Status};
 use janua_storage::permission::Permission;
 use janua_storage::timestamp::Timestamp;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use utoipa::openapi::{RefOr, Schema};
-use utoipa::{PartialSchema, ToSchema};
+use utoipa::ToSchema;
 
-use super::status::UserStatus;
-use super::{Profile, import};
-use crate::api::sessions::{Revoked, Sessions};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use crate::error::{Code, Error, NEW_PASSWORD};
-use crate::input::{Empty, Json};
-use crate::output::{Created, Data, Done};
-use crate::page::{Filtered, ListId, PageInfo, PageQuery};
-use crate::query::Query;
-use crate::{json, schemas, serialize, validation};
+use super::import;
+use crate::sessions::{Revoked, Sessions};
 
 const READ: Access = Access::Permission(&Permission::new("users:read"));
 const WRITE: Access = Access::Permission(&Permission::new("users:write"));
@@ -294,66 +293,4 @@ pub struct Users {
     users: Vec<ManagedUser>,
     #[serde(flatten)]
     page: PageInfo,
-}
-
-impl From<users::ManagedUser> for ManagedUser {
-    fn from(user: users::ManagedUser) -> Self {
-        Self(user)
-    }
-}
-
-/// A user, with the fields that administrators can read.
-pub struct ManagedUser(pub users::ManagedUser);
-
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-struct ManagedUserBody<'a> {
-    #[serde(flatten)]
-    profile: Profile<'a>,
-    status: UserStatus,
-    /// End of the lockout after too many wrong passwords. Until then every password is rejected.
-    #[serde(serialize_with = "serialize::optional_as_text")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    locked_until: Option<Timestamp>,
-    session_count: u32,
-    device_count: u32,
-    identity_count: u32,
-    passkey_count: u32,
-    /// Id in the system from which the user was imported.
-    external_id: Option<&'a str>,
-}
-
-impl Serialize for ManagedUser {
-    fn serialize<S: Serializer>(&self, json: S) -> Result<S::Ok, S::Error> {
-        let user = &self.0;
-        let shown = ManagedUserBody {
-            // Expired requests for another address are removed already.
-            profile: Profile::of(&user.profile, user.has_password, Timestamp::default()),
-            status: user.status.into(),
-            locked_until: user.locked_until,
-            session_count: user.sessions,
-            device_count: user.devices,
-            identity_count: user.identities,
-            passkey_count: user.passkeys,
-            external_id: user.external_id.as_deref(),
-        };
-        shown.serialize(json)
-    }
-}
-
-impl PartialSchema for ManagedUser {
-    fn schema() -> RefOr<Schema> {
-        ManagedUserBody::schema()
-    }
-}
-
-impl ToSchema for ManagedUser {
-    fn name() -> std::borrow::Cow<'static, str> {
-        "ManagedUser".into()
-    }
-
-    fn schemas(schemas: &mut Vec<(String, RefOr<Schema>)>) {
-        schemas.push((Profile::name().into_owned(), Profile::schema()));
-        ManagedUserBody::schemas(schemas);
-    }
 }

@@ -4,16 +4,21 @@
 mod export;
 mod import;
 mod managed;
-mod status;
-
-pub use export::Exported;
-pub use status::UserStatus;
 
 use std::sync::Arc;
 
 use garde::Validate;
 use janua_actors::capability::users::NewEmail;
 use janua_actors::session::ActiveSession;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post, put};
+use janua_http::error::{Code, Error, NEW_PASSWORD, REAUTHENTICATION};
+use janua_http::input::{Empty, Json};
+use janua_http::openapi::Tag;
+use janua_http::output::{Data, Done, DoneWith};
+use janua_http::resources::Profile;
+use janua_http::{schemas, serialize, validation};
 use janua_services::hashing::Plaintext;
 use janua_storage::capability::users::{self, Changes};
 use janua_storage::ids::UserId;
@@ -24,23 +29,19 @@ use utoipa::openapi::schema::{Object, Type};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, post, put};
-use crate::error::{Code, Error, NEW_PASSWORD, REAUTHENTICATION};
-use crate::input::{Empty, Json};
-use crate::openapi::Tag;
-use crate::output::{Data, Done, DoneWith};
-use crate::{schemas, serialize, validation};
-
 /// OpenAPI tag of these endpoints.
-pub(crate) const TAG: Tag = Tag {
+const TAG: Tag = Tag {
     name: "users",
     description: "The current user, and the users of a tenant",
     segments: &["users"],
 };
 
 /// The endpoints for the current user.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     let own = vec![
         get("/users/me", Access::Session, Limit::Api, me)
             .allows_restricted_session()
@@ -211,58 +212,6 @@ impl PartialSchema for CurrentUser {
 impl ToSchema for CurrentUser {
     fn name() -> std::borrow::Cow<'static, str> {
         Profile::name()
-    }
-}
-
-/// Profile of the current user.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-struct Profile<'a> {
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    id: UserId,
-    email: &'a str,
-    first_name: Option<&'a str>,
-    last_name: Option<&'a str>,
-    email_verified: bool,
-    /// Requested address that its reader has not confirmed yet.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pending_email: Option<&'a str>,
-    phone_number: Option<&'a str>,
-    phone_verified: bool,
-    avatar: Option<&'a str>,
-    has_password: bool,
-    mfa_enabled: bool,
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, format = DateTime)]
-    created_at: Timestamp,
-    #[serde(serialize_with = "serialize::as_text")]
-    #[schema(value_type = String, format = DateTime)]
-    last_active_at: Timestamp,
-    #[serde(serialize_with = "serialize::object")]
-    #[schema(value_type = Object)]
-    metadata: &'a str,
-}
-
-impl<'a> Profile<'a> {
-    fn of(profile: &'a users::Profile, has_password: bool, now: Timestamp) -> Self {
-        Self {
-            id: profile.id,
-            email: &profile.email,
-            first_name: profile.first_name.as_deref(),
-            last_name: profile.last_name.as_deref(),
-            email_verified: profile.email_verified,
-            pending_email: profile.pending_email(now),
-            phone_number: profile.phone_number.as_deref(),
-            phone_verified: profile.phone_verified,
-            avatar: profile.avatar.as_deref(),
-            has_password,
-            mfa_enabled: profile.mfa_enabled,
-            created_at: profile.created,
-            last_active_at: profile.last_active,
-            metadata: &profile.metadata,
-        }
     }
 }
 

@@ -2,13 +2,12 @@
 
 use std::fmt;
 
+use janua_http::validation;
 use janua_storage::event_type::EventType;
 use serde::Deserializer;
 use serde::de::Visitor;
 use utoipa::openapi::schema::{SchemaType, Type};
 use utoipa::openapi::{Array, ArrayBuilder, ObjectBuilder};
-
-use crate::validation;
 
 /// Maximum length of a URL.
 const LONGEST_URL: usize = 2048;

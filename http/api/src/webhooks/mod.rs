@@ -3,7 +3,19 @@
 mod fields;
 mod types;
 
+use http::StatusCode;
 use janua_actors::capability::webhooks::{NewWebhook, SignedPayload, WebhookChanges};
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
+use janua_http::error::{Code, Error, row};
+use janua_http::input::{Empty, Json};
+use janua_http::limits::counted::Counted;
+use janua_http::openapi::Tag;
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{ListId, PageQuery};
+use janua_http::query::Query;
+use janua_http::validation;
 use janua_storage::permission::Permission;
 use janua_storage::secret::Secret;
 
@@ -11,16 +23,6 @@ use self::types::{
     CreateWebhookRequest, CreatedWebhook, Deliveries, Delivery, ReplayRequest,
     UpdateWebhookRequest, Verified, VerifyWebhookRequest, Webhook, Webhooks,
 };
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
-use crate::error::{Code, Error, row};
-use crate::input::{Empty, Json};
-use crate::limits::counted::Counted;
-use crate::output::{Created, Data, Done};
-use crate::page::{ListId, PageQuery};
-use crate::query::Query;
-use crate::validation;
-use http::StatusCode;
 
 const READ: Access = Access::TenantOrOrganization(&Permission::new("webhooks:read"));
 const WRITE: Access = Access::TenantOrOrganization(&Permission::new("webhooks:write"));
@@ -32,8 +34,16 @@ const VERIFICATION_FAILED: Code = Code::Extension(&row(
     "The signature does not match; send payload and timestamp exactly as received",
 ));
 
+/// OpenAPI tag of these endpoints.
+const TAG: Tag =
+    Tag { name: "webhooks", description: "Webhooks and their deliveries", segments: &["webhooks"] };
+
 /// The endpoints for webhooks.
-pub fn endpoints() -> Vec<Endpoint> {
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
     let not_found = &[Code::ResourceNotFound];
     vec![
         get("/webhooks", READ, Limit::Api, list).describes("List the webhooks"),

@@ -1,6 +1,8 @@
 //! Requests and responses of the endpoints for webhooks.
 
 use garde::Validate;
+use janua_http::pagination::PageInfo;
+use janua_http::{serialize, validation};
 use janua_storage::capability::webhooks::{self as records, AttemptResult, DeliveryState};
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;
@@ -11,8 +13,6 @@ use utoipa::ToSchema;
 use super::fields::{
     event_list, event_names, event_names_or_null, secret_text, text_or_number, url_text,
 };
-use crate::page::PageInfo;
-use crate::{serialize, validation};
 
 /// Rule for the events after a failed delivery.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, ToSchema)]

@@ -4,31 +4,31 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::mfa::Enrolment;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
+use janua_http::validation;
 use janua_storage::secret::Secret;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::confirmation::{current_password, needs_login};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::Raw;
-use crate::pages::form::Form;
-use crate::pages::frame::Frame;
-use crate::pages::hosted_flow::parameter;
-use crate::pages::page::Page;
-use crate::pages::texts::fill;
-use crate::validation;
+use crate::form::Form;
+use crate::frame::Frame;
+use crate::hosted_flow::parameter;
+use crate::page::Page;
+use crate::texts::fill;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/authenticator";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::pages::page(get(PATH, Access::Session, Limit::Api, show))
+        crate::page(get(PATH, Access::Session, Limit::Api, show))
             .describes("Hosted page: the authenticator app and its backup codes"),
-        crate::pages::page(post(PATH, Access::Session, Limit::Api, act))
+        crate::page(post(PATH, Access::Session, Limit::Api, act))
             .describes("Hosted page: set up or remove the app, or create backup codes")
             .errors(&[
                 Code::InsufficientPermissions,

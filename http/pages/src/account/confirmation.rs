@@ -2,13 +2,13 @@
 
 use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
+use janua_http::error::{Code, Error};
+use janua_http::output::Raw;
+use janua_http::validation;
 use janua_services::hashing::Plaintext;
 
-use crate::error::{Code, Error};
-use crate::output::Raw;
-use crate::pages::form_errors::FormErrors;
-use crate::pages::page::{Page, see_other};
-use crate::validation;
+use crate::form_errors::FormErrors;
+use crate::page::{Page, see_other};
 
 /// Field with the current password.
 const FIELD: &str = "currentPassword";

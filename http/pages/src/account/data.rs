@@ -5,20 +5,20 @@ use garde::Validate;
 use http::header::CONTENT_DISPOSITION;
 use http::{HeaderValue, StatusCode};
 use janua_actors::capability::users::{EventsPage, MOST_EVENTS};
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, reference};
+use janua_http::output::{Raw, json};
+use janua_http::resources::Exported;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::confirmation::{current_password, needs_login};
-use crate::api::users::Exported;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::{Empty, reference};
-use crate::output::{Raw, json};
-use crate::pages::cookies::Cookie;
-use crate::pages::form::{Form, confirmed};
-use crate::pages::frame::Frame;
-use crate::pages::page::Page;
+use crate::cookies::Cookie;
+use crate::form::{Form, confirmed};
+use crate::frame::Frame;
+use crate::page::Page;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/data";
@@ -28,9 +28,9 @@ const MOST_PARTS: u32 = 50;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::pages::page(get(PATH, Access::Session, Limit::Api, show))
+        crate::page(get(PATH, Access::Session, Limit::Api, show))
             .describes("Hosted page: export or delete the account"),
-        crate::pages::page(post(PATH, Access::Session, Limit::Api, delete))
+        crate::page(post(PATH, Access::Session, Limit::Api, delete))
             .describes("Hosted page: delete the account")
             .errors(&[
                 Code::InsufficientPermissions,

@@ -3,6 +3,11 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::Empty;
+use janua_http::output::Raw;
 use janua_storage::capability::oauth::Identity;
 use janua_storage::capability::organizations::ConnectionId;
 use serde::Deserialize;
@@ -10,26 +15,21 @@ use utoipa::ToSchema;
 
 use super::confirmation::needs_login;
 use super::ignore_missing;
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::input::Empty;
-use crate::output::Raw;
-use crate::pages::form::Form;
-use crate::pages::frame::Frame;
-use crate::pages::hosted_flow::parameter;
-use crate::pages::notice::Link;
-use crate::pages::page::Page;
-use crate::pages::texts::fill;
+use crate::form::Form;
+use crate::frame::Frame;
+use crate::hosted_flow::parameter;
+use crate::notice::Anchor;
+use crate::page::Page;
+use crate::texts::fill;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/identities";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::pages::page(get(PATH, Access::Session, Limit::Api, show))
+        crate::page(get(PATH, Access::Session, Limit::Api, show))
             .describes("Hosted page: the linked provider accounts"),
-        crate::pages::page(post(PATH, Access::Session, Limit::Api, unlink))
+        crate::page(post(PATH, Access::Session, Limit::Api, unlink))
             .describes("Hosted page: unlink a provider account")
             .errors(&[Code::InsufficientPermissions, Code::LastLoginMethod]),
     ]
@@ -42,7 +42,7 @@ struct Identities<'a> {
     done: Option<&'static str>,
     identities: Vec<IdentityRow>,
     /// Forms that link further providers, or sign in with the connection of an organization.
-    links: Vec<Link>,
+    links: Vec<Anchor>,
 }
 
 /// A linked account.
@@ -89,18 +89,18 @@ async fn render(
     done: Option<&'static str>,
 ) -> Result<Raw, Error> {
     let (caller, t) = (call.session()?, page.frame.t);
-    let providers = crate::pages::provider::linkable(page, call).await?;
+    let providers = crate::upstream::linkable(page, call).await?;
     let identities = caller.tenant.identities(caller).await?;
     let is_linked = |id: &str| identities.iter().any(|one| one.account.provider == id);
     let links = providers.iter().filter(|provider| provider.enabled && !is_linked(&provider.id));
-    let links = links.map(|provider| Link {
+    let links = links.map(|provider| Anchor {
         label: fill(t.link_title, "provider", &provider.name),
         address: page.frame.flow.with_provider(&provider.id).to("/ui/link"),
     });
     let mut links: Vec<_> = links.collect();
     // The login page does not offer the connection of a guest, because the address does not lead to it.
     let connections = providers.iter().filter(|one| one.id.parse::<ConnectionId>().is_ok());
-    links.extend(connections.filter(|one| is_linked(&one.id)).map(|connection| Link {
+    links.extend(connections.filter(|one| is_linked(&one.id)).map(|connection| Anchor {
         label: fill(t.provider_sign_in, "provider", &connection.name),
         address: page.frame.flow.with_provider(&connection.id).to("/ui/provider"),
     }));

@@ -4,6 +4,10 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::organizations::MemberInfo;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::output::{Raw, Response};
+use janua_http::validation;
 use janua_storage::capability::roles::RoleId;
 use janua_storage::ids::UserId;
 use janua_storage::permission::Permission;
@@ -14,12 +18,8 @@ use super::members::{self, Choice, WRITE, choices};
 use super::{
     DELETE, OrganizationForm, Selected, Tab, permissions, permissions_text, show_page, submit_form,
 };
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::output::{Raw, Response};
-use crate::pages::frame::Frame;
-use crate::pages::hosted_flow::parameter;
-use crate::validation;
+use crate::frame::Frame;
+use crate::hosted_flow::parameter;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/member";

@@ -5,6 +5,10 @@ use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::organizations::{MemberInfo, NewInvitation};
 use janua_actors::capability::roles::RoleInfo;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::output::{Raw, Response};
+use janua_http::validation;
 use janua_storage::capability::organizations::{Invitation, ListFilter};
 use janua_storage::capability::roles::RoleId;
 use janua_storage::ids::UserId;
@@ -15,14 +19,10 @@ use url::form_urlencoded;
 use utoipa::ToSchema;
 
 use super::{OrganizationForm, Selected, Tab, member, show_page, submit_form};
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::output::{Raw, Response};
-use crate::pages::frame::Frame;
-use crate::pages::hosted_flow::parameter;
-use crate::pages::invitation::role_title;
-use crate::pages::texts::{Texts, fill};
-use crate::validation;
+use crate::frame::Frame;
+use crate::hosted_flow::parameter;
+use crate::invitation::role_title;
+use crate::texts::{Texts, fill};
 
 /// Path of the page.
 pub(crate) const PATH: &str = "/ui/organization/members";

@@ -15,6 +15,12 @@ use janua_actors::capability::organizations::{NewOrganization, OrganizationInfo}
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::settings::Creation;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::input::Empty;
+use janua_http::output::{Raw, Response};
+use janua_http::validation;
 use janua_storage::capability::organizations::{ListFilter, Organization, OrganizationId};
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::command::Rejection;
@@ -31,12 +37,6 @@ use super::hosted_flow::parameter;
 use super::invitation::role_title;
 use super::page::{Page, see_other};
 use super::texts::{Texts, fill};
-use crate::call::Call;
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error, IN_ORGANIZATION};
-use crate::input::Empty;
-use crate::output::{Raw, Response};
-use crate::validation;
 
 /// Path of the list.
 const PATH: &str = "/ui/organizations";

@@ -4,6 +4,10 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::roles::{NewRole, RoleChanges, RoleInfo};
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::output::{Raw, Response};
+use janua_http::validation;
 use janua_storage::capability::roles::RoleId;
 use janua_storage::permission::Permission;
 use serde::Deserialize;
@@ -12,14 +16,10 @@ use utoipa::ToSchema;
 use super::{
     OrganizationForm, Selected, Tab, permissions, permissions_text, show_page, submit_form,
 };
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Code, Error};
-use crate::output::{Raw, Response};
-use crate::pages::frame::Frame;
-use crate::pages::hosted_flow::parameter;
-use crate::pages::invitation::role_title;
-use crate::pages::texts::fill;
-use crate::validation;
+use crate::frame::Frame;
+use crate::hosted_flow::parameter;
+use crate::invitation::role_title;
+use crate::texts::fill;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/roles";

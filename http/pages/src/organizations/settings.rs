@@ -3,6 +3,10 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Detail, Error};
+use janua_http::output::{Raw, Response};
+use janua_http::validation;
 use janua_storage::capability::organizations::{Changes, Settings, SettingsChanges};
 use janua_storage::permission::Permission;
 use janua_storage::secret::Secret;
@@ -10,12 +14,8 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::{DELETE, OrganizationForm, Selected, Tab, show_page, submit_form};
-use crate::endpoint::{Access, Endpoint, Limit, get, post};
-use crate::error::{Detail, Error};
-use crate::output::{Raw, Response};
-use crate::pages::form::confirmed;
-use crate::pages::frame::Frame;
-use crate::validation;
+use crate::form::confirmed;
+use crate::frame::Frame;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/settings";

@@ -4,14 +4,14 @@
 mod en;
 mod es;
 
-use super::language::Language;
+use janua_http::language::Language;
 
-impl Language {
-    /// Returns the texts in this language.
-    pub const fn texts(self) -> &'static Texts {
-        match self {
-            Self::English => &en::TEXTS,
-            Self::Spanish => &es::TEXTS,
+impl Texts {
+    /// Returns the texts in a language.
+    pub const fn of(language: Language) -> &'static Self {
+        match language {
+            Language::English => &en::TEXTS,
+            Language::Spanish => &es::TEXTS,
         }
     }
 }
@@ -120,7 +120,7 @@ mod tests {
 
     #[test]
     fn every_language_has_the_same_placeholders() {
-        let [english, spanish] = Language::ALL.map(|language| language.texts().all());
+        let [english, spanish] = Language::ALL.map(|language| Texts::of(language).all());
         for ((name, english), (_, spanish)) in english.into_iter().zip(spanish) {
             assert!(!english.is_empty() && !spanish.is_empty(), "{name}");
             assert_eq!(names(english), names(spanish), "{name}");

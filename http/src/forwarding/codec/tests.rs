@@ -32,6 +32,8 @@ fn token() -> VerifiedToken {
 const SHOWN: RateLimitStatus =
     RateLimitStatus { bucket: "auth", limit: 10, remaining: 3, reset: 1_736_937_000 };
 
+const BUCKETS: &[&str] = &["auth", "api"];
+
 fn context() -> RequestContext<'static> {
     let credentials = VerifiedCredentials { token: Some(token()), operator: true };
     RequestContext {
@@ -53,7 +55,7 @@ fn sent(
 
 #[test]
 fn a_request_is_forwarded_without_its_connection_headers() {
-    let read = read_request(sent(&head(), &context(), None, b"{}")).expect("a request");
+    let read = read_request(sent(&head(), &context(), None, b"{}"), BUCKETS).expect("a request");
     let expected = head();
     assert_eq!((read.head.listener, &read.head.method), (Listener::Admin, &Method::PATCH));
     assert_eq!(read.head.uri, expected.uri);
@@ -71,7 +73,7 @@ fn a_request_is_forwarded_without_its_connection_headers() {
 #[test]
 fn an_unreadable_body_is_distinguished_from_an_empty_one() {
     let sent = sent(&head(), &RequestContext::default(), Some(BodyError::Late), b"");
-    let read = read_request(sent).expect("a request");
+    let read = read_request(sent, BUCKETS).expect("a request");
     assert_eq!(read.body, Err(BodyError::Late));
     assert_eq!((read.counted, read.credentials), (None, VerifiedCredentials::default()));
 }
@@ -80,11 +82,11 @@ fn an_unreadable_body_is_distinguished_from_an_empty_one() {
 fn truncated_requests_and_other_versions_are_rejected() {
     let whole = sent(&head(), &context(), None, b"");
     for length in 0..whole.len() {
-        assert!(read_request(whole.slice(..length)).is_none(), "{length} bytes of it");
+        assert!(read_request(whole.slice(..length), BUCKETS).is_none(), "{length} bytes of it");
     }
     let mut other = whole.to_vec();
     other[0] = VERSION + 1;
-    assert!(read_request(other.into()).is_none());
+    assert!(read_request(other.into(), BUCKETS).is_none());
 }
 
 fn whole(bytes: impl Into<Bytes>) -> CallReply {
@@ -95,20 +97,20 @@ fn whole(bytes: impl Into<Bytes>) -> CallReply {
 fn each_kind_of_reply_is_decoded_as_itself() {
     let response = http::Response::builder().status(409).header("x-a", "b").body(()).unwrap();
     let sent = [&answer(&response.into_parts().0, false)[..], b"no"].concat();
-    let Some(Reply::Answer(read)) = reply(whole(sent)) else { panic!("no answer") };
+    let Some(Reply::Answer(read)) = reply(whole(sent), BUCKETS) else { panic!("no answer") };
     assert_eq!(read.status(), 409);
     assert_eq!(read.headers()["x-a"], "b");
     let not_leader = NotLeader { shard: ShardId(9), credentials: VerifiedCredentials::default() };
     let sent = reply_not_leader(&NotLeaderReply::of(not_leader, Some(2), &context()));
-    let Some(Reply::NotLeader(read)) = reply(whole(sent)) else { panic!("no hint") };
+    let Some(Reply::NotLeader(read)) = reply(whole(sent), BUCKETS) else { panic!("no hint") };
     assert_eq!((read.not_leader.shard, read.hint), (ShardId(9), Some(2)));
     assert_eq!(
         (read.not_leader.credentials, read.counted),
         (context().credentials, Some(Some(SHOWN)))
     );
     assert!(matches!(
-        reply(whole(outcome_unknown(ShardId(3)))),
+        reply(whole(outcome_unknown(ShardId(3))), BUCKETS),
         Some(Reply::OutcomeUnknown(ShardId(3)))
     ));
-    assert!(reply(whole(Bytes::new())).is_none());
+    assert!(reply(whole(Bytes::new()), BUCKETS).is_none());
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use janua_http::endpoint::{Access, Endpoint};
+use janua_tests::endpoints;
 use janua_tests::visitor::Visitor;
 use janua_tests::{Node, User};
 use reqwest::{Method, RequestBuilder};
@@ -57,7 +58,7 @@ impl Owner {
             None => segment,
         });
         let path = segments.collect::<Vec<_>>().join("/");
-        if endpoint.is_page() {
+        if endpoints::is_page(endpoint) {
             return self.browser.request(method, &path).header("Sec-Fetch-Site", "same-origin");
         }
         let request =
@@ -142,7 +143,7 @@ fn encode(media_type: &str, body: &Value) -> String {
 /// Measures every endpoint with a body. Those that change the settings of the tenant are the last ones.
 pub async fn measure(meter: &mut Meter) {
     let document = meter.node.api.get("/openapi.json").await.body;
-    let mut endpoints = janua_http::api::endpoints();
+    let mut endpoints = endpoints::all();
     endpoints.retain(|endpoint| endpoint.takes_body);
     endpoints.sort_by_key(|endpoint| endpoint.path.contains("tenant"));
     for (number, endpoint) in endpoints.iter().enumerate() {

@@ -1,0 +1,34 @@
+//! Export of all personal data that is stored about the current user.
+
+use garde::Validate;
+use janua_actors::capability::users::{EventsPage, MOST_EVENTS};
+use janua_http::call::Call;
+use janua_http::error::Error;
+use janua_http::output::Data;
+use janua_http::query::Query;
+use janua_http::resources::Exported;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+/// Page of events in an export. One response may not hold all events.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+pub struct ExportQuery {
+    /// Returns only events after this position: the `next` value of the previous response. No event
+    /// is skipped.
+    #[garde(skip)]
+    #[schema(minimum = 0, default = 0)]
+    after: Option<u64>,
+    /// Maximum number of events.
+    #[garde(range(min = 1, max = 1000))]
+    #[schema(minimum = 1, maximum = 1000, default = 1000)]
+    limit: Option<u32>,
+}
+
+/// Handles `GET /users/me/export`.
+pub async fn export(call: Call, Query(query): Query<ExportQuery>) -> Result<Data<Exported>, Error> {
+    let page = EventsPage {
+        after: query.after.unwrap_or_default(),
+        limit: query.limit.unwrap_or(MOST_EVENTS) as usize,
+    };
+    Ok(Data(Exported::of(&call, page).await?))
+}

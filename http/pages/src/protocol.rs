@@ -1,0 +1,88 @@
+//! The protocol of the hosted pages: credentials in cookies, and errors as HTML.
+
+use http::HeaderValue;
+use http::header::AUTHORIZATION;
+use http::request::Parts;
+use janua_actors::capability::upstream::HOSTED_PAGE;
+use janua_http::app::App;
+use janua_http::endpoint::{Access, Endpoint};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Schemas, plain_text};
+use janua_http::openapi;
+use janua_http::output::Response;
+use janua_http::protocol::{Protocol, Rest};
+use janua_http::request_head::RequestHead;
+use utoipa::openapi::{ContentBuilder, ResponseBuilder};
+
+use super::error_page::ErrorPage;
+use super::{PREFIX, cookies, hosted_flow, upstream};
+
+/// The protocol of the hosted pages.
+pub struct PageProtocol;
+
+impl Protocol for PageProtocol {
+    fn name(&self) -> &'static str {
+        "pages"
+    }
+
+    fn prefix(&self) -> Option<&'static str> {
+        Some(PREFIX)
+    }
+
+    fn allows_cross_origin(&self) -> bool {
+        false
+    }
+
+    /// Converts query parameters and cookies into headers, because a browser navigation cannot set
+    /// headers. Cookies are accepted only for pages, whose forms have CSRF protection (`form`).
+    fn prepare(&self, app: &App, endpoint: &Endpoint, head: &mut Parts) {
+        let query = head.uri.query().unwrap_or_default();
+        let tenant = hosted_flow::parameter(query, "tenant").or_else(|| {
+            // A redirect from a provider has all parameters of the flow in `state`.
+            let state =
+                hosted_flow::parameter(query, "state").filter(|_| endpoint.path == HOSTED_PAGE)?;
+            hosted_flow::parameter(upstream::split_state(&state).1, "tenant")
+        });
+        if let Some(Ok(tenant)) = tenant.map(|tenant| HeaderValue::from_str(&tenant))
+            && !head.headers.contains_key("x-tenant-id")
+        {
+            head.headers.insert("x-tenant-id", tenant);
+        }
+        if endpoint.access == Access::Session
+            && !head.headers.contains_key(AUTHORIZATION)
+            && let Some(token) = cookies::Cookie::Session.of(app, &head.headers)
+            && let Ok(mut bearer) = HeaderValue::try_from(format!("Bearer {token}"))
+        {
+            bearer.set_sensitive(true);
+            head.headers.insert(AUTHORIZATION, bearer);
+        }
+    }
+
+    /// Browsers also open endpoints of the API: the targets of mailed links and of redirects.
+    fn formats_errors_of(&self, endpoint: &Endpoint) -> bool {
+        endpoint.consumes_token && endpoint.protocol.name() == Rest.name()
+    }
+
+    /// Creates an HTML page for a person, and the JSON envelope for a program.
+    fn error_response(
+        &self,
+        endpoint: Option<&Endpoint>,
+        request: &RequestHead,
+        error: Error,
+    ) -> Response {
+        match ErrorPage::of(endpoint, request) {
+            Some(page) => page.error_response(error),
+            None => error.into_response(),
+        }
+    }
+
+    fn describe_errors(
+        &self,
+        endpoint: &Endpoint,
+        codes: &[Code],
+        schemas: &mut Schemas,
+    ) -> ResponseBuilder {
+        let page = ContentBuilder::new().schema(Some(plain_text(schemas))).build();
+        openapi::error_envelope(endpoint, codes, schemas).content("text/html", page)
+    }
+}

@@ -1,0 +1,136 @@
+//! Protocols of endpoints: credentials, error format and media type.
+//!
+//! The crate of an endpoint defines its protocol, and the endpoint declares it with
+//! [`Endpoint::with_protocol`]. The pipeline calls the protocol and names none. The media types of
+//! other bodies belong to the `Input` and `Output` types of the handler.
+
+use futures::future::BoxFuture;
+use http::request::Parts;
+use utoipa::openapi::ResponseBuilder;
+
+use crate::app::App;
+use crate::caller::{Caller, ClientRequest};
+use crate::endpoint::Endpoint;
+use crate::error::{Code, Error};
+use crate::input::Schemas;
+use crate::openapi::{self, ClientScheme};
+use crate::output::Response;
+use crate::request_head::RequestHead;
+
+/// Conventions that a group of endpoints shares. The default methods implement [`Rest`].
+pub trait Protocol: Sync {
+    /// Returns the unique name of the protocol.
+    fn name(&self) -> &'static str;
+
+    /// Returns the path prefix of the protocol. Unknown paths and methods below it result in errors
+    /// of this protocol.
+    fn prefix(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// True if pages of other origins may read responses below the prefix, as the tenant permits.
+    fn allows_cross_origin(&self) -> bool {
+        true
+    }
+
+    /// Rewrites the head of a request, for example to convert a cookie into a bearer token. It runs
+    /// once, on the node that receives the request from the client.
+    fn prepare(&self, _app: &App, _endpoint: &Endpoint, _head: &mut Parts) {}
+
+    /// True if [`Self::authenticate`] needs the body of the request.
+    fn has_credentials_in_body(&self) -> bool {
+        false
+    }
+
+    /// Authenticates a request to an endpoint with `Access::Client` or `Access::ClientOr`.
+    fn authenticate<'a>(&self, request: ClientRequest<'a>) -> BoxFuture<'a, Result<Caller, Error>> {
+        Box::pin(request.authenticate_without_client())
+    }
+
+    /// True if a retried request receives its recorded response after the caller has lost the
+    /// permission. The first attempt may have removed that permission.
+    fn allows_retry_without_permission(&self) -> bool {
+        true
+    }
+
+    /// True if this protocol formats the errors of an endpoint that declares another protocol.
+    fn formats_errors_of(&self, _endpoint: &Endpoint) -> bool {
+        false
+    }
+
+    /// Creates the response for an error. `endpoint` is `None` if the request has matched no route.
+    fn error_response(
+        &self,
+        _endpoint: Option<&Endpoint>,
+        _request: &RequestHead,
+        error: Error,
+    ) -> Response {
+        error.into_response()
+    }
+
+    /// Describes the error response for `codes` in OpenAPI. All codes have the same status.
+    fn describe_errors(
+        &self,
+        endpoint: &Endpoint,
+        codes: &[Code],
+        schemas: &mut Schemas,
+    ) -> ResponseBuilder {
+        openapi::error_envelope(endpoint, codes, schemas)
+    }
+
+    /// Describes the credential of the protocol's clients in OpenAPI.
+    fn client_scheme(&self) -> Option<ClientScheme> {
+        None
+    }
+}
+
+/// The default protocol: API keys and access tokens in headers, and errors in the JSON envelope.
+pub struct Rest;
+
+impl Protocol for Rest {
+    fn name(&self) -> &'static str {
+        "rest"
+    }
+}
+
+/// The protocols that the endpoints declare.
+pub(crate) struct Protocols(Vec<&'static dyn Protocol>);
+
+impl Protocols {
+    pub fn of(endpoints: &[Endpoint]) -> Self {
+        let mut protocols: Vec<_> = endpoints.iter().map(|endpoint| endpoint.protocol).collect();
+        protocols.sort_by_key(|protocol| protocol.name());
+        protocols.dedup_by_key(|protocol| protocol.name());
+        Self(protocols)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &'static dyn Protocol> {
+        self.0.iter().copied()
+    }
+
+    /// Returns the protocol whose prefix contains a path.
+    pub fn at(&self, path: &str) -> &'static dyn Protocol {
+        let contains_path = |prefix| path.starts_with(prefix);
+        self.iter().find(|protocol| protocol.prefix().is_some_and(contains_path)).unwrap_or(&Rest)
+    }
+
+    /// Returns the protocol that formats the errors of an endpoint.
+    pub fn for_errors_of(&self, endpoint: &Endpoint) -> &'static dyn Protocol {
+        let other = self.iter().find(|protocol| protocol.formats_errors_of(endpoint));
+        other.unwrap_or(endpoint.protocol)
+    }
+
+    /// Creates the response for an error, in the protocol of the endpoint or else of the path.
+    pub fn error_response(
+        &self,
+        endpoint: Option<&Endpoint>,
+        request: &RequestHead,
+        error: Error,
+    ) -> Response {
+        let protocol = match endpoint {
+            Some(endpoint) => self.for_errors_of(endpoint),
+            None => self.at(request.uri.path()),
+        };
+        protocol.error_response(endpoint, request, error)
+    }
+}

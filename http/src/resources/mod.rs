@@ -1,0 +1,16 @@
+//! JSON representations of a user's account. The API returns them, and the hosted pages offer them
+//! as an export.
+
+mod export;
+mod passkey;
+mod second_factors;
+mod session;
+mod user;
+mod user_status;
+
+pub use self::export::Exported;
+pub use self::passkey::Passkey;
+pub use self::second_factors::SecondFactorStatus;
+pub use self::session::Session;
+pub use self::user::{ManagedUser, Profile};
+pub use self::user_status::UserStatus;

@@ -1,0 +1,42 @@
+//! Representation of a passkey.
+
+use janua_storage::capability::passkeys;
+use janua_storage::ids::CredentialId;
+use janua_storage::timestamp::Timestamp;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::serialize;
+
+/// A passkey.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Passkey {
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, example = "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: CredentialId,
+    name: String,
+    /// True if the passkey is backed up, for example synchronized to other devices of its owner.
+    backed_up: bool,
+    /// Transports that reach the authenticator.
+    transports: Vec<String>,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    created_at: Timestamp,
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    last_used_at: Option<Timestamp>,
+}
+
+impl From<passkeys::Passkey> for Passkey {
+    fn from(passkey: passkeys::Passkey) -> Self {
+        Self {
+            id: passkey.id,
+            name: passkey.name,
+            backed_up: passkey.backed_up,
+            transports: passkey.transports,
+            created_at: passkey.created,
+            last_used_at: passkey.last_used,
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! Representation of the second factors of a user.
+
+use janua_actors::capability::mfa::SecondFactors;
+use janua_storage::capability::mfa::SecondFactor;
+use janua_storage::timestamp::Timestamp;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::serialize;
+
+/// Second factors of a user.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SecondFactorStatus {
+    /// True if login requires a second factor.
+    enabled: bool,
+    /// Accepted second factors: `totp`, `backup_code`, `passkey`.
+    methods: Vec<&'static str>,
+    totp: TotpStatus,
+    backup_codes_remaining: usize,
+    passkeys: usize,
+}
+
+/// Authenticator app of a user.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TotpStatus {
+    enabled: bool,
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    enrolled_at: Option<Timestamp>,
+}
+
+impl From<SecondFactors> for SecondFactorStatus {
+    fn from(factors: SecondFactors) -> Self {
+        let SecondFactors { totp, backup_codes, passkeys } = factors;
+        let ways = [
+            (SecondFactor::Totp, totp.is_some()),
+            (SecondFactor::BackupCode, backup_codes > 0),
+            (SecondFactor::Passkey, passkeys > 0),
+        ];
+        let methods = ways.into_iter().filter(|(_, has)| *has).map(|(way, _)| way.name());
+        Self {
+            enabled: totp.is_some(),
+            methods: methods.collect(),
+            totp: TotpStatus { enabled: totp.is_some(), enrolled_at: totp },
+            backup_codes_remaining: backup_codes,
+            passkeys,
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! Representation of a session.
+
+use janua_services::geoip::GeoLocation;
+use janua_storage::capability::sessions;
+use janua_storage::ids::{DeviceId, SessionId};
+use janua_storage::timestamp::Timestamp;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::call::Call;
+use crate::error::Error;
+use crate::serialize;
+
+/// An active session.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Session {
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, example = "sess_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: SessionId,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    device_id: DeviceId,
+    user_agent: Option<String>,
+    ip_address: Option<String>,
+    location: Option<Location>,
+    is_current: bool,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    created_at: Timestamp,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    last_active_at: Timestamp,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    expires_at: Timestamp,
+}
+
+impl Session {
+    /// Converts a session. `current` is the session of the caller.
+    pub fn of(
+        call: &Call,
+        session: sessions::Session,
+        current: Option<SessionId>,
+    ) -> Result<Self, Error> {
+        let address = session.origin.ip_address;
+        let runtime = call.app.runtime()?;
+        Ok(Self {
+            is_current: Some(session.id) == current,
+            id: session.id,
+            device_id: session.device,
+            user_agent: session.origin.user_agent,
+            location: address.as_deref().and_then(|it| runtime.locate(it)).map(Location::from),
+            ip_address: address,
+            created_at: session.created,
+            last_active_at: session.last_active,
+            expires_at: session.expires,
+        })
+    }
+}
+
+/// Location of an IP address. Available only if a GeoIP database is configured.
+#[derive(Serialize, ToSchema)]
+pub struct Location {
+    /// Country code (ISO 3166-1 alpha-2).
+    #[schema(example = "US")]
+    country: Option<String>,
+    #[schema(example = "San Francisco")]
+    city: Option<String>,
+    /// Subdivision part of the ISO 3166-2 code.
+    #[schema(example = "CA")]
+    region: Option<String>,
+}
+
+impl From<GeoLocation> for Location {
+    fn from(location: GeoLocation) -> Self {
+        Self { country: location.country, city: location.city, region: location.region }
+    }
+}

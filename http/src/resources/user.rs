@@ -1,0 +1,126 @@
+//! Representations of a user: for the user, and for administrators.
+
+use janua_storage::capability::users;
+use janua_storage::ids::UserId;
+use janua_storage::timestamp::Timestamp;
+use serde::{Serialize, Serializer};
+use utoipa::openapi::{RefOr, Schema};
+use utoipa::{PartialSchema, ToSchema};
+
+use super::UserStatus;
+use crate::serialize;
+
+/// Profile of the current user.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Profile<'a> {
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: UserId,
+    email: &'a str,
+    first_name: Option<&'a str>,
+    last_name: Option<&'a str>,
+    email_verified: bool,
+    /// Requested address that its reader has not confirmed yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pending_email: Option<&'a str>,
+    phone_number: Option<&'a str>,
+    phone_verified: bool,
+    avatar: Option<&'a str>,
+    has_password: bool,
+    mfa_enabled: bool,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    created_at: Timestamp,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    last_active_at: Timestamp,
+    #[serde(serialize_with = "serialize::object")]
+    #[schema(value_type = Object)]
+    metadata: &'a str,
+}
+
+impl<'a> Profile<'a> {
+    /// Converts a profile. A request for another address is omitted if it has expired at `now`.
+    pub fn of(profile: &'a users::Profile, has_password: bool, now: Timestamp) -> Self {
+        Self {
+            id: profile.id,
+            email: &profile.email,
+            first_name: profile.first_name.as_deref(),
+            last_name: profile.last_name.as_deref(),
+            email_verified: profile.email_verified,
+            pending_email: profile.pending_email(now),
+            phone_number: profile.phone_number.as_deref(),
+            phone_verified: profile.phone_verified,
+            avatar: profile.avatar.as_deref(),
+            has_password,
+            mfa_enabled: profile.mfa_enabled,
+            created_at: profile.created,
+            last_active_at: profile.last_active,
+            metadata: &profile.metadata,
+        }
+    }
+}
+
+/// A user, with the fields that administrators can read.
+pub struct ManagedUser(pub users::ManagedUser);
+
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct ManagedUserBody<'a> {
+    #[serde(flatten)]
+    profile: Profile<'a>,
+    status: UserStatus,
+    /// End of the lockout after too many wrong passwords. Until then every password is rejected.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    locked_until: Option<Timestamp>,
+    session_count: u32,
+    device_count: u32,
+    identity_count: u32,
+    passkey_count: u32,
+    /// Id in the system from which the user was imported.
+    external_id: Option<&'a str>,
+}
+
+impl From<users::ManagedUser> for ManagedUser {
+    fn from(user: users::ManagedUser) -> Self {
+        Self(user)
+    }
+}
+
+impl Serialize for ManagedUser {
+    fn serialize<S: Serializer>(&self, json: S) -> Result<S::Ok, S::Error> {
+        let user = &self.0;
+        let shown = ManagedUserBody {
+            // Expired requests for another address are removed already.
+            profile: Profile::of(&user.profile, user.has_password, Timestamp::default()),
+            status: user.status.into(),
+            locked_until: user.locked_until,
+            session_count: user.sessions,
+            device_count: user.devices,
+            identity_count: user.identities,
+            passkey_count: user.passkeys,
+            external_id: user.external_id.as_deref(),
+        };
+        shown.serialize(json)
+    }
+}
+
+impl PartialSchema for ManagedUser {
+    fn schema() -> RefOr<Schema> {
+        ManagedUserBody::schema()
+    }
+}
+
+impl ToSchema for ManagedUser {
+    fn name() -> std::borrow::Cow<'static, str> {
+        "ManagedUser".into()
+    }
+
+    fn schemas(schemas: &mut Vec<(String, RefOr<Schema>)>) {
+        schemas.push((Profile::name().into_owned(), Profile::schema()));
+        ManagedUserBody::schemas(schemas);
+    }
+}

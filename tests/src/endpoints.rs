@@ -1,0 +1,29 @@
+//! The endpoints of the program, as their crates declare them.
+
+use janua_api::scim::ScimProtocol;
+use janua_http::capability::Capability;
+use janua_http::endpoint::Endpoint;
+use janua_http::protocol::Protocol;
+use janua_pages::PageProtocol;
+
+/// Returns the capabilities that the program lists.
+pub fn capabilities() -> Vec<Capability> {
+    let mut capabilities = janua_api::capabilities();
+    capabilities.push(janua_pages::capability());
+    capabilities
+}
+
+/// Returns all endpoints.
+pub fn all() -> Vec<Endpoint> {
+    capabilities().into_iter().flat_map(|capability| capability.endpoints).collect()
+}
+
+/// True if the endpoint has the messages and errors of SCIM.
+pub fn is_scim(endpoint: &Endpoint) -> bool {
+    endpoint.protocol.name() == ScimProtocol.name()
+}
+
+/// True if the endpoint is a hosted page.
+pub fn is_page(endpoint: &Endpoint) -> bool {
+    endpoint.protocol.name() == PageProtocol.name()
+}
