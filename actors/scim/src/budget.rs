@@ -20,10 +20,10 @@ use crate::path::Attributes;
 pub const MAX_RESOURCE_BYTES: usize = 65_536;
 
 /// Maximum product of the operations of a request and the values of the resources that they change.
-pub const MAX_OPERATION_VALUES: usize = 1_000_000;
+const MAX_OPERATION_VALUES: usize = 1_000_000;
 
 /// Maximum product of the terms of a filter and the resources that it reads.
-pub const MAX_COMPARISONS: usize = 500_000;
+const MAX_COMPARISONS: usize = 500_000;
 
 /// The number of values that a request may process inline.
 const MAX_INLINE_VALUES: usize = 20_000;

@@ -17,7 +17,7 @@ const MAX_LENGTH: usize = 65_536;
 const BYTES_PER_TERM: usize = 128;
 
 /// Rejects a filter or a path that is too long to be parsed.
-pub fn require_length(field: &str, text: &str) -> Result<(), ScimError> {
+pub(crate) fn require_length(field: &str, text: &str) -> Result<(), ScimError> {
     if text.len() > MAX_LENGTH {
         return Err(ScimError::new(
             TOO_MANY,
@@ -41,7 +41,7 @@ pub fn terms(filter: &Filter) -> usize {
 }
 
 /// The number of terms of a filter in brackets.
-pub fn terms_in_brackets(filter: &ValFilter) -> usize {
+pub(crate) fn terms_in_brackets(filter: &ValFilter) -> usize {
     match filter {
         ValFilter::Attr(expression) => terms_of(expression),
         ValFilter::Not(inner) => {

@@ -365,7 +365,7 @@ impl ResourceType {
     }
 
     /// The attributes that each response contains.
-    pub fn always_returned(self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn always_returned(self) -> impl Iterator<Item = &'static str> {
         COMMON.iter().filter(|attribute| attribute.is_always_returned).map(|one| one.name)
     }
 }

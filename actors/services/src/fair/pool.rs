@@ -41,7 +41,7 @@ impl Pool {
     }
 
     /// Changes the number of jobs of each party that may wait.
-    pub fn set_max_waiting(&self, max_waiting: usize) {
+    pub(crate) fn set_max_waiting(&self, max_waiting: usize) {
         self.max_waiting.store(max_waiting, Ordering::Relaxed);
     }
 

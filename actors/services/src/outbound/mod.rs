@@ -152,7 +152,7 @@ impl Outbound {
     }
 
     /// Sends a request like `send`, to a server that may have a private certificate authority.
-    pub async fn send_as(
+    pub(crate) async fn send_as(
         &self,
         request: Request,
         named: Option<&str>,

@@ -28,7 +28,7 @@ const LONGEST_RECORDING: Duration = Duration::from_secs(1);
 /// The most characters of a recorded request, and of the reason of its rejection.
 const LONGEST_TEXT: usize = 300;
 
-/// Directory that is authenticated by its token.
+/// SCIM client that is authenticated by its token.
 #[derive(Clone)]
 pub struct ScimCaller {
     /// Tenant of the organization.
