@@ -67,6 +67,7 @@ pub struct App {
     pub(crate) in_flight: Gauge,
     pub(crate) protocols: Protocols,
     pub(crate) tags: Vec<Tag>,
+    pub(crate) path_examples: Vec<(&'static str, serde_json::Value)>,
     pub(crate) documents: OnceLock<Published>,
     runtime: SetOnce<Runtime>,
     membership: OnceLock<Arc<Membership>>,
@@ -86,6 +87,7 @@ impl App {
         capabilities: Vec<Capability>,
     ) -> Result<Arc<Self>, InvalidRoutes> {
         let tags = capabilities.iter().filter_map(|capability| capability.tag).collect();
+        let path_examples = capabilities.iter().flat_map(|one| one.path_examples.clone()).collect();
         let endpoints: Vec<_> =
             capabilities.into_iter().flat_map(|capability| capability.endpoints).collect();
         let protocols = Protocols::of(&endpoints);
@@ -97,6 +99,7 @@ impl App {
             limits,
             protocols,
             tags,
+            path_examples,
             node: HeaderValue::from_str(&settings.node_name)
                 .unwrap_or(HeaderValue::from_static("unnamed")),
             https: settings.is_https(),

@@ -1,5 +1,7 @@
 //! Registration of a capability in the HTTP layer.
 
+use serde_json::Value;
+
 use crate::endpoint::Endpoint;
 use crate::openapi::Tag;
 
@@ -10,16 +12,30 @@ pub struct Capability {
     pub endpoints: Vec<Endpoint>,
     /// OpenAPI tag that the capability introduces; `None` if other tags cover its paths.
     pub tag: Option<Tag>,
+    /// Path parameters that the capability introduces, each with an example.
+    pub path_examples: Vec<(&'static str, Value)>,
 }
 
 impl Capability {
     /// Creates a capability without a tag.
     pub fn new(endpoints: Vec<Endpoint>) -> Self {
-        Self { endpoints, tag: None }
+        Self { endpoints, tag: None, path_examples: Vec::new() }
     }
 
     /// Introduces an OpenAPI tag.
     pub fn with_tag(self, tag: Tag) -> Self {
         Self { tag: Some(tag), ..self }
+    }
+
+    /// Introduces a path parameter. The example is a text or a number.
+    pub fn with_path_example(mut self, name: &'static str, example: impl Into<Value>) -> Self {
+        self.path_examples.push((name, example.into()));
+        self
+    }
+
+    /// Omits the endpoints from the API documents.
+    pub fn undocumented(mut self) -> Self {
+        self.endpoints.iter_mut().for_each(|endpoint| endpoint.is_documented = false);
+        self
     }
 }

@@ -63,8 +63,10 @@ pub struct Endpoint {
     pub statuses_without_body: Vec<StatusCode>,
     /// Returns the OpenAPI description of the body, if the endpoint has one.
     pub input: crate::input::Describe,
+    /// True if the API documents contain the endpoint.
+    pub is_documented: bool,
     /// Returns the schema of the query parameters.
-    pub query: fn() -> Option<Object>,
+    pub query: fn(&mut Schemas) -> Option<Object>,
     /// Returns the OpenAPI description of the response.
     pub output: crate::output::Describe,
     /// True if the endpoint reads a body.
@@ -195,6 +197,7 @@ impl Endpoint {
             contents: Vec::new(),
             statuses_without_body: Vec::new(),
             input: Empty::describe,
+            is_documented: true,
             query: Empty::query,
             output,
             takes_body: Empty::TAKES_BODY,

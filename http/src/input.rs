@@ -63,8 +63,8 @@ pub trait Input: Sized + Send + 'static {
     /// Describes the body; see [`Describe`].
     fn describe(schemas: &mut Schemas) -> Option<RequestBody>;
 
-    /// Returns the query parameters, as the properties of an object.
-    fn query() -> Option<Object> {
+    /// Returns the query parameters as the properties of an object, and adds the schemas that they reference.
+    fn query(_: &mut Schemas) -> Option<Object> {
         None
     }
 }

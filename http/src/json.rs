@@ -84,6 +84,24 @@ where
     Option::deserialize(json).map(Option::unwrap_or_default)
 }
 
+/// Distinguishes a field that is `null` (clear it) from an absent one (leave it unchanged).
+pub fn nullable<'de, D, T>(json: D) -> Result<Option<Option<T>>, D::Error>
+where
+    D: Deserializer<'de>,
+    T: Deserialize<'de>,
+{
+    Option::deserialize(json).map(Some)
+}
+
+/// Reads a field whose `null` is its default value. An absent field is `None`.
+pub fn clearable<'de, D, T>(json: D) -> Result<Option<T>, D::Error>
+where
+    D: Deserializer<'de>,
+    T: Deserialize<'de> + Default,
+{
+    Option::<T>::deserialize(json).map(|value| Some(value.unwrap_or_default()))
+}
+
 /// A struct that can only be read from an object. serde also accepts an array and assigns its
 /// values to the fields in order. The array `["Mallory"]` would then set the first field.
 struct Object<T>(T);

@@ -9,6 +9,7 @@ use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
 use utoipa::openapi::{RefOr, ResponseBuilder};
 
 use crate::error::Error;
+use crate::fields::string;
 use crate::input::{Schemas, reference};
 use crate::stream::Body;
 
@@ -218,8 +219,7 @@ fn enveloped(message: Message, data: Option<RefOr<Schema>>) -> RefOr<Schema> {
         .property("success", ObjectBuilder::new().schema_type(Type::Boolean))
         .required("success");
     if message != Message::Never {
-        let text = ObjectBuilder::new().schema_type(Type::String);
-        envelope = envelope.property("message", text);
+        envelope = envelope.property("message", string("Operation completed successfully"));
     }
     if message == Message::Always {
         envelope = envelope.required("message");

@@ -35,7 +35,7 @@ pub struct PageQuery {
     /// The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
     /// added or removed in the meantime.
     #[garde(length(max = 512))]
-    #[schema(max_length = 512, pattern = "^[A-Za-z0-9_-]+$")]
+    #[schema(max_length = 512, pattern = "^[A-Za-z0-9_-]+$", example = "Zk3mP9aQEAGUZ8KqWU2TpZ")]
     cursor: Option<String>,
 }
 
@@ -101,8 +101,8 @@ where
         None
     }
 
-    fn query() -> Option<Object> {
-        let (mut filter, page) = (Query::<F>::query()?, Query::<PageQuery>::query()?);
+    fn query(schemas: &mut Schemas) -> Option<Object> {
+        let (mut filter, page) = (Query::<F>::query(schemas)?, Query::<PageQuery>::query(schemas)?);
         filter.properties.extend(page.properties);
         Some(filter)
     }
@@ -118,6 +118,6 @@ pub struct PageInfo {
     has_more: bool,
     /// Value of `cursor` for the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, example = "Zk3mP9aQEAGUZ8KqWU2TpZ")]
     next_cursor: Option<String>,
 }

@@ -38,7 +38,8 @@ where
         None
     }
 
-    fn query() -> Option<Object> {
+    fn query(schemas: &mut Schemas) -> Option<Object> {
+        T::schemas(schemas);
         match T::schema() {
             RefOr::T(Schema::Object(object)) => Some(object),
             _ => None,

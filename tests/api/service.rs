@@ -132,7 +132,7 @@ async fn the_api_describes_itself() {
     let yaml = node.api.get("/openapi.yaml").await;
     assert_eq!(yaml.status, 200);
     assert!(yaml.text.contains("openapi: "), "{}", yaml.text);
-    for endpoint in endpoints::all() {
+    for endpoint in endpoints::documented() {
         let operation = &json.body["paths"][endpoint.path][endpoint.method.as_str().to_lowercase()];
         assert!(operation.is_object(), "{} {} is missing", endpoint.method, endpoint.path);
         let summary = operation["summary"].as_str().unwrap_or_default();

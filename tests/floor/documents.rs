@@ -1,5 +1,5 @@
-//! Tests of the OpenAPI document: it is valid OpenAPI 3.0. The server accepts the syntax that the
-//! document allows, and rejects the syntax that it forbids.
+//! Tests of the OpenAPI document: it is valid OpenAPI 3.0. It contains every endpoint of the API, and
+//! the server accepts the documented limits. `schemas` has the tests with generated values.
 
 use std::collections::BTreeSet;
 
@@ -57,14 +57,14 @@ async fn the_document_is_openapi_3_0() {
             assert!(ids.insert(id.to_string()), "{id} stands twice");
         }
     });
-    assert_eq!(ids.len(), server.app.endpoints().count());
+    assert_eq!(ids.len(), endpoints::documented().len());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_successful_response_has_a_documented_content() {
     let server = TestServer::new().await;
     let document = openapi(&server).await;
-    for endpoint in server.app.endpoints() {
+    for endpoint in endpoints::documented() {
         let operation = &document["paths"][endpoint.path][endpoint.method.as_str().to_lowercase()];
         let responses = operation["responses"].as_object().unwrap();
         let is_success = |(status, _): &(&String, &Value)| status.starts_with(['2', '3']);
@@ -81,18 +81,34 @@ async fn every_successful_response_has_a_documented_content() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_redirect_to_the_login_page_is_documented() {
+async fn the_document_contains_the_api_and_no_hosted_page() {
     let server = TestServer::new().await;
     let document = openapi(&server).await;
+    let is_wrong = |endpoint: &&Endpoint| {
+        let is_page = endpoints::is_page(endpoint) || ["/", "/ui"].contains(&endpoint.path);
+        document["paths"].get(endpoint.path).is_some() == is_page
+    };
+    let wrong: Vec<_> = server.app.endpoints().filter(is_wrong).map(|one| one.path).collect();
+    assert!(wrong.is_empty(), "{wrong:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_document_has_an_introduction() {
+    let document = openapi(&TestServer::new().await).await;
+    let introduction = document["info"]["description"].as_str().unwrap();
+    for topic in ["Tenants", "Credentials", "Errors", "Pagination", "Idempotency", "Limits"] {
+        assert!(introduction.contains(&format!("## {topic}\n")), "{topic}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_page_of_a_session_redirects_to_the_login_page() {
+    let server = TestServer::new().await;
     let needs_session = |endpoint: &&Endpoint| endpoint.access == Access::Session;
-    for endpoint in
-        server.app.endpoints().filter(needs_session).filter(|page| endpoints::is_page(page))
-    {
-        let request = Request::builder().method(endpoint.method.clone()).uri(endpoint.path);
+    for page in server.app.endpoints().filter(needs_session).filter(|one| endpoints::is_page(one)) {
+        let request = Request::builder().method(page.method.clone()).uri(page.path);
         let answer = send(&server.app, request.header("accept", "text/html"), "").await;
-        assert_eq!(answer.status, 303, "{} {}", endpoint.method, endpoint.path);
-        let operation = &document["paths"][endpoint.path][endpoint.method.as_str().to_lowercase()];
-        assert!(operation["responses"]["303"].is_object(), "{} {}", endpoint.method, endpoint.path);
+        assert_eq!(answer.status, 303, "{} {}", page.method, page.path);
     }
 }
 
@@ -116,7 +132,7 @@ async fn a_required_field_of_a_request_cannot_be_null() {
     let server = TestServer::new().await;
     let document = openapi(&server).await;
     let mut bodies = BTreeSet::<&str>::new();
-    for endpoint in server.app.endpoints() {
+    for endpoint in endpoints::documented() {
         let operation = &document["paths"][endpoint.path][endpoint.method.as_str().to_lowercase()];
         each("", &operation["requestBody"], &mut |_, object| {
             bodies.extend(object.get("$ref").and_then(Value::as_str));
@@ -153,7 +169,7 @@ async fn the_document_has_a_size_limit() {
     let server = TestServer::new().await;
     let document = openapi(&server).await;
     let yaml = send(&server.app, Request::get("/openapi.yaml"), "").await;
-    let each = yaml.body.len() / server.app.endpoints().count();
+    let each = yaml.body.len() / endpoints::documented().len();
     assert!(each < 5120, "an endpoint takes {each} bytes");
     assert!(document["components"]["responses"].as_object().unwrap().len() > 10);
 }
@@ -168,7 +184,7 @@ async fn every_operation_documents_its_access_and_tag() {
         assert!(document["info"][word]["url"].is_string(), "{}", document["info"]);
     }
     let mut used = BTreeSet::new();
-    for endpoint in server.app.endpoints() {
+    for endpoint in endpoints::documented() {
         let operation = &document["paths"][endpoint.path][endpoint.method.as_str().to_lowercase()];
         let securities = operation["security"].as_array().expect("a list, be it empty");
         assert_eq!(securities.is_empty(), endpoint.access == Access::Service, "{operation}");
@@ -230,7 +246,7 @@ async fn documented_maximum_lengths_are_accepted() {
     let mut tried = 0;
     for (method, path, schema, within) in bodies {
         for (name, field) in schemas[schema]["properties"].as_object().unwrap() {
-            let Some(most) = field["maxLength"].as_u64().filter(|_| name != "email") else {
+            let Some(most) = field["maxLength"].as_u64() else {
                 continue;
             };
             let complains = async |length: usize| {

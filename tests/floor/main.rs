@@ -20,6 +20,7 @@ mod lists;
 mod pages;
 mod pipeline;
 mod protocols;
+mod schemas;
 mod server;
 mod support;
 mod test_server;

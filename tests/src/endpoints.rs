@@ -18,6 +18,11 @@ pub fn all() -> Vec<Endpoint> {
     capabilities().into_iter().flat_map(|capability| capability.endpoints).collect()
 }
 
+/// Returns the endpoints of the API documents: all but the hosted pages.
+pub fn documented() -> Vec<Endpoint> {
+    all().into_iter().filter(|endpoint| endpoint.is_documented).collect()
+}
+
 /// True if the endpoint has the messages and errors of SCIM.
 pub fn is_scim(endpoint: &Endpoint) -> bool {
     endpoint.protocol.name() == ScimProtocol.name()

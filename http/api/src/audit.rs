@@ -11,6 +11,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{FieldValue, Time};
 use janua_http::input::{Empty, OptionalJson, plain_text};
 use janua_http::openapi::Tag;
 use janua_http::output::{self, Data, Raw, Response};
@@ -24,7 +25,6 @@ use janua_storage::event::Event;
 use janua_storage::ids::EventId;
 use janua_storage::page::{Page, PageRequest};
 use janua_storage::permission::Permission;
-use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -77,7 +77,7 @@ async fn find(
     OptionalJson(query): OptionalJson<AuditQuery>,
 ) -> Result<Data<AuditEvents>, Error> {
     let AuditQuery { start_date, end_date, event_type, user_id, organization_id, .. } = &query;
-    let conditions = [start_date, end_date, event_type, user_id, organization_id];
+    let conditions = (start_date, end_date, event_type, user_id, organization_id);
     let list = ListId::new(&call, "events", &conditions);
     let request = PageRequest {
         cursor: query.cursor.as_deref().map(|text| list.parse_cursor(text)).transpose()?,
@@ -163,26 +163,25 @@ fn text(hash: &[u8; 32]) -> String {
 /// Conditions that events must meet, all together.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schema(examples(json!({ "eventType": "user.created", "startDate": "2025-01-01T00:00:00Z" })))]
 pub struct AuditQuery {
     /// Earliest time, inclusive.
-    #[garde(custom(validation::if_present(validation::timestamp)))]
-    #[schema(format = DateTime)]
-    start_date: Option<String>,
+    #[garde(dive)]
+    start_date: Option<Time>,
     /// Latest time, inclusive.
-    #[garde(custom(validation::if_present(validation::timestamp)))]
-    #[schema(format = DateTime)]
-    end_date: Option<String>,
+    #[garde(dive)]
+    end_date: Option<Time>,
     /// Type of the events, by its name in the audit log or in webhooks. Several types are separated by commas.
     #[garde(skip)]
     #[schema(schema_with = type_names)]
     event_type: Option<String>,
     /// The user whom the events are about.
     #[garde(length(max = 100))]
-    #[schema(max_length = 100)]
+    #[schema(max_length = 100, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     user_id: Option<String>,
     /// The organization that the events belong to. The header `X-Organization-ID` restricts the query in the same way.
     #[garde(length(max = 100))]
-    #[schema(max_length = 100)]
+    #[schema(max_length = 100, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
     #[garde(range(min = 1, max = 1000))]
     #[schema(minimum = 1, maximum = 1000, default = 50)]
@@ -192,7 +191,7 @@ pub struct AuditQuery {
     offset: Option<u32>,
     /// The `nextCursor` of the previous page. Unlike an offset, it repeats no event if others have arrived meanwhile.
     #[garde(length(max = 512))]
-    #[schema(max_length = 512, pattern = "^[A-Za-z0-9_-]+$")]
+    #[schema(max_length = 512, pattern = "^[A-Za-z0-9_-]+$", example = "Zk3mP9aQEAGUZ8KqWU2TpZ")]
     cursor: Option<String>,
 }
 
@@ -208,8 +207,7 @@ impl AuditQuery {
             return Ok(None);
         }
         let organization = selected.or(organization);
-        let time = |text: Option<String>| text.and_then(|text| text.parse::<Timestamp>().ok());
-        let (from, to) = (time(self.start_date), time(self.end_date));
+        let (from, to) = (self.start_date.value()?, self.end_date.value()?);
         Ok(Some(EventFilter { user, types, organization, from, to }))
     }
 }
@@ -226,19 +224,26 @@ pub struct AuditEvents {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AuditEvent {
+    #[schema(example = "evt_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
     /// Sequence number in the tenant, without a gap.
     sequence: u64,
+    #[schema(example = "user.created")]
     event_type: String,
+    #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     user_id: Option<String>,
+    #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
+    #[schema(example = "203.0.113.7")]
     ip_address: Option<String>,
+    #[schema(example = "Mozilla/5.0 (X11; Linux x86_64) Firefox/140.0")]
     user_agent: Option<String>,
     #[schema(format = DateTime)]
     timestamp: String,
     #[schema(value_type = Object)]
     details: Value,
     /// Hash over this event and all events before it.
+    #[schema(example = "h1:n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     hash_chain: String,
     /// True if the hash is correct.
     verified: bool,
@@ -281,18 +286,22 @@ pub struct AuditVerification {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AuditHead {
+    #[schema(example = "default")]
     tenant_id: String,
     /// Number of the epoch. A restored log continues in a new epoch.
     epoch: u32,
     /// Sequence number of the last event; 0 if there is none.
     sequence: u64,
     /// Hash of the last event.
+    #[schema(example = "h1:n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     hash: String,
     /// Root of the Merkle tree over all events (RFC 9162), base64url.
+    #[schema(example = "LCa0a2j_xo_5m0U8HTBBNBNCLXBkg7-g-YpeiGJm564")]
     root_hash: String,
     #[schema(format = DateTime)]
     time: String,
     /// Ed25519 signature of the canonical JSON (RFC 8785) of the other fields, base64url.
+    #[schema(example = "hgyY0il_MGCjP0JzlnLWG1PPOt7-09PG…")]
     signature: String,
 }
 
@@ -329,11 +338,14 @@ pub struct ConsistencyQuery {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EventProof {
+    #[schema(example = "evt_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     event_id: String,
+    #[schema(example = "h1:n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     hash_chain: String,
     leaf_index: u64,
     tree_size: u64,
     /// The hashes on the way to the root, base64url.
+    #[schema(example = json!(["n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg"]))]
     hashes: Vec<String>,
     head: AuditHead,
 }
@@ -344,8 +356,11 @@ pub struct EventProof {
 pub struct ConsistencyProof {
     from: u64,
     to: u64,
+    #[schema(example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     from_root_hash: String,
+    #[schema(example = "LCa0a2j_xo_5m0U8HTBBNBNCLXBkg7-g-YpeiGJm564")]
     to_root_hash: String,
     /// The hashes of the proof, base64url.
+    #[schema(example = json!(["n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg"]))]
     hashes: Vec<String>,
 }

@@ -50,16 +50,27 @@ fn endpoints() -> Vec<Endpoint> {
 pub struct SetRecoveryKeyRequest {
     /// Public key: 32 bytes (RFC 7748), base64url without padding.
     #[garde(skip)]
-    #[schema(min_length = 43, max_length = 43, pattern = "^[A-Za-z0-9_-]{43}$")]
+    #[schema(
+        min_length = 43,
+        max_length = 43,
+        pattern = "^[A-Za-z0-9_-]{43}$",
+        example = "hSDwCYkwp1R0i33ctD73Wg2_Og0mOBr066SpjqqbTmo"
+    )]
     public_key: String,
     /// Key that authenticates backups to the holder of the recovery key. It has 32 bytes, base64url
     /// without padding; `janua backup` derives it from the recovery key. No response contains it.
     #[garde(skip)]
-    #[schema(min_length = 43, max_length = 43, pattern = "^[A-Za-z0-9_-]{43}$")]
+    #[schema(
+        min_length = 43,
+        max_length = 43,
+        pattern = "^[A-Za-z0-9_-]{43}$",
+        example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg"
+    )]
     authentication_key: String,
     /// True if the request may replace a different recovery key.
     #[garde(skip)]
     #[serde(default, deserialize_with = "json::or_default")]
+    #[schema(nullable)]
     replace: bool,
 }
 
@@ -68,8 +79,10 @@ pub struct SetRecoveryKeyRequest {
 #[serde(rename_all = "camelCase")]
 pub struct RecoveryKey {
     /// Public key; null before the first backup.
+    #[schema(example = "hSDwCYkwp1R0i33ctD73Wg2_Og0mOBr066SpjqqbTmo")]
     public_key: Option<String>,
     /// Short fingerprint, for people to compare recovery keys.
+    #[schema(example = "300c9c9603b92a4b")]
     fingerprint: Option<String>,
 }
 

@@ -12,13 +12,13 @@ use janua_http::error::{Code, Detail, Error};
 use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done};
-use janua_http::{schemas, validation};
 use janua_storage::capability::cluster::{Node, NodeState, REPLICAS};
 use janua_storage::command::Rejection;
 use janua_storage::membership::node_identity::hex;
 use janua_storage::membership::{ProposalError, ShardStatus, Status};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+use utoipa::openapi::schema::{Object, ObjectBuilder, SchemaType, Type};
 
 /// `Retry-After` if the cluster has no leader that can decide.
 const ONE_SECOND: Duration = Duration::from_secs(1);
@@ -31,7 +31,7 @@ const TAG: Tag =
 
 /// The endpoints for the cluster.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    Capability::new(endpoints()).with_tag(TAG).with_path_example("id", 3)
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -71,13 +71,22 @@ pub struct Cluster {
 #[derive(Deserialize, Validate, ToSchema)]
 pub struct ChangeClusterRequest {
     /// Target number of replicas for each shard: 1, 3 or 5.
-    #[garde(custom(validation::if_present(is_possible)))]
-    #[schema(schema_with = schemas::replicas)]
+    #[garde(inner(custom(is_possible)))]
+    #[schema(schema_with = replicas_schema)]
     replicas: Option<u8>,
 }
 
 fn is_possible(wanted: &u8, _: &()) -> garde::Result {
     if REPLICAS.contains(wanted) { Ok(()) } else { Err(garde::Error::new("must be 1, 3 or 5")) }
+}
+
+fn replicas_schema() -> Object {
+    ObjectBuilder::new()
+        .schema_type(SchemaType::from_iter([Type::Integer, Type::Null]))
+        .enum_values(Some(REPLICAS))
+        .description(Some("Target number of replicas for each shard"))
+        .examples([3])
+        .build()
 }
 
 /// A node of the cluster.

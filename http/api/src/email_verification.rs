@@ -7,11 +7,11 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{Email, FieldValue, Token};
 use janua_http::input::{Empty, Json};
 use janua_http::limits::counted::Counted;
 use janua_http::output::Done;
-use janua_http::validation;
-use janua_storage::secret::{Purpose, Secret};
+use janua_storage::secret::Purpose;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -44,19 +44,20 @@ fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase")]
 pub struct SendVerificationRequest {
     #[serde(default)]
-    #[garde(custom(validation::email))]
-    #[schema(required = true, format = Email, max_length = 254, example = "user@example.com")]
-    email: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
 }
 
 /// Request to verify an address with the token of a mail.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "token": "evt_1_…" })))]
 pub struct VerifyEmailRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "evt_1_…")]
-    token: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    token: Token,
 }
 
 const VERIFIED: Done = Done("Email verified successfully");
@@ -69,7 +70,7 @@ async fn send(call: Call, _: Empty) -> Result<Counted<Done>, Error> {
 
 async fn confirm(call: Call, Json(body): Json<VerifyEmailRequest>) -> Result<Done, Error> {
     let caller = call.session()?;
-    let token = Secret::given(&body.token);
+    let token = body.token.value()?;
     caller.tenant.confirm_own_email(&call.context(), &token, caller).await?;
     Ok(VERIFIED)
 }
@@ -78,7 +79,7 @@ async fn send_link(
     call: Call,
     Json(body): Json<SendVerificationRequest>,
 ) -> Result<Counted<Done>, Error> {
-    let email = validation::address("email", &body.email)?;
+    let email = body.email.value()?;
     let post_login_redirect = PostLoginRedirect::default();
     let sent =
         call.tenant()?.request_verification(&call.context(), &email, &post_login_redirect).await?;
@@ -86,7 +87,7 @@ async fn send_link(
 }
 
 async fn confirm_unsigned(call: Call, Json(body): Json<VerifyEmailRequest>) -> Result<Done, Error> {
-    let token = Secret::given(&body.token);
+    let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::EmailToken).await?;
     let session = call.optional_session().await?;
     let holder = session.as_ref().map_or(TokenHolder::Nothing, TokenHolder::Session);

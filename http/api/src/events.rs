@@ -12,6 +12,7 @@ use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Detail, Error};
 use janua_http::event_stream;
+use janua_http::fields::string;
 use janua_http::input::{Empty, Schemas};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Raw};
@@ -101,7 +102,7 @@ pub fn parse_types(field: &str, names: Option<&str>) -> Result<Vec<EventType>, E
 pub struct EventsQuery {
     /// Returns only events after this sequence number: the `next` value of the previous response.
     #[garde(skip)]
-    #[schema(minimum = 0, default = 0)]
+    #[schema(format = "uint64", minimum = 0, default = 0)]
     after: Option<u64>,
     /// Types of events, separated by commas; all types by default.
     #[garde(skip)]
@@ -119,7 +120,7 @@ pub struct EventsQuery {
 pub struct StreamQuery {
     /// Starts behind this sequence number; by default, with the next event. The header `Last-Event-ID` replaces it.
     #[garde(skip)]
-    #[schema(minimum = 0)]
+    #[schema(format = "uint64", minimum = 0)]
     after: Option<u64>,
     /// Types of events, separated by commas; all types by default.
     #[garde(skip)]
@@ -151,9 +152,12 @@ pub struct EventTypes {
 #[serde(rename_all = "camelCase")]
 pub struct DescribedType {
     /// Name in webhooks, `/events` and event streams.
+    #[schema(example = "user.created")]
     r#type: &'static str,
     /// Name in the audit log.
+    #[schema(example = "user.created")]
     audit_type: &'static str,
+    #[schema(example = "A user was created.")]
     description: &'static str,
     /// Fields of `data.object` besides `id`.
     fields: Vec<DescribedField>,
@@ -165,9 +169,12 @@ pub struct DescribedType {
 /// A field of an event.
 #[derive(Serialize, ToSchema)]
 pub struct DescribedField {
+    #[schema(example = "email")]
     name: &'static str,
     /// JSON type: `string`, `integer` or `boolean`.
+    #[schema(example = "string")]
     r#type: &'static str,
+    #[schema(example = "Email address of the user")]
     description: &'static str,
 }
 
@@ -199,15 +206,15 @@ impl From<&DetailType> for DescribedField {
 pub fn type_names() -> Object {
     let names: BTreeSet<_> = EventType::all().flat_map(|one| [one.name, one.audit_name]).collect();
     let name = names.into_iter().collect::<Vec<_>>().join("|").replace('.', "\\.");
-    let text = ObjectBuilder::new().schema_type(Type::String);
-    text.pattern(Some(format!("^({name})(,({name}))*$")))
-        .examples(["user.created,auth.login"])
+    let name = format!(r"[\s\u0085]*({name})[\s\u0085]*");
+    string("user.created,auth.login")
+        .schema_type(SchemaType::from_iter([Type::String, Type::Null]))
+        .pattern(Some(format!("^{name}(,{name})*$")))
         .build()
 }
 
 /// Returns the schema of an event in webhooks, `/events` and event streams.
 pub fn payload() -> Object {
-    let text = || ObjectBuilder::new().schema_type(Type::String);
     let names = EventType::all().map(|one| one.name);
     let object =
         ObjectBuilder::new().description(Some("The object that the event is about, with its `id`"));
@@ -215,12 +222,15 @@ pub fn payload() -> Object {
     let organization = SchemaType::from_iter([Type::String, Type::Null]);
     let fields = ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence"];
     let schema = ObjectBuilder::new()
-        .property("id", text())
-        .property("type", text().enum_values(Some(names)))
+        .property("id", string("evt_01jhmz5ajs9p9tbgc0n4d5x9xq"))
+        .property("type", string("user.created").enum_values(Some(names)))
         .property("data", data)
-        .property("organizationId", ObjectBuilder::new().schema_type(organization))
-        .property("timestamp", text())
-        .property("apiVersion", text())
+        .property(
+            "organizationId",
+            string("org_01jhmz5ajs9p9tbgc0n4d5x9xq").schema_type(organization),
+        )
+        .property("timestamp", string("2025-01-15T10:30:00Z"))
+        .property("apiVersion", string("2025-01-15"))
         .property("sequence", ObjectBuilder::new().schema_type(Type::Integer));
     fields.into_iter().fold(schema, |schema, name| schema.required(name)).build()
 }

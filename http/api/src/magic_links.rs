@@ -16,11 +16,12 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{self, Email, FieldValue, Token};
 use janua_http::input::{Json, Schemas};
 use janua_http::limits::counted::Counted;
 use janua_http::output::{Data, Output, Redirect, Response};
 use janua_http::query::Query;
-use janua_http::{schemas, serialize, validation};
+use janua_http::serialize;
 use janua_storage::capability::magic_links::MagicLinkId;
 use janua_storage::capability::users::Profile;
 use janua_storage::ids::UserId;
@@ -58,15 +59,15 @@ fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase")]
 pub struct SendLinkRequest {
     #[serde(default)]
-    #[garde(custom(validation::email))]
-    #[schema(required = true, format = Email, max_length = 254, example = "user@example.com")]
-    email: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
     /// One of the tenant's `redirectUrls`, where the login continues.
     #[garde(skip)]
     #[schema(example = "https://app.example.com/auth/callback")]
     redirect_url: Option<String>,
     /// Lifetime of the link in seconds; 15 minutes by default.
-    #[garde(custom(validation::if_present(ttl)))]
+    #[garde(inner(custom(ttl)))]
     #[schema(minimum = 60, maximum = 86400, example = 3600)]
     expires_in: Option<u64>,
 }
@@ -74,45 +75,49 @@ pub struct SendLinkRequest {
 /// Request to redeem the token of a magic link.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "token": "ml_1_…" })))]
 pub struct VerifyLinkRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "ml_1_…")]
-    token: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    token: Token,
     /// One of the tenant's `redirectUrls`. It replaces the one from the request for the link.
     #[garde(skip)]
+    #[schema(example = "https://app.example.com/auth/callback")]
     redirect_uri: Option<String>,
     /// PKCE code challenge (RFC 7636) for the exchange of the `code`, if the login continues at a
     /// page.
     #[serde(alias = "code_challenge")]
     #[garde(skip)]
-    #[schema(schema_with = schemas::challenge)]
+    #[schema(schema_with = fields::pkce::challenge)]
     code_challenge: Option<String>,
     /// `S256`; required with a challenge.
     #[serde(alias = "code_challenge_method")]
     #[garde(skip)]
-    #[schema(schema_with = schemas::challenge_method)]
+    #[schema(schema_with = fields::pkce::challenge_method)]
     code_challenge_method: Option<String>,
 }
 
 /// Query that redeems the token of a magic link.
 #[derive(Default, Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({ "token": "ml_1_…" })))]
 pub struct VerifyLinkQuery {
     /// Token of the link.
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "ml_1_…")]
-    token: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    token: Token,
     /// One of the tenant's `redirectUrls`, for a redirect with a single-use `code`.
     #[garde(skip)]
+    #[schema(example = "https://app.example.com/auth/callback")]
     redirect_uri: Option<String>,
     /// PKCE code challenge (RFC 7636) for the exchange of the `code`.
     #[garde(skip)]
-    #[schema(schema_with = schemas::challenge)]
+    #[schema(schema_with = fields::pkce::challenge)]
     code_challenge: Option<String>,
     /// `S256`; required with a challenge.
     #[garde(skip)]
-    #[schema(schema_with = schemas::challenge_method)]
+    #[schema(schema_with = fields::pkce::challenge_method)]
     code_challenge_method: Option<String>,
 }
 
@@ -129,7 +134,7 @@ async fn send(
     Json(body): Json<SendLinkRequest>,
 ) -> Result<Counted<Data<SentLink>>, Error> {
     let request = LinkRequest {
-        email: validation::address("email", &body.email)?,
+        email: body.email.value()?,
         post_login_redirect: PostLoginRedirect {
             redirect_uri: body.redirect_url,
             ..PostLoginRedirect::default()
@@ -144,7 +149,7 @@ async fn send(
 async fn follow(call: Call, Query(query): Query<VerifyLinkQuery>) -> Result<Verified, Error> {
     let (challenge, method) = (query.code_challenge, query.code_challenge_method);
     let challenge = pkce::challenge(challenge.as_deref(), method.as_deref())?;
-    let token = Secret::given(&query.token);
+    let token = query.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::MagicLink).await?;
     let context = call.context();
     match query.redirect_uri {
@@ -162,7 +167,7 @@ async fn follow(call: Call, Query(query): Query<VerifyLinkQuery>) -> Result<Veri
 async fn open(call: Call, Json(body): Json<VerifyLinkRequest>) -> Result<Data<LinkLogIn>, Error> {
     let (challenge, method) = (body.code_challenge, body.code_challenge_method);
     let challenge = pkce::challenge_in_body(challenge.as_deref(), method.as_deref())?;
-    let token = Secret::given(&body.token);
+    let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::MagicLink).await?;
     let url = body.redirect_uri.as_deref();
     Ok(Data(match tenant.open_magic_link(&call.context(), &token, url, challenge).await? {
@@ -212,7 +217,7 @@ pub struct LinkLogIn {
     temp_token: Option<Secret>,
     /// Accepted second factors: `totp`, `backup_code`, `passkey`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, example = json!(["totp", "backup_code"]))]
     mfa_methods: Option<Vec<&'static str>>,
     /// URL where the login continues. The page exchanges the `code` in it for a session, by `POST
     /// /auth/oauth/exchange`.
@@ -232,6 +237,7 @@ pub struct LinkUser {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    #[schema(example = "alice@example.com")]
     email: String,
 }
 

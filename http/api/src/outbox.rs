@@ -6,6 +6,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Code, Error};
+use janua_http::fields;
 use janua_http::output::Data;
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
@@ -33,7 +34,7 @@ fn endpoints() -> Vec<Endpoint> {
 pub struct OutboxQuery {
     /// Id of the tenant whose mails are returned; all tenants by default.
     #[garde(skip)]
-    #[schema(pattern = "^[a-z0-9_-]{1,64}$")]
+    #[schema(value_type = Option<fields::TenantId>)]
     tenant_id: Option<String>,
 }
 
@@ -74,11 +75,16 @@ pub struct OutboxMail {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "default")]
     tenant_id: TenantId,
+    #[schema(example = "alice@example.com")]
     to: String,
+    #[schema(example = "Verify your email address")]
     subject: String,
+    #[schema(example = "Open this link to verify your address: …")]
     text: String,
+    #[schema(example = "<p>Open this link to verify your address: …</p>")]
     html: String,
     /// Links in the mail.
+    #[schema(example = json!(["https://id.example.com/ui/verify?token=evt_1_…"]))]
     links: Vec<String>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]

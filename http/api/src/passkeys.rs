@@ -7,16 +7,16 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Detail, Error, REAUTHENTICATION};
+use janua_http::fields::{Email, FieldValue, Name, Password, RequiredName, Token};
 use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Created, Data, Done};
 use janua_http::resources::Passkey;
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
-use janua_http::{json, serialize, validation};
-use janua_services::hashing::Plaintext;
+use janua_http::{json, serialize};
 use janua_storage::ids::{CredentialId, UserId};
-use janua_storage::secret::{Purpose, Secret};
+use janua_storage::secret::Purpose;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -25,6 +25,7 @@ use super::sessions::SessionTokens;
 /// The endpoints for passkeys.
 pub fn capability() -> Capability {
     Capability::new(endpoints())
+        .with_path_example("credentialId", "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -67,60 +68,48 @@ fn endpoints() -> Vec<Endpoint> {
 /// Request to start the registration of a passkey.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "displayName": "Alice Smith" })))]
 pub struct BeginRegistrationRequest {
     /// Name that authenticators display for the user. The default is the user's name or e-mail
     /// address.
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(
-        max_length = 100,
-        pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$",
-        example = "John Doe"
-    )]
-    display_name: Option<String>,
+    #[garde(dive)]
+    display_name: Option<Name>,
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     authenticator_selection: Option<Selection>,
     /// Current password, for a session without a recent login and without a second factor.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
 }
 
 /// Request to start a login with a passkey.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "email": "alice@example.com" })))]
 pub struct BeginLogInRequest {
     /// E-mail address of the user. Without it, any discoverable passkey is accepted.
-    #[garde(custom(validation::if_present(validation::email)))]
-    #[schema(format = Email, max_length = 254, example = "user@example.com")]
-    email: Option<String>,
+    #[garde(dive)]
+    email: Option<Email>,
     /// Token of a login that uses the passkey as second factor.
-    #[garde(custom(validation::if_present(validation::not_empty)))]
-    #[schema(min_length = 1)]
-    temp_token: Option<String>,
+    #[garde(dive)]
+    temp_token: Option<Token>,
 }
 
 /// Request to remove a passkey. A session without a recent login and without a second factor
 /// confirms the password.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct RemovePasskeyRequest {
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
 }
 
 /// Request to rename a passkey.
 #[derive(Default, Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({ "name": "MacBook" })))]
 pub struct RenameRequest {
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(
-        required = true,
-        nullable = false,
-        min_length = 1,
-        max_length = 100,
-        pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$"
-    )]
-    name: Option<String>,
+    #[garde(dive)]
+    #[schema(required = true, nullable = false)]
+    name: Option<RequiredName>,
 }
 
 async fn begin_registration(
@@ -128,8 +117,8 @@ async fn begin_registration(
     OptionalJson(body): OptionalJson<BeginRegistrationRequest>,
 ) -> Result<Data<CreationOptions>, Error> {
     let caller = call.session()?;
-    let name = body.display_name.filter(|name| !name.is_empty());
-    let password = body.password.as_deref().map(Plaintext::new);
+    let name = body.display_name.value()?.filter(|name| !name.is_empty());
+    let password = body.password.value()?;
     let context = call.context();
     let begun = caller.tenant.begin_passkey_registration(&context, caller, name, password).await?;
     Ok(Data(CreationOptions::of(begun, body.authenticator_selection.unwrap_or_default())))
@@ -150,13 +139,10 @@ async fn begin_login(
     call: Call,
     OptionalJson(body): OptionalJson<BeginLogInRequest>,
 ) -> Result<Data<RequestOptions>, Error> {
-    let (tenant, owner) = match (body.email, body.temp_token) {
+    let (tenant, owner) = match (body.email.value()?, body.temp_token.value()?) {
         (None, None) => (call.tenant()?.clone(), PasskeyOwner::Any),
-        (Some(email), None) => {
-            (call.tenant()?.clone(), PasskeyOwner::Address(validation::address("email", &email)?))
-        }
+        (Some(email), None) => (call.tenant()?.clone(), PasskeyOwner::Address(email)),
         (None, Some(token)) => {
-            let token = Secret::given(&token);
             (call.tenant_of(&token, Purpose::TempToken).await?, PasskeyOwner::SecondFactor(token))
         }
         (Some(_), Some(_)) => {
@@ -193,7 +179,7 @@ async fn rename(call: Call, Json(body): Json<RenameRequest>) -> Result<Data<Pass
     let caller = call.session()?;
     let id = call.parameter("credentialId")?;
     let missing = || Error::invalid(vec![Detail::missing("name")]);
-    let name = body.name.filter(|name| !name.is_empty()).ok_or_else(missing)?;
+    let name = body.name.value()?.ok_or_else(missing)?;
     Ok(Data(caller.tenant.rename_passkey(&call.context(), caller, id, name).await?.into()))
 }
 
@@ -203,7 +189,7 @@ async fn remove(
 ) -> Result<Done, Error> {
     let caller = call.session()?;
     let id = call.parameter("credentialId")?;
-    let password = body.password.as_deref().map(Plaintext::new);
+    let password = body.password.value()?;
     caller.tenant.remove_passkey(&call.context(), caller, id, password).await?;
     Ok(Done("Passkey removed successfully"))
 }
@@ -231,6 +217,7 @@ pub struct PasskeyUser {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    #[schema(example = "alice@example.com")]
     email: String,
 }
 

@@ -6,12 +6,11 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::fields::{Email, FieldValue, Password, Token};
 use janua_http::input::Json;
 use janua_http::limits::counted::Counted;
 use janua_http::output::{Done, DoneWith};
-use janua_http::validation;
-use janua_services::hashing::Plaintext;
-use janua_storage::secret::{Purpose, Secret};
+use janua_storage::secret::Purpose;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -39,31 +38,32 @@ fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase")]
 pub struct ForgotPasswordRequest {
     #[serde(default)]
-    #[garde(custom(validation::email))]
-    #[schema(required = true, format = Email, max_length = 254, example = "user@example.com")]
-    email: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
 }
 
 /// Request to set a new password with the token of a mail.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "token": "rst_1_…", "newPassword": "NewPassword456!" })))]
 pub struct ResetPasswordRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "rst_1_…")]
-    token: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    token: Token,
     /// New password. The tenant's password policy applies too: 8 to 256 characters by default.
     #[serde(default)]
-    #[garde(custom(validation::password))]
-    #[schema(required = true, format = Password, min_length = 1, max_length = 4096, example = "NewPassword456!")]
-    new_password: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    new_password: Password,
 }
 
 async fn forgot(
     call: Call,
     Json(body): Json<ForgotPasswordRequest>,
 ) -> Result<Counted<Done>, Error> {
-    let email = validation::address("email", &body.email)?;
+    let email = body.email.value()?;
     let sent = call
         .tenant()?
         .forgot_password(&call.context(), &email, &PostLoginRedirect::default())
@@ -76,9 +76,9 @@ async fn reset(
     call: Call,
     Json(body): Json<ResetPasswordRequest>,
 ) -> Result<DoneWith<PasswordChanged>, Error> {
-    let token = Secret::given(&body.token);
+    let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::ResetToken).await?;
-    let new = Plaintext::new(&body.new_password);
+    let new = body.new_password.value()?;
     let reset = tenant.reset_password(&call.context(), &token, new).await;
     let sessions_invalidated =
         reset.map_err(|error| Error::from(error).rename_field("password", "newPassword"))?;

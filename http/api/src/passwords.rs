@@ -9,16 +9,15 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::fields::{Email, FieldValue, Metadata, Name, Password};
 use janua_http::input::Json;
 use janua_http::openapi::Tag;
 use janua_http::output::{CreatedWith, Data};
-use janua_http::{json, serialize, validation};
-use janua_services::hashing::Plaintext;
+use janua_http::{json, serialize};
 use janua_storage::capability::users::Profile;
 use janua_storage::ids::UserId;
 use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use super::mfa::LogIn;
@@ -66,26 +65,28 @@ fn endpoints() -> Vec<Endpoint> {
 /// Request to register a user. It has no fields that only the server may set.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({
+    "email": "alice@example.com",
+    "password": "SecurePassword123!",
+    "firstName": "Alice",
+    "lastName": "Smith",
+})))]
 pub struct RegisterRequest {
     #[serde(default)]
-    #[garde(custom(validation::email))]
-    #[schema(required = true, format = Email, max_length = 254, example = "user@example.com")]
-    email: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
     /// Password. The tenant's password policy applies too: 8 to 256 characters by default.
     #[serde(default)]
-    #[garde(custom(validation::password))]
-    #[schema(required = true, format = Password, min_length = 1, max_length = 4096, example = "SecurePassword123!")]
-    password: String,
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    first_name: Option<String>,
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    last_name: Option<String>,
-    /// Custom data; at most 16 KiB as JSON.
-    #[garde(custom(validation::if_present(validation::metadata)))]
-    #[schema(value_type = Option<Object>)]
-    metadata: Option<Map<String, Value>>,
+    #[garde(dive)]
+    #[schema(required = true)]
+    password: Password,
+    #[garde(dive)]
+    first_name: Option<Name>,
+    #[garde(dive)]
+    last_name: Option<Name>,
+    #[garde(dive)]
+    metadata: Option<Metadata>,
 }
 
 /// Request to log in with a password.
@@ -93,13 +94,13 @@ pub struct RegisterRequest {
 #[serde(rename_all = "camelCase")]
 pub struct LogInRequest {
     #[serde(default)]
-    #[garde(custom(validation::email))]
-    #[schema(required = true, format = Email, max_length = 254, example = "user@example.com")]
-    email: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
     #[serde(default)]
-    #[garde(custom(validation::password))]
-    #[schema(required = true, format = Password, min_length = 1, max_length = 4096, example = "SecurePassword123!")]
-    password: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    password: Password,
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     device_info: Option<DeviceInfo>,
@@ -111,13 +112,13 @@ pub struct LogInRequest {
 #[serde(rename_all = "camelCase")]
 pub struct DeviceInfo {
     #[garde(length(chars, max = 1024))]
-    #[schema(max_length = 1024)]
+    #[schema(max_length = 1024, example = "Mozilla/5.0 (X11; Linux x86_64) Firefox/140.0")]
     user_agent: Option<String>,
     #[garde(length(chars, max = 64))]
-    #[schema(max_length = 64)]
+    #[schema(max_length = 64, example = "203.0.113.7")]
     ip_address: Option<String>,
     #[garde(length(chars, max = 256))]
-    #[schema(max_length = 256)]
+    #[schema(max_length = 256, example = "c4f1a9e07b2d4e63")]
     device_fingerprint: Option<String>,
 }
 
@@ -126,11 +127,11 @@ async fn register(
     Json(body): Json<RegisterRequest>,
 ) -> Result<CreatedWith<Registration>, Error> {
     let registration = users::Registration {
-        email: validation::address("email", &body.email)?,
-        password: Plaintext::new(&body.password),
-        first_name: body.first_name,
-        last_name: body.last_name,
-        metadata: Value::Object(body.metadata.unwrap_or_default()).to_string(),
+        email: body.email.value()?,
+        password: body.password.value()?,
+        first_name: body.first_name.value()?,
+        last_name: body.last_name.value()?,
+        metadata: body.metadata.unwrap_or_default().value()?,
         post_login_redirect: PostLoginRedirect::default(),
     };
     let registered = call.tenant()?.register(&call.context(), registration).await;
@@ -143,8 +144,8 @@ async fn register(
 
 async fn log_in(call: Call, Json(body): Json<LogInRequest>) -> Result<Data<LogIn>, Error> {
     let credentials = Credentials {
-        email: validation::address("email", &body.email)?,
-        password: Plaintext::new(&body.password),
+        email: body.email.value()?,
+        password: body.password.value()?,
         device: body.device_info.unwrap_or_default().into(),
     };
     let signed_in = call.tenant()?.log_in(&call.context(), credentials).await;
@@ -171,8 +172,11 @@ pub struct NewUser {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    #[schema(example = "alice@example.com")]
     email: String,
+    #[schema(example = "Alice")]
     first_name: Option<String>,
+    #[schema(example = "Smith")]
     last_name: Option<String>,
     email_verified: bool,
     #[serde(serialize_with = "serialize::as_text")]

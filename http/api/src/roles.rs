@@ -8,10 +8,13 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::fields::{
+    self, FieldValue, Name, NonEmptyPermissions, Permissions, RequiredName, SinglePermission,
+};
 use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
-use janua_http::{access, json, schemas, serialize, validation};
+use janua_http::{access, json, serialize};
 use janua_storage::capability::roles::{PermissionDefinition, RoleId, Source};
 use janua_storage::permission::Permission;
 use serde::{Deserialize, Serialize};
@@ -34,7 +37,9 @@ const TAG: Tag = Tag {
 
 /// The endpoints for roles and permissions.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    Capability::new(endpoints())
+        .with_tag(TAG)
+        .with_path_example("roleId", "role_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -79,9 +84,9 @@ async fn list(call: Call, _: Empty) -> Result<Data<Roles>, Error> {
 
 async fn create(call: Call, Json(body): Json<CreateRoleRequest>) -> Result<Created<Role>, Error> {
     let new = NewRole {
-        name: body.name,
+        name: body.name.value()?,
         description: body.description.unwrap_or_default(),
-        permissions: validation::as_permissions(&body.permissions)?,
+        permissions: body.permissions.value()?.unwrap_or_default(),
     };
     let created = Role::from(call.tenant()?.create_role(&call.context(), new).await?);
     Ok(Created(Role { member_count: None, ..created }))
@@ -94,11 +99,10 @@ async fn show(call: Call, _: Empty) -> Result<Data<Role>, Error> {
 
 async fn update(call: Call, Json(body): Json<UpdateRoleRequest>) -> Result<Data<Role>, Error> {
     let (organization, id) = (call.organization()?, call.parameter("roleId")?);
-    let permissions = body.permissions.map(|texts| validation::as_permissions(&texts));
     let changes = RoleChanges {
-        name: body.name,
+        name: body.name.value()?,
         description: body.description,
-        permissions: permissions.transpose()?,
+        permissions: body.permissions.value()?,
     };
     let changed = call.tenant()?.update_role(&call.context(), organization, id, changes).await?;
     Ok(Data(changed.into()))
@@ -112,7 +116,7 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 
 async fn assign(call: Call, Json(body): Json<AssignRoleRequest>) -> Result<Data<Member>, Error> {
     let role = call.parameter("roleId")?;
-    let user = validation::id("userId", &body.user_id)?;
+    let user = body.user_id.value()?;
     Ok(Data(call.tenant()?.assign_role(&call.context(), role, user).await?.into()))
 }
 
@@ -142,10 +146,10 @@ async fn define(
     Json(body): Json<DefinePermissionRequest>,
 ) -> Result<Created<DefinedPermission>, Error> {
     let definition = PermissionDefinition {
-        permission: validation::as_permission("id", &body.id)?,
-        name: body.name,
+        permission: body.id.value()?,
+        name: body.name.value()?,
         description: body.description.unwrap_or_default(),
-        category: body.category.unwrap_or_else(|| "Application".into()),
+        category: body.category.value()?.unwrap_or_else(|| "Application".into()),
     };
     Ok(Created(call.tenant()?.define_permission(&call.context(), definition).await?.into()))
 }
@@ -159,7 +163,7 @@ async fn check(
         Some(id) => Some(id.parse().map_err(|_| Error::from(Code::OrganizationNotFound))?),
         None => access::organization_header(&call.headers)?,
     };
-    let permissions = validation::as_permissions(&body.permissions)?;
+    let permissions = body.permissions.value()?;
     let check = PermissionCheck {
         user: call.parameter("userId")?,
         organization,
@@ -174,42 +178,32 @@ async fn check(
 /// Request to create a role.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "name": "Editor", "permissions": ["content:read", "content:write"] })))]
 pub struct CreateRoleRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty), custom(validation::name))]
-    #[schema(
-        required = true,
-        min_length = 1,
-        max_length = 100,
-        pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$"
-    )]
-    name: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    name: RequiredName,
     #[garde(length(chars, max = 500))]
-    #[schema(max_length = 500)]
+    #[schema(max_length = 500, example = "Writes and publishes articles")]
     description: Option<String>,
-    #[serde(default, deserialize_with = "json::or_default")]
-    #[garde(length(max = 100))]
-    #[schema(schema_with = schemas::permissions)]
-    permissions: Vec<String>,
+    #[garde(dive)]
+    permissions: Option<Permissions>,
 }
 
 /// Changes to a role: absent fields stay unchanged.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schema(examples(json!({ "name": "Editor", "permissions": ["content:read", "content:write"] })))]
 pub struct UpdateRoleRequest {
-    #[garde(
-        custom(validation::if_present(validation::not_empty)),
-        custom(validation::if_present(validation::name))
-    )]
-    #[schema(min_length = 1, max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    name: Option<String>,
+    #[garde(dive)]
+    name: Option<RequiredName>,
     #[garde(length(chars, max = 500))]
-    #[schema(max_length = 500)]
+    #[schema(max_length = 500, example = "Writes and publishes articles")]
     description: Option<String>,
     /// Permissions that the role grants. They replace the previous ones.
-    #[garde(length(max = 100))]
-    #[schema(schema_with = schemas::permissions_or_null)]
-    permissions: Option<Vec<String>>,
+    #[garde(dive)]
+    permissions: Option<Permissions>,
 }
 
 /// Request to give a member a role.
@@ -217,40 +211,35 @@ pub struct UpdateRoleRequest {
 #[serde(rename_all = "camelCase")]
 pub struct AssignRoleRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    user_id: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    user_id: fields::UserId,
 }
 
 /// Request to define a permission.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({
+    "id": "projects:read",
+    "name": "Read projects",
+    "category": "Projects",
+})))]
 pub struct DefinePermissionRequest {
     /// Resource and action.
     #[serde(default)]
-    #[garde(custom(validation::not_empty), custom(validation::single_permission))]
-    #[schema(
-        required = true,
-        pattern = "^[a-z0-9_-]{1,40}:[a-z0-9_-]{1,40}$",
-        example = "projects:read"
-    )]
-    id: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    id: SinglePermission,
     #[serde(default)]
-    #[garde(custom(validation::not_empty), custom(validation::name))]
-    #[schema(
-        required = true,
-        min_length = 1,
-        max_length = 100,
-        pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$"
-    )]
-    name: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    name: RequiredName,
     #[garde(length(chars, max = 500))]
-    #[schema(max_length = 500)]
+    #[schema(max_length = 500, example = "View the projects of an organization")]
     description: Option<String>,
     /// Group in which the permission is listed; `Application` by default.
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    category: Option<String>,
+    #[garde(dive)]
+    category: Option<Name>,
 }
 
 /// Request to check permissions.
@@ -258,9 +247,9 @@ pub struct DefinePermissionRequest {
 #[serde(rename_all = "camelCase")]
 pub struct CheckPermissionsRequest {
     #[serde(default)]
-    #[garde(length(min = 1, max = 100))]
-    #[schema(required = true, schema_with = schemas::some_permissions)]
-    permissions: Vec<String>,
+    #[garde(dive)]
+    #[schema(required = true)]
+    permissions: NonEmptyPermissions,
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     context: Option<CheckContext>,
@@ -276,7 +265,7 @@ pub struct CheckContext {
     organization_id: Option<String>,
     /// Reserved for permissions of single resources. It has no effect yet.
     #[garde(length(chars, max = 256))]
-    #[schema(max_length = 256)]
+    #[schema(max_length = 256, example = "project-42")]
     resource_id: Option<String>,
 }
 
@@ -293,9 +282,11 @@ pub struct Role {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "role_admin")]
     id: RoleId,
+    #[schema(example = "Admin")]
     name: String,
+    #[schema(example = "Manages members and settings")]
     description: String,
-    #[schema(value_type = Vec<String>)]
+    #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
     permissions: Vec<Permission>,
     /// True for the roles that every organization has. They cannot be changed.
     is_system: bool,
@@ -316,8 +307,11 @@ pub struct PermissionList {
 pub struct DefinedPermission {
     #[schema(value_type = String, example = "users:read")]
     id: Permission,
+    #[schema(example = "Read users")]
     name: String,
+    #[schema(example = "View the users of the tenant")]
     description: String,
+    #[schema(example = "Users")]
     category: String,
 }
 
@@ -339,7 +333,7 @@ pub struct CheckedPermission {
     source: Option<String>,
     /// `insufficient_privileges`, `not_a_member`, `unknown_permission` or `account_suspended`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, example = "insufficient_privileges")]
     reason: Option<&'static str>,
 }
 

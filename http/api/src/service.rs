@@ -26,7 +26,7 @@ const TAG: Tag = Tag { name: "service", description: "Health, metrics, documents
 
 /// The endpoints of the service.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    Capability::new(endpoints()).with_tag(TAG).with_path_example("file", "swagger-ui.css")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -81,7 +81,7 @@ pub struct Ready {
     /// Problems that the operator has to correct while the node continues to serve. Absent if there
     /// are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
+    #[schema(required = false, example = json!(["the disk is almost full"]))]
     warnings: Vec<String>,
 }
 
@@ -91,6 +91,7 @@ pub struct Unready {
     #[schema(example = "unready")]
     status: &'static str,
     /// Reasons, as readable text.
+    #[schema(example = json!(["shard 0 has no leader"]))]
     reasons: Vec<String>,
 }
 
@@ -178,15 +179,7 @@ const PAGE: &str = r#"<!doctype html>
 </html>
 "#;
 
-const START: &str = r##"SwaggerUIBundle({
-  url: "openapi.json",
-  dom_id: "#docs",
-  deepLinking: true,
-  validatorUrl: null,
-  presets: [SwaggerUIBundle.presets.apis],
-  layout: "BaseLayout",
-});
-"##;
+const START: &str = include_str!("docs.js");
 
 /// The files of the interactive documentation.
 struct SwaggerUi {

@@ -7,12 +7,13 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Detail, Error, RESTRICTED_SESSION};
+use janua_http::fields::{FieldValue, Token};
 use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done};
 use janua_http::pagination::{ListId, PageInfo};
 use janua_http::resources::Session;
-use janua_http::{serialize, validation};
+use janua_http::serialize;
 use janua_storage::capability::sessions;
 use janua_storage::command::Rejection;
 use janua_storage::page::{Page, PageRequest};
@@ -27,7 +28,9 @@ const TAG: Tag =
 
 /// The endpoints for sessions.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    Capability::new(endpoints())
+        .with_tag(TAG)
+        .with_path_example("sessionId", "sess_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -62,11 +65,12 @@ fn endpoints() -> Vec<Endpoint> {
 /// Request with a refresh token.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "refreshToken": "rt_1_…" })))]
 pub struct RefreshTokenRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "rt_1_…")]
-    refresh_token: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    refresh_token: Token,
 }
 
 /// Request to log out. Without a refresh token, the session of the access token ends.
@@ -82,7 +86,7 @@ async fn refresh(
     call: Call,
     Json(body): Json<RefreshTokenRequest>,
 ) -> Result<Data<SessionTokens>, Error> {
-    let token = Secret::given(&body.refresh_token);
+    let token = body.refresh_token.value()?;
     let tenant = call.tenant_of(&token, Purpose::RefreshToken).await?;
     let tokens = tenant.refresh(&call.context(), &token).await?;
     Ok(Data(tokens.into()))
@@ -140,6 +144,7 @@ async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SessionTokens {
+    #[schema(example = "eyJhbGciOiJFUzI1NiIs…")]
     access_token: String,
     #[serde(serialize_with = "serialize::secret")]
     #[schema(value_type = String, example = "rt_1_…")]

@@ -5,10 +5,12 @@
 
 use janua_actors::settings::{LONGEST_ACCESS_TTL, Settings, UpstreamProvider};
 use janua_http::error::{Detail, Error};
-use janua_http::validation;
+use janua_http::fields;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Schema};
+
+const SECRET_EXAMPLE: &str = "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
 /// Returns the schema of complete settings, as operators receive them.
 pub fn complete() -> Schema {
@@ -30,8 +32,7 @@ pub fn check(patch: &Map<String, Value>) -> Result<(), Error> {
     check_objects(patch)?;
     let given = |name: &str| patch.get(name).into_iter();
     let mut providers = given("oauth").filter_map(Value::as_object).flatten();
-    let is_lost =
-        |name: &str, value: &Value| !value.is_null() && !validation::is_provider_name(name);
+    let is_lost = |name: &str, value: &Value| !value.is_null() && !fields::is_provider_name(name);
     if let Some((name, _)) = providers.find(|(name, value)| is_lost(name, value)) {
         let rule = "the name must be at most 64 letters, digits, dashes and underscores";
         return Err(Error::invalid(vec![Detail::new(format!("settings.oauth.{name}"), rule)]));
@@ -83,6 +84,25 @@ fn values(at: &str) -> Option<Vec<Value>> {
     }
 }
 
+/// Returns the example of a text setting, or of an entry of a list.
+fn example(at: &str) -> Option<&'static str> {
+    Some(match at {
+        "redirectUrls" => "https://app.example.com/auth/callback",
+        "allowedOrigins" | "webauthn.origins" => "https://app.example.com",
+        "tokens.audience" => "https://api.example.com",
+        "webauthn.rpId" => "example.com",
+        "webauthn.rpName" | "mail.brand" => "Acme",
+        "oauth.*.clientId" | "oauth.*.trustedAudiences" => "0oa8f3k2m9XyZ1bQ75d7",
+        "oauth.*.issuer" => "https://login.acme.example",
+        "mail.from" => "no-reply@example.com",
+        "mail.locale" => "en",
+        "branding.logoUrl" => "https://example.com/logo.png",
+        "branding.primaryColor" => "#1a56db",
+        "sms.webhookUrl" => "https://api.example.com/sms",
+        _ => return None,
+    })
+}
+
 /// Returns the write-only fields of an object, which responses never contain.
 fn secrets(at: &str) -> impl Iterator<Item = &'static str> {
     let secret = match at {
@@ -115,7 +135,7 @@ impl Shape {
             }
             Value::Object(fields) => self.object(at, fields),
             Value::Array(_) => {
-                let text = ObjectBuilder::new().schema_type(Type::String);
+                let text = ObjectBuilder::new().schema_type(Type::String).examples(example(at));
                 ArrayBuilder::new().schema_type(self.kind(Type::Array)).items(text).build().into()
             }
             Value::Bool(_) => self.plain(Type::Boolean).enum_values(values(at)).build().into(),
@@ -124,7 +144,12 @@ impl Shape {
                 let number = self.plain(Type::Integer).format(None);
                 number.minimum(Some(least as f64)).maximum(Some(most as f64)).build().into()
             }
-            _ => self.plain(Type::String).enum_values(values(at)).build().into(),
+            _ => self
+                .plain(Type::String)
+                .enum_values(values(at))
+                .examples(example(at))
+                .build()
+                .into(),
         }
     }
 
@@ -141,7 +166,7 @@ impl Shape {
             }
         }
         for name in secrets(at).filter(|_| self.is_patch) {
-            let secret = self.plain(Type::String).write_only(true);
+            let secret = self.plain(Type::String).write_only(true).examples([SECRET_EXAMPLE]);
             object = object.property(name, secret);
         }
         object.build().into()

@@ -46,10 +46,10 @@ pub fn redirects() -> [Endpoint; 2] {
 /// The endpoints of the account page.
 pub fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
-        super::page(get(PATH, Access::Session, Limit::Api, show))
+        get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the account and its sessions")
             .allows_restricted_session(),
-        super::page(post(PATH, Access::Session, Limit::Api, act))
+        post(PATH, Access::Session, Limit::Api, act)
             .describes("Hosted page: sign out, here or elsewhere")
             .allows_restricted_session()
             .errors(&[Code::InsufficientPermissions, Code::ResourceNotFound]),

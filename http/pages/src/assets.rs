@@ -4,12 +4,11 @@
 use std::sync::LazyLock;
 
 use bytes::Bytes;
-use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::document::Document;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Code, Error};
-use janua_http::input::{Empty, plain_text};
+use janua_http::input::Empty;
 use janua_http::output::Raw;
 
 use super::theme::Colour;
@@ -28,9 +27,6 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/ui/assets/{file}", Access::Service, Limit::Free, asset)
             .describes("A file that the hosted pages load")
-            .sends(StatusCode::OK, CSS, plain_text)
-            .sends(StatusCode::OK, JAVASCRIPT, plain_text)
-            .answers(StatusCode::NOT_MODIFIED)
             .errors(&[Code::ResourceNotFound]),
     ]
 }

@@ -70,15 +70,6 @@ pub fn optional(text: &str) -> Option<String> {
     Some(text.trim().to_owned()).filter(|text| !text.is_empty())
 }
 
-/// Checks the checkbox that confirms a deletion.
-pub fn confirmed(checkbox: &str) -> Result<(), Error> {
-    if checkbox == "DELETE" {
-        Ok(())
-    } else {
-        Err(Error::invalid(vec![Detail::new("confirmation", "must be the word DELETE")]))
-    }
-}
-
 /// Creates the error for a form that was issued to another browser or has expired.
 pub fn stale() -> Error {
     let message = "The form has expired, or belongs to another browser; open its page again";

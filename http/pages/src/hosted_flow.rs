@@ -8,8 +8,8 @@ use janua_actors::pkce;
 use janua_actors::redirect::{self, ReturnUrl};
 use janua_actors::settings::Settings;
 use janua_http::error::{Detail, Error};
+use janua_http::fields;
 use janua_http::language::Language;
-use janua_http::validation;
 use janua_storage::ids::TenantId;
 use janua_storage::pkce::Challenge;
 use janua_storage::secret::Secret;
@@ -68,8 +68,7 @@ impl HostedFlow {
             state,
             challenge: challenge(query)?,
             language: parameter(query, "lang").and_then(|tag| Language::of_tag(&tag)),
-            provider: parameter(query, "provider")
-                .filter(|name| validation::is_provider_name(name)),
+            provider: parameter(query, "provider").filter(|name| fields::is_provider_name(name)),
             return_page: parameter(query, "return_page").filter(|path| is_page(path)),
         })
     }

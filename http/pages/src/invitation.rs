@@ -12,10 +12,9 @@ use janua_actors::runtime::SessionCaller;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
-use janua_http::input::Empty;
+use janua_http::fields::{FieldValue, Name, Password};
+use janua_http::input::{self, Empty};
 use janua_http::output::Raw;
-use janua_http::validation;
-use janua_services::hashing::Plaintext;
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::command::Rejection;
 use janua_storage::secret::{Purpose, Secret};
@@ -40,10 +39,10 @@ const COOKIE_TTL: u64 = 3600;
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get(PATH, Access::Public, Limit::Api, show)).describes(
+        get(PATH, Access::Public, Limit::Api, show).describes(
             "Hosted page: an invitation to an organization, with the token of the mailed link",
         ),
-        super::page(post(PATH, Access::Public, Limit::Authentication, act))
+        post(PATH, Access::Public, Limit::Authentication, act)
             .describes("Hosted page: accept an invitation, register by it, or sign in first")
             .errors(NEW_PASSWORD)
             .errors(&[
@@ -86,9 +85,12 @@ pub struct InvitationForm {
     token: String,
     /// Action: `accept`, `register` or `sign-in`.
     action: String,
-    password: String,
-    first_name: String,
-    last_name: String,
+    #[garde(dive)]
+    password: Password,
+    #[garde(dive)]
+    first_name: Name,
+    #[garde(dive)]
+    last_name: Name,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -171,15 +173,11 @@ async fn register(
     token: &Secret,
     form: &InvitationForm,
 ) -> Result<Raw, Error> {
-    validation::check([
-        ("firstName", validation::name(&form.first_name, &())),
-        ("lastName", validation::name(&form.last_name, &())),
-        ("password", validation::password(&form.password, &())),
-    ])?;
+    input::validate(form)?;
     let new = NewMember {
-        password: Some(Plaintext::new(&form.password)),
-        first_name: optional(&form.first_name),
-        last_name: optional(&form.last_name),
+        password: Some(form.password.value()?),
+        first_name: optional(&form.first_name.value()?),
+        last_name: optional(&form.last_name.value()?),
     };
     let accepted = page.owner.register_by_invitation(&call.context(), token, new).await?;
     let response = page.go_to_with("/ui/account", "done=joined")?;

@@ -41,24 +41,15 @@ mod theme;
 mod upstream;
 mod verify;
 
-use http::StatusCode;
 use janua_http::capability::Capability;
-use janua_http::endpoint::Endpoint;
-use janua_http::input::plain_text;
-use janua_http::openapi::Tag;
-use janua_http::schemas;
-use utoipa::openapi::ObjectBuilder;
-use utoipa::openapi::schema::Type;
 
 pub use self::protocol::PageProtocol;
 
 /// Path prefix of the hosted pages.
 const PREFIX: &str = "/ui/";
 
-/// OpenAPI tag of these endpoints.
-const TAG: Tag = Tag { name: "pages", description: "Hosted pages", segments: &["", "ui"] };
-
-/// Returns the endpoints of the pages, of their forms and of their static files.
+/// Returns the endpoints of the pages, of their forms and of their static files. They are for browsers,
+/// so the API documents omit them.
 pub fn capability() -> Capability {
     let pages = [
         sign_in::endpoints(),
@@ -78,28 +69,7 @@ pub fn capability() -> Capability {
         assets::endpoints(),
     ];
     let pages = pages.into_iter().flatten().map(|page| page.with_protocol(&PageProtocol));
-    Capability::new(pages.chain(account::redirects()).collect()).with_tag(TAG)
-}
-
-/// Marks an endpoint that returns a page.
-fn page(mut endpoint: Endpoint) -> Endpoint {
-    endpoint.query = || {
-        let parameter = |description: &str| {
-            ObjectBuilder::new().schema_type(Type::String).description(Some(description))
-        };
-        let tenant = parameter("Id of the tenant, if it is not the default one");
-        let tenant = tenant.pattern(Some(schemas::TENANT_ID));
-        let parameters = ObjectBuilder::new()
-            .property("tenant", tenant)
-            .property("redirect_uri", parameter("Page of the application that receives a code after the login: one of the tenant's redirectUrls"))
-            .property("application", parameter("Application that the page links to: one of the tenant's redirectUrls"))
-            .property("state", parameter("Opaque value that is returned to redirect_uri with the code"))
-            .property("code_challenge", schemas::challenge())
-            .property("code_challenge_method", schemas::challenge_method())
-            .property("lang", parameter("`en` or `es`"));
-        Some(parameters.build())
-    };
-    endpoint.sends(StatusCode::OK, "text/html", plain_text).answers(StatusCode::SEE_OTHER)
+    Capability::new(pages.chain(account::redirects()).collect()).undocumented()
 }
 
 #[cfg(test)]

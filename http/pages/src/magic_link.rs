@@ -5,9 +5,9 @@ use janua_actors::capability::magic_links::{LinkRequest, USUAL_TTL};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{Email, FieldValue};
 use janua_http::input::Empty;
 use janua_http::output::Raw;
-use janua_http::validation;
 use janua_storage::secret::{Purpose, Secret};
 
 use super::form::Form;
@@ -21,13 +21,13 @@ const SEND: &str = "/ui/magic-link/send";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get(PATH, Access::Public, Limit::Free, show)).describes(
+        get(PATH, Access::Public, Limit::Free, show).describes(
             "Hosted page: ask for a sign-in link or, with the token of one, whether to use it",
         ),
-        super::page(post(PATH, Access::Public, Limit::Authentication, follow))
+        post(PATH, Access::Public, Limit::Authentication, follow)
             .describes("Hosted page: sign in by a mailed link")
             .errors(&[Code::InsufficientPermissions, Code::TokenUsed, Code::AccountSuspended]),
-        super::page(post(SEND, Access::Public, Limit::Authentication, send))
+        post(SEND, Access::Public, Limit::Authentication, send)
             .describes("Hosted page: have a sign-in link sent")
             .errors(&[Code::InsufficientPermissions]),
     ]
@@ -49,15 +49,14 @@ async fn send(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {
         Ok(()) => page.go_to("/ui/done/mail-sent").map(Raw),
         Err(error) => {
             let status = page.add_error(error)?;
-            show_address_form(&page, status, &form.email)
+            show_address_form(&page, status, form.email.as_sent())
         }
     }
 }
 
-async fn send_link(page: &Page, call: &Call, email: &str) -> Result<(), Error> {
-    validation::check([("email", validation::email(email, &()))])?;
+async fn send_link(page: &Page, call: &Call, email: &Email) -> Result<(), Error> {
     let request = LinkRequest {
-        email: validation::address("email", email)?,
+        email: email.checked("email")?,
         post_login_redirect: page.post_login_redirect(),
         ttl: USUAL_TTL,
     };

@@ -5,6 +5,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_http::error::Error;
+use janua_http::fields::Email;
 use janua_http::output::Raw;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -63,7 +64,7 @@ pub struct AddressForm {
     /// CSRF token that binds the form to the browser.
     pub form_token: String,
     /// E-mail address.
-    pub email: String,
+    pub email: Email,
 }
 
 /// Fields of the confirmation form.

@@ -10,9 +10,9 @@ use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{FieldValue, OneTimeCode};
 use janua_http::input::Empty;
 use janua_http::output::{Data, Raw};
-use janua_http::validation;
 use janua_http::webauthn::RequestOptions;
 use janua_storage::capability::mfa::SecondFactor;
 use janua_storage::command::Rejection;
@@ -37,9 +37,9 @@ const DISOWN: &str = "/ui/mfa/disown";
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get(PATH, Access::Public, Limit::Free, show))
+        get(PATH, Access::Public, Limit::Free, show)
             .describes("Hosted page: show the second factor"),
-        super::page(post(PATH, Access::Public, Limit::Authentication, answer))
+        post(PATH, Access::Public, Limit::Authentication, answer)
             .describes("Hosted page: complete a login by the second factor")
             .errors(&[
                 Code::InsufficientPermissions,
@@ -49,7 +49,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::AccountLocked,
                 Code::AccountSuspended,
             ]),
-        super::page(post(DISOWN, Access::Public, Limit::Authentication, disown))
+        post(DISOWN, Access::Public, Limit::Authentication, disown)
             .describes("Hosted page: complete a login by removing the app of a stranger")
             .errors(&[Code::InsufficientPermissions, Code::AccountSuspended]),
         post("/ui/mfa/passkey", Access::Public, Limit::Authentication, begin)
@@ -158,12 +158,10 @@ async fn complete(
     method: SecondFactor,
     form: &SecondFactorForm,
 ) -> Result<LoginResult, Error> {
-    let code = form.code.trim();
     let factor = match method {
         SecondFactor::Passkey => Factor::Passkey(Box::new(signed(call, &form.credential)?)),
         _ => {
-            validation::check([("code", validation::code(code, &()))])?;
-            let code = Secret::given(code);
+            let code = OneTimeCode::new(form.code.trim()).checked("code")?;
             let is_totp = method == SecondFactor::Totp;
             if is_totp { Factor::Totp(code) } else { Factor::BackupCode(code) }
         }

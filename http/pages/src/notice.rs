@@ -59,7 +59,7 @@ impl<'a> Notice<'a> {
 /// The endpoint of the result pages, which follow a submitted form.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get("/ui/done/{what}", Access::Public, Limit::Free, done))
+        get("/ui/done/{what}", Access::Public, Limit::Free, done)
             .describes("Hosted page: the result of a form")
             .errors(&[Code::ResourceNotFound]),
     ]

@@ -8,9 +8,9 @@ use janua_actors::context::DeviceInfo;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{FieldValue, RequiredName};
 use janua_http::input::{Empty, Input, Json};
 use janua_http::output::{Data, Raw};
-use janua_http::validation;
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
@@ -34,7 +34,7 @@ const PATH: &str = "/ui/passkeys";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(post("/ui/sign-in/passkey", Access::Public, Limit::Authentication, log_in))
+        post("/ui/sign-in/passkey", Access::Public, Limit::Authentication, log_in)
             .describes("Hosted page: sign in with what a passkey has signed")
             .errors(&[
                 Code::InsufficientPermissions,
@@ -46,9 +46,9 @@ pub fn endpoints() -> Vec<Endpoint> {
         post("/ui/sign-in/passkey/begin", Access::Public, Limit::Api, begin_login)
             .describes("Start to sign in with a passkey on the hosted page")
             .errors(&[Code::InsufficientPermissions]),
-        super::page(get(PATH, Access::Session, Limit::Api, show))
+        get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the passkeys of the current user"),
-        super::page(post(PATH, Access::Session, Limit::Api, act))
+        post(PATH, Access::Session, Limit::Api, act)
             .describes(
                 "Hosted page: add the passkey that an authenticator has made, rename or remove one",
             )
@@ -61,7 +61,6 @@ pub fn endpoints() -> Vec<Endpoint> {
             ]),
         post("/ui/passkeys/begin", Access::Session, Limit::Api, begin)
             .describes("Start to add a passkey on the hosted page")
-            .answers(StatusCode::SEE_OTHER)
             .errors(&[
                 Code::InsufficientPermissions,
                 Code::MfaRequired,
@@ -185,8 +184,7 @@ async fn change(call: &Call, form: &PasskeyForm) -> Result<(), Error> {
     if form.action == "remove" {
         return ignore_missing(caller.tenant.remove_passkey(&context, caller, id, None).await);
     }
-    let name = form.name.trim().to_owned();
-    validation::check([("name", validation::required_name(&name))])?;
+    let name = RequiredName::new(form.name.trim()).checked("name")?;
     caller.tenant.rename_passkey(&context, caller, id, name).await?;
     Ok(())
 }

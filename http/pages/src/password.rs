@@ -8,10 +8,9 @@ use janua_actors::runtime::SessionCaller;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{FieldValue, Password};
 use janua_http::input::Empty;
 use janua_http::output::Raw;
-use janua_http::validation;
-use janua_services::hashing::Plaintext;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -26,9 +25,9 @@ const PATH: &str = "/ui/password";
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get(PATH, Access::Session, Limit::Api, show))
+        get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: change the password, or set the first one"),
-        super::page(post(PATH, Access::Session, Limit::Api, set))
+        post(PATH, Access::Session, Limit::Api, set)
             .describes("Hosted page: the password is set")
             .errors(&[
                 Code::InsufficientPermissions,
@@ -57,8 +56,8 @@ struct PasswordPage<'a> {
 pub struct PasswordForm {
     form_token: String,
     /// Current password; absent if the account had none when the form was created.
-    current_password: Option<String>,
-    password: String,
+    current_password: Option<Password>,
+    password: Password,
     /// Not empty if the login removed the old password.
     removed: String,
 }
@@ -92,9 +91,9 @@ async fn set_password(
     caller: &SessionCaller,
     form: &PasswordForm,
 ) -> Result<(), Error> {
-    let current = current_password(caller, form.current_password.as_deref().unwrap_or_default())?;
-    validation::check([("password", validation::password(&form.password, &()))])?;
-    let new = Plaintext::new(&form.password);
+    let empty = Password::default();
+    let current = current_password(caller, form.current_password.as_ref().unwrap_or(&empty))?;
+    let new = form.password.checked("password")?;
     caller.tenant.change_password(&call.context(), caller, current, new, true).await?;
     Ok(())
 }

@@ -6,10 +6,9 @@ use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::fields::{Email, FieldValue, Password};
 use janua_http::input::Empty;
 use janua_http::output::Raw;
-use janua_http::validation;
-use janua_services::hashing::Plaintext;
 use janua_storage::secret::{Purpose, Secret};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -26,14 +25,14 @@ const RESET: &str = "/ui/reset";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get(FORGOT, Access::Public, Limit::Free, show_forgot))
+        get(FORGOT, Access::Public, Limit::Free, show_forgot)
             .describes("Hosted page: ask for a link to reset the password"),
-        super::page(post(FORGOT, Access::Public, Limit::Authentication, forgot))
+        post(FORGOT, Access::Public, Limit::Authentication, forgot)
             .describes("Hosted page: have that link sent")
             .errors(&[Code::InsufficientPermissions]),
-        super::page(get(RESET, Access::Public, Limit::Free, show_reset))
+        get(RESET, Access::Public, Limit::Free, show_reset)
             .describes("Hosted page: choose a new password, with the token of that link"),
-        super::page(post(RESET, Access::Public, Limit::Authentication, reset))
+        post(RESET, Access::Public, Limit::Authentication, reset)
             .describes("Hosted page: set the new password")
             .errors(NEW_PASSWORD)
             .errors(&[Code::InsufficientPermissions, Code::TokenUsed, Code::AccountSuspended]),
@@ -54,7 +53,7 @@ struct Reset<'a> {
 pub struct ResetForm {
     form_token: String,
     token: String,
-    password: String,
+    password: Password,
 }
 
 async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -67,14 +66,13 @@ async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error>
         Ok(()) => page.go_to("/ui/done/mail-sent").map(Raw),
         Err(error) => {
             let status = page.add_error(error)?;
-            show_address_form(&page, status, &form.email)
+            show_address_form(&page, status, form.email.as_sent())
         }
     }
 }
 
-async fn send(page: &Page, call: &Call, email: &str) -> Result<(), Error> {
-    validation::check([("email", validation::email(email, &()))])?;
-    let email = validation::address("email", email)?;
+async fn send(page: &Page, call: &Call, email: &Email) -> Result<(), Error> {
+    let email = email.checked("email")?;
     page.owner.forgot_password(&call.context(), &email, &page.post_login_redirect()).await?;
     Ok(())
 }
@@ -98,8 +96,7 @@ async fn reset(call: Call, Form(form): Form<ResetForm>) -> Result<Raw, Error> {
 }
 
 async fn set(page: &Page, call: &Call, form: &ResetForm) -> Result<(), Error> {
-    validation::check([("password", validation::password(&form.password, &()))])?;
-    let (token, new) = (Secret::given(&form.token), Plaintext::new(&form.password));
+    let (token, new) = (Secret::given(&form.token), form.password.checked("password")?);
     page.owner.reset_password(&call.context(), &token, new).await?;
     Ok(())
 }

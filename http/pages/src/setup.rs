@@ -40,9 +40,9 @@ const COOKIE_TTL: u64 = 3600;
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get(SETUP_PAGE, Access::Public, Limit::Api, show))
+        get(SETUP_PAGE, Access::Public, Limit::Api, show)
             .describes("Hosted page: set up the single sign-on of an organization, with the token of a set-up link"),
-        super::page(post(SETUP_PAGE, Access::Public, Limit::Authentication, act))
+        post(SETUP_PAGE, Access::Public, Limit::Authentication, act)
             .describes("Hosted page: prove a domain, connect an identity provider, test it")
             .errors(&[
                 Code::InsufficientPermissions,

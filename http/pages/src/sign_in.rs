@@ -10,10 +10,9 @@ use janua_actors::context::DeviceInfo;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
-use janua_http::input::Empty;
+use janua_http::fields::{Email, FieldValue, Password};
+use janua_http::input::{self, Empty};
 use janua_http::output::Raw;
-use janua_http::validation;
-use janua_services::hashing::Plaintext;
 use janua_storage::capability::organizations::ConnectionId;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -33,8 +32,8 @@ const CONTINUE: &str = "/ui/continue";
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get(PATH, Access::Public, Limit::Free, show)).describes("Hosted page: sign in"),
-        super::page(post(PATH, Access::Public, Limit::Authentication, sign_in))
+        get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: sign in"),
+        post(PATH, Access::Public, Limit::Authentication, sign_in)
             .describes("Hosted page: sign in with a password")
             .errors(&[
                 Code::InsufficientPermissions,
@@ -42,7 +41,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::AccountLocked,
                 Code::AccountSuspended,
             ]),
-        super::page(post(CONTINUE, Access::Session, Limit::Api, go_on))
+        post(CONTINUE, Access::Session, Limit::Api, go_on)
             .describes("Hosted page: go on to the application with the session of this browser")
             .allows_restricted_session()
             .errors(&[Code::InsufficientPermissions]),
@@ -71,8 +70,10 @@ struct Button {
 #[garde(allow_unvalidated)]
 pub struct SignInForm {
     form_token: String,
-    email: String,
-    password: String,
+    #[garde(dive)]
+    email: Email,
+    #[garde(dive)]
+    password: Password,
 }
 
 /// Fields of the form that continues with an existing session.
@@ -91,13 +92,13 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     if let Some(connection) = connection(&page, &form).await? {
-        return redirect_to_connection(&page, &call, connection, &form.email).await;
+        return redirect_to_connection(&page, &call, connection, form.email.as_sent()).await;
     }
     match log_in(&page, &call, &form).await {
         Ok(login_result) => page.continue_login(&call, login_result).await,
         Err(error) => {
             let status = page.add_error(error)?;
-            render(&page, &call, status, &form.email).await
+            render(&page, &call, status, form.email.as_sent()).await
         }
     }
 }
@@ -105,20 +106,17 @@ async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error>
 /// Returns the connection with which the visitor signs in: the organization of the address requires it, or the visitor
 /// has entered no password.
 async fn connection(page: &Page, form: &SignInForm) -> Result<Option<ConnectionId>, Error> {
-    let Ok(email) = form.email.parse() else { return Ok(None) };
+    let Ok(email) = form.email.checked("email") else { return Ok(None) };
     let found = page.owner.discover_connection(&email).await?;
-    let found = found.filter(|found| found.is_required || form.password.is_empty());
+    let found = found.filter(|found| found.is_required || form.password.as_sent().is_empty());
     Ok(found.map(|found| found.connection))
 }
 
 async fn log_in(page: &Page, call: &Call, form: &SignInForm) -> Result<LoginResult, Error> {
-    validation::check([
-        ("email", validation::email(&form.email, &())),
-        ("password", validation::password(&form.password, &())),
-    ])?;
+    input::validate(form)?;
     let credentials = Credentials {
-        email: validation::address("email", &form.email)?,
-        password: Plaintext::new(&form.password),
+        email: form.email.value()?,
+        password: form.password.value()?,
         device: DeviceInfo::default(),
     };
     Ok(page.owner.log_in(&call.context(), credentials).await?)

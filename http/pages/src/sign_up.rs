@@ -7,10 +7,9 @@ use janua_actors::capability::users::{Registered, Registration};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
-use janua_http::input::Empty;
+use janua_http::fields::{Email, FieldValue, Name, Password};
+use janua_http::input::{self, Empty};
 use janua_http::output::Raw;
-use janua_http::validation;
-use janua_services::hashing::Plaintext;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -24,9 +23,8 @@ const PATH: &str = "/ui/sign-up";
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get(PATH, Access::Public, Limit::Free, show))
-            .describes("Hosted page: create an account"),
-        super::page(post(PATH, Access::Public, Limit::Authentication, sign_up))
+        get(PATH, Access::Public, Limit::Free, show).describes("Hosted page: create an account"),
+        post(PATH, Access::Public, Limit::Authentication, sign_up)
             .describes("Hosted page: create an account with a password")
             .errors(NEW_PASSWORD)
             .errors(&[Code::InsufficientPermissions, Code::EmailAlreadyExists]),
@@ -46,10 +44,14 @@ struct SignUp<'a> {
 #[garde(allow_unvalidated)]
 pub struct SignUpForm {
     form_token: String,
-    email: String,
-    password: String,
-    first_name: String,
-    last_name: String,
+    #[garde(dive)]
+    email: Email,
+    #[garde(dive)]
+    password: Password,
+    #[garde(dive)]
+    first_name: Name,
+    #[garde(dive)]
+    last_name: Name,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -75,17 +77,12 @@ async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error>
 }
 
 async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registered, Error> {
-    validation::check([
-        ("email", validation::email(&form.email, &())),
-        ("firstName", validation::name(&form.first_name, &())),
-        ("lastName", validation::name(&form.last_name, &())),
-        ("password", validation::password(&form.password, &())),
-    ])?;
+    input::validate(form)?;
     let registration = Registration {
-        email: validation::address("email", &form.email)?,
-        password: Plaintext::new(&form.password),
-        first_name: optional(&form.first_name),
-        last_name: optional(&form.last_name),
+        email: form.email.value()?,
+        password: form.password.value()?,
+        first_name: optional(&form.first_name.value()?),
+        last_name: optional(&form.last_name.value()?),
         metadata: "{}".into(),
         post_login_redirect: page.redirect_after_registration(),
     };

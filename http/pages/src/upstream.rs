@@ -40,16 +40,16 @@ const LINK: &str = "/ui/link";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(post("/ui/provider", Access::Public, Limit::Authentication, start_login))
+        post("/ui/provider", Access::Public, Limit::Authentication, start_login)
             .describes("Hosted page: go to a provider, to sign in there")
             .errors(&[Code::InsufficientPermissions]),
-        super::page(get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback))
+        get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback)
             .describes("Hosted page: come back from a provider")
             .consumes_token()
             .errors(&[Code::InsufficientPermissions]),
-        super::page(get(LINK, Access::Session, Limit::Api, show))
+        get(LINK, Access::Session, Limit::Api, show)
             .describes("Hosted page: whether to link a provider to the account"),
-        super::page(post(LINK, Access::Session, Limit::Api, link))
+        post(LINK, Access::Session, Limit::Api, link)
             .describes("Hosted page: go to a provider, to link it to the account")
             .errors(&[Code::InsufficientPermissions]),
     ]

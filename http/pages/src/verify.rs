@@ -34,9 +34,9 @@ const COOKIE_TTL: u64 = 3600;
 /// The endpoints of the page.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        super::page(get(PATH, Access::Public, Limit::Free, show))
+        get(PATH, Access::Public, Limit::Free, show)
             .describes("Hosted page: confirm an address, with the token of the mailed link"),
-        super::page(post(PATH, Access::Public, Limit::Authentication, verify))
+        post(PATH, Access::Public, Limit::Authentication, verify)
             .describes("Hosted page: the address is confirmed")
             .errors(&[
                 Code::AuthenticationRequired,

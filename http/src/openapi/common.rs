@@ -159,17 +159,20 @@ fn headers(status: &str) -> Value {
 }
 
 fn described_headers() -> Value {
-    let header = |description: &str, kind: &str| json!({ "description": description, "schema": { "type": kind } });
+    let header = |description: &str, example: Value| {
+        let kind = if example.is_string() { "string" } else { "integer" };
+        json!({ "description": description, "schema": { "type": kind, "example": example } })
+    };
     json!({
-        "X-Request-ID": header("Id of the request: the client's own, if it sent one", "string"),
-        "X-Janua-Node": header("Name of the node that responded", "string"),
-        "X-RateLimit-Limit": header("Maximum burst of requests; absent if the limit is off", "integer"),
-        "X-RateLimit-Remaining": header("Remaining requests", "integer"),
-        "X-RateLimit-Reset": header("Time at which the limit is full again, in Unix seconds", "integer"),
-        "X-RateLimit-Bucket": header("Name of the limit with the fewest remaining requests", "string"),
-        "Retry-After": header("Seconds after which the client should retry", "integer"),
-        "WWW-Authenticate": header("How to authenticate (RFC 6750)", "string"),
-        "Location": header("Target of the redirect", "string"),
+        "X-Request-ID": header("Id of the request: the client's own, if it sent one", json!("req_01jhmz5ajs9p9tbgc0n4d5x9xq")),
+        "X-Janua-Node": header("Name of the node that responded", json!("node-1")),
+        "X-RateLimit-Limit": header("Maximum burst of requests; absent if the limit is off", json!(1000)),
+        "X-RateLimit-Remaining": header("Remaining requests", json!(999)),
+        "X-RateLimit-Reset": header("Time at which the limit is full again, in Unix seconds", json!(1_736_937_000)),
+        "X-RateLimit-Bucket": header("Name of the limit with the fewest remaining requests", json!("api")),
+        "Retry-After": header("Seconds after which the client should retry", json!(30)),
+        "WWW-Authenticate": header("How to authenticate (RFC 6750)", json!("Bearer")),
+        "Location": header("Target of the redirect", json!("https://app.example.com/auth/callback")),
     })
 }
 

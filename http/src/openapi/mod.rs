@@ -1,6 +1,8 @@
 //! The OpenAPI document, generated from the declarations of the endpoints.
 
 mod common;
+mod field_types;
+mod parameters;
 mod postman;
 mod shared;
 mod version_3_0;
@@ -11,26 +13,23 @@ use std::sync::Arc;
 use http::Method;
 use utoipa::openapi::content::ContentBuilder;
 use utoipa::openapi::example::ExampleBuilder;
-use utoipa::openapi::path::{
-    HttpMethod, Operation, OperationBuilder, Parameter, ParameterBuilder, ParameterIn, PathItem,
-    PathsBuilder,
-};
-use utoipa::openapi::schema::{ArrayBuilder, Object, ObjectBuilder, OneOfBuilder, Type};
+use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, PathItem, PathsBuilder};
+use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, OneOfBuilder, Type};
 use utoipa::openapi::security::{
     ApiKey, ApiKeyValue, HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme,
 };
 use utoipa::openapi::tag::TagBuilder;
 use utoipa::openapi::{
     ComponentsBuilder, ContactBuilder, Info, InfoBuilder, LicenseBuilder, OpenApi, OpenApiBuilder,
-    Ref, RefOr, Required, ResponseBuilder, Schema, ServerBuilder,
+    Ref, RefOr, ResponseBuilder, Schema, ServerBuilder,
 };
 
 use crate::app::App;
 use crate::document::Document;
 use crate::endpoint::{Access, Endpoint, Limit};
 use crate::error::{Code, Error};
+use crate::fields::string;
 use crate::input::{JSON, Schemas};
-use crate::schemas::TENANT_ID;
 
 /// URL of the project's repository.
 const REPOSITORY: &str = "https://github.com/madfam-io/janua";
@@ -90,7 +89,7 @@ fn publish(app: &App) -> Published {
     let public_url = &app.settings.public_url;
     // Serialization cannot fail for this type; a test reads the document back.
     let document = serde_json::to_value(document(app, public_url)).unwrap_or_default();
-    let document = version_3_0::of(shared::of(common::of(document)));
+    let document = version_3_0::of(shared::of(common::of(field_types::inline(document))));
     Published {
         json: Document::new(JSON, document.to_string().into()),
         yaml: Document::new("application/yaml", yaml::of(&document).into()),
@@ -101,7 +100,7 @@ fn publish(app: &App) -> Published {
 fn document(app: &App, public_url: &str) -> OpenApi {
     let mut schemas: Schemas = vec![("Error".into(), error())];
     let mut paths = PathsBuilder::new();
-    for endpoint in app.endpoints() {
+    for endpoint in app.endpoints().filter(|endpoint| endpoint.is_documented) {
         let Some(method) = method(&endpoint.method) else { continue };
         paths = paths
             .path(endpoint.path, PathItem::new(method, operation(app, endpoint, &mut schemas)));
@@ -111,7 +110,7 @@ fn document(app: &App, public_url: &str) -> OpenApi {
         .security_scheme("accessToken", bearer("The access token of a session", Some("JWT")))
         .security_scheme("operatorToken", bearer("The operator token, jop_…", None))
         .security_scheme("apiKey", api_key("A publishable or secret key, jpk_… or jsk_…"))
-        .security_scheme("secretKey", api_key("A secret key, jsk_…, whose scopes cover it"));
+        .security_scheme("secretKey", api_key("A secret key (`jsk_…`) with the required scope"));
     let clients = app.protocols.iter().filter_map(|protocol| protocol.client_scheme());
     let components = clients.fold(components, |components, client| {
         components.security_scheme(client.name, client.scheme)
@@ -145,7 +144,7 @@ fn info() -> Info {
     InfoBuilder::new()
         .title("Janua API")
         .version(env!("CARGO_PKG_VERSION"))
-        .description(Some("Authentication and authorization for many tenants"))
+        .description(Some(include_str!("introduction.md")))
         .contact(Some(contact))
         .license(Some(license))
         .build()
@@ -165,25 +164,8 @@ fn operation(app: &App, endpoint: &Endpoint, schemas: &mut Schemas) -> Operation
         .description(Some(conditions(endpoint)))
         .request_body((endpoint.input)(schemas))
         .response(status.as_str(), answer);
-    for name in path_parameters(endpoint.path) {
-        operation = operation.parameter(parameter(name, ParameterIn::Path, in_path(name)));
-    }
-    if let Some(Object { properties, required, .. }) = (endpoint.query)() {
-        for (name, schema) in properties {
-            operation = operation.parameter(in_query(&name, schema, required.contains(&name)));
-        }
-    }
-    if endpoint.access != Access::Service && endpoint.access != Access::Operator {
-        let id = text().pattern(Some(TENANT_ID));
-        operation = operation.parameter(parameter("X-Tenant-ID", ParameterIn::Header, id));
-    }
-    if endpoint.access.selects_organization() && !endpoint.path.contains("{orgId}") {
-        let id = text().max_length(Some(100));
-        operation = operation.parameter(parameter("X-Organization-ID", ParameterIn::Header, id));
-    }
-    if endpoint.method == Method::POST {
-        let key = text().pattern(Some("^[!-~]([ -~]{0,253}[!-~])?$"));
-        operation = operation.parameter(parameter("Idempotency-Key", ParameterIn::Header, key));
+    for parameter in parameters::of(app, endpoint, schemas) {
+        operation = operation.parameter(parameter);
     }
     operation = operation.securities(Some(securities(endpoint)));
     for status in &endpoint.statuses_without_body {
@@ -274,41 +256,6 @@ fn securities(endpoint: &Endpoint) -> Vec<SecurityRequirement> {
     }
 }
 
-fn text() -> ObjectBuilder {
-    ObjectBuilder::new().schema_type(Type::String)
-}
-
-fn parameter(name: &str, location: ParameterIn, schema: ObjectBuilder) -> Parameter {
-    let required = if location == ParameterIn::Path { Required::True } else { Required::False };
-    ParameterBuilder::new()
-        .name(name)
-        .parameter_in(location)
-        .required(required)
-        .schema(Some(schema))
-        .build()
-}
-
-/// Returns the schema of a path parameter.
-fn in_path(name: &str) -> ObjectBuilder {
-    match name {
-        "id" => ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(1)),
-        _ => text(),
-    }
-}
-
-fn in_query(name: &str, schema: RefOr<Schema>, required: bool) -> Parameter {
-    ParameterBuilder::new()
-        .name(name)
-        .parameter_in(ParameterIn::Query)
-        .required(if required { Required::True } else { Required::False })
-        .schema(Some(schema))
-        .build()
-}
-
-fn path_parameters(path: &str) -> impl Iterator<Item = &str> {
-    path.split('/').filter_map(|part| part.strip_prefix('{')?.strip_suffix('}'))
-}
-
 /// Returns the operation id: `POST /users/me/change-password` is `postUsersMeChangePassword`.
 fn operation_id(endpoint: &Endpoint) -> String {
     let words = endpoint.path.split(|character: char| !character.is_ascii_alphanumeric());
@@ -353,10 +300,12 @@ fn api_key(description: &str) -> SecurityScheme {
 }
 
 fn error() -> RefOr<Schema> {
-    let detail = ObjectBuilder::new().property("field", text()).property("message", text());
+    let detail = ObjectBuilder::new()
+        .property("field", string("email"))
+        .property("message", string("is required"));
     let error = ObjectBuilder::new()
-        .property("code", text())
-        .property("message", text())
+        .property("code", string("validation_error"))
+        .property("message", string("Invalid input data"))
         .property("details", ArrayBuilder::new().items(detail))
         .property("retryAfter", ObjectBuilder::new().schema_type(Type::Integer))
         .required("code")

@@ -1,5 +1,5 @@
 //! Postman collection (format 2.1.0) of the API. It has a folder for each tag and a request for
-//! each endpoint except hosted pages. Variables hold the values that differ between users.
+//! each endpoint. Variables hold the values that differ between users.
 
 use std::collections::BTreeMap;
 
@@ -19,10 +19,7 @@ pub fn of(document: &Value, public_url: &str) -> Value {
     for (path, methods) in members(&document["paths"]) {
         for (method, operation) in members(methods) {
             let tag = operation["tags"][0].as_str().unwrap_or_default();
-            if tag != "pages" {
-                let item = item(path, method, operation, schemas);
-                folders.entry(tag).or_default().push(item);
-            }
+            folders.entry(tag).or_default().push(item(path, method, operation, schemas));
         }
     }
     let folder = |(name, item): (&str, Vec<Value>)| json!({ "name": name, "item": item });
@@ -176,7 +173,6 @@ mod tests {
             "info": { "title": "Janua API" },
             "paths": {
                 "/users/{userId}": { "patch": operation },
-                "/ui/sign-in": { "get": { "tags": ["pages"] } },
             },
             "components": { "schemas": { "Change": change } },
         })
@@ -186,7 +182,7 @@ mod tests {
     fn an_endpoint_becomes_a_request_with_parameters_and_credentials() {
         let collection = of(&document(), "https://id.example");
         assert_eq!(collection["variable"][0]["value"], "https://id.example");
-        assert_eq!(collection["item"].as_array().map(Vec::len), Some(1), "pages are for people");
+        assert_eq!(collection["item"].as_array().map(Vec::len), Some(1));
         let folder = &collection["item"][0];
         assert_eq!(
             (&folder["name"], &folder["item"][0]["name"]),

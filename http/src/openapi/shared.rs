@@ -39,7 +39,7 @@ fn for_each_error(document: &mut Value, mut visit: impl FnMut(&str, &mut Value))
 }
 
 /// Returns the name of a response: `409.email_already_exists.idempotency_conflict`, or
-/// `404.resource_not_found.page` for a hosted page.
+/// `404.resource_not_found.page` for one that browsers receive as HTML.
 fn name(status: &str, response: &Value) -> String {
     let codes = response["description"].as_str().unwrap_or_default().split(", ");
     let codes = codes.map(|code| code.trim_matches('`'));

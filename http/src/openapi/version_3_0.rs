@@ -16,6 +16,7 @@ fn rewrite(value: &mut Value, schemas: &Value) {
         Value::Array(items) => items.iter_mut().for_each(|item| rewrite(item, schemas)),
         Value::Object(members) => {
             or_null(members, schemas);
+            alternatives_or_null(members);
             if members.get("in").is_some_and(|place| place == "query") {
                 members.entry("schema").and_modify(|schema| never_null(schema, schemas));
             }
@@ -94,6 +95,18 @@ fn or_null(schema: &mut Map<String, Value>, schemas: &Value) {
     }
 }
 
+/// Converts `oneOf: [{ oneOf: [A, B] }, { type: "null" }]` to `oneOf: [A, B]` with a nullable `A`.
+fn alternatives_or_null(schema: &mut Map<String, Value>) {
+    let Some(Value::Array(items)) = schema.get("oneOf") else { return };
+    let [inner, null] = &items[..] else { return };
+    let Some(kind) = inner["oneOf"][0]["type"].as_str().filter(|_| is_null(null)) else { return };
+    let mut merged = inner.clone();
+    merged["oneOf"][0]["type"] = json!([kind, "null"]);
+    if let Value::Object(members) = merged {
+        schema.extend(members);
+    }
+}
+
 fn is_null(schema: &Value) -> bool {
     schema["type"] == "null"
 }
@@ -158,6 +171,13 @@ mod tests {
         let either = json!({ "oneOf": [{ "type": "null" }, { "oneOf": [reference, reference] }] });
         let null = json!({ "type": "object", "nullable": true, "enum": [null] });
         assert_eq!(turned(either)["oneOf"][0], null);
+    }
+
+    #[test]
+    fn null_joins_the_first_of_several_types() {
+        let types = json!({ "oneOf": [{ "type": "string" }, { "type": "integer" }] });
+        let expected = json!([{ "type": "string", "nullable": true }, { "type": "integer" }]);
+        assert_eq!(turned(json!({ "oneOf": [types, { "type": "null" }] }))["oneOf"], expected);
     }
 
     #[test]

@@ -90,10 +90,15 @@ pub struct KnownDevice {
 pub struct ExportedIdentity {
     #[schema(example = "google")]
     provider: String,
+    #[schema(example = "110248495921238986420")]
     subject: String,
+    #[schema(example = "alice@example.com")]
     email: Option<String>,
+    #[schema(example = "Alice")]
     first_name: Option<String>,
+    #[schema(example = "Smith")]
     last_name: Option<String>,
+    #[schema(example = "https://example.com/alice.png")]
     avatar: Option<String>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]

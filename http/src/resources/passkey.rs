@@ -15,10 +15,12 @@ pub struct Passkey {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "cred_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: CredentialId,
+    #[schema(example = "MacBook")]
     name: String,
     /// True if the passkey is backed up, for example synchronized to other devices of its owner.
     backed_up: bool,
     /// Transports that reach the authenticator.
+    #[schema(example = json!(["internal", "hybrid"]))]
     transports: Vec<String>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]

@@ -15,6 +15,7 @@ pub struct SecondFactorStatus {
     /// True if login requires a second factor.
     enabled: bool,
     /// Accepted second factors: `totp`, `backup_code`, `passkey`.
+    #[schema(example = json!(["totp", "backup_code"]))]
     methods: Vec<&'static str>,
     totp: TotpStatus,
     backup_codes_remaining: usize,

@@ -21,7 +21,9 @@ pub struct Session {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "dev_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     device_id: DeviceId,
+    #[schema(example = "Mozilla/5.0 (X11; Linux x86_64) Firefox/140.0")]
     user_agent: Option<String>,
+    #[schema(example = "203.0.113.7")]
     ip_address: Option<String>,
     location: Option<Location>,
     is_current: bool,

@@ -17,16 +17,21 @@ pub struct Profile<'a> {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    #[schema(example = "alice@example.com")]
     email: &'a str,
+    #[schema(example = "Alice")]
     first_name: Option<&'a str>,
+    #[schema(example = "Smith")]
     last_name: Option<&'a str>,
     email_verified: bool,
     /// Requested address that its reader has not confirmed yet.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, example = "alice.smith@example.com")]
     pending_email: Option<&'a str>,
+    #[schema(example = "+14155550123")]
     phone_number: Option<&'a str>,
     phone_verified: bool,
+    #[schema(example = "https://example.com/alice.png")]
     avatar: Option<&'a str>,
     has_password: bool,
     mfa_enabled: bool,
@@ -37,7 +42,7 @@ pub struct Profile<'a> {
     #[schema(value_type = String, format = DateTime)]
     last_active_at: Timestamp,
     #[serde(serialize_with = "serialize::object")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = Object, example = json!({ "department": "Sales" }))]
     metadata: &'a str,
 }
 
@@ -81,6 +86,7 @@ struct ManagedUserBody<'a> {
     identity_count: u32,
     passkey_count: u32,
     /// Id in the system from which the user was imported.
+    #[schema(example = "auth0|507f1f77bcf86cd799439020")]
     external_id: Option<&'a str>,
 }
 

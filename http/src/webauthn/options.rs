@@ -58,7 +58,7 @@ impl Serialize for Binary {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CreationOptions {
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     challenge: Binary,
     rp: Party,
     user: PartyUser,
@@ -66,6 +66,7 @@ pub struct CreationOptions {
     /// Timeout in milliseconds.
     timeout: u64,
     /// Always `none`.
+    #[schema(example = "none")]
     attestation: &'static str,
     exclude_credentials: Vec<Descriptor>,
     authenticator_selection: AuthenticatorSelection,
@@ -74,7 +75,9 @@ pub struct CreationOptions {
 /// The relying party.
 #[derive(Serialize, ToSchema)]
 pub struct Party {
+    #[schema(example = "example.com")]
     id: String,
+    #[schema(example = "Acme")]
     name: String,
 }
 
@@ -82,9 +85,11 @@ pub struct Party {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PartyUser {
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "AZRp8qpZTZOlwYCpGl6ntw")]
     id: Binary,
+    #[schema(example = "alice@example.com")]
     name: String,
+    #[schema(example = "Alice Smith")]
     display_name: String,
 }
 
@@ -92,6 +97,7 @@ pub struct PartyUser {
 #[derive(Serialize, ToSchema)]
 pub struct Parameters {
     #[serde(rename = "type")]
+    #[schema(example = "public-key")]
     kind: &'static str,
     /// COSE algorithm identifier (RFC 9053).
     alg: i64,
@@ -100,9 +106,10 @@ pub struct Parameters {
 /// Reference to a passkey by its credential id.
 #[derive(Serialize, ToSchema)]
 pub struct Descriptor {
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "KEbWNCc7NgaYnUyrNeFGXw")]
     id: Binary,
     #[serde(rename = "type")]
+    #[schema(example = "public-key")]
     kind: &'static str,
 }
 
@@ -122,8 +129,9 @@ pub struct AuthenticatorSelection {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RequestOptions {
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     challenge: Binary,
+    #[schema(example = "example.com")]
     rp_id: String,
     /// Accepted passkeys; empty if any passkey is accepted.
     allow_credentials: Vec<Descriptor>,

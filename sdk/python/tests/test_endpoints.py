@@ -15,8 +15,6 @@ from janua._sync.resource import List, Resource
 
 # Endpoints for browsers, and endpoints that do the same as another one.
 WITHOUT_METHOD = {
-    "GET /",
-    "GET /ui",
     "GET /docs",
     "GET /docs/{file}",
     "PUT /organizations/{orgId}",
@@ -107,5 +105,4 @@ def test_every_endpoint_has_a_method_with_all_parameters(janua: JanuaClient) -> 
             sent = httpx.Response(200, content=request.content).json()
             assert set(sent) == names_in(body["application/json"]["schema"], document), endpoint
     served = {f"{method.upper()} {path}" for path, item in document["paths"].items() for method in item}
-    missing = {endpoint for endpoint in served - covered if " /ui/" not in endpoint}
-    assert missing == WITHOUT_METHOD
+    assert served - covered == WITHOUT_METHOD

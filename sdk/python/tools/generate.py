@@ -21,7 +21,6 @@ from unasync import Rule, unasync_files
 PROJECT = Path(__file__).parent.parent
 PACKAGE = Path("src/janua")
 REFERENCE = "#/components/schemas/"
-PAGES = "/ui"
 
 # The server checks the values. Later versions may accept others.
 CONSTRAINTS = {"pattern", "minLength", "maxLength", "minimum", "maximum", "minItems", "maxItems", "example", "default"}
@@ -155,7 +154,7 @@ def queries(document: dict[str, Any]) -> dict[str, Any]:
     schemas: dict[str, Any] = {}
     for path, operations in document["paths"].items():
         parameters = [one for one in operations.get("get", {}).get("parameters", []) if one["in"] == "query"]
-        if parameters and not path.startswith(PAGES):
+        if parameters:
             noun = [part for part in path.split("/") if "{" not in part][-1]
             name = ("Scim" if path.startswith("/scim/") else "") + noun.title().replace("-", "") + "Query"
             schemas.setdefault(
@@ -171,10 +170,9 @@ def queries(document: dict[str, Any]) -> dict[str, Any]:
 
 
 def generate_types(document: dict[str, Any], project: Path) -> None:
-    """Writes the types of all operations but the hosted pages, which are for browsers."""
+    """Writes the types of all operations."""
     schemas = named(transform(document["components"]["schemas"], without_constraints))
-    paths = [operations for path, operations in document["paths"].items() if not path.startswith(PAGES)]
-    operations = [operation for path in paths for operation in path.values()]
+    operations = [operation for path in document["paths"].values() for operation in path.values()]
     responses = [operation["responses"].get(status) for operation in operations for status in ("200", "201")]
     generate_module("models.py", selection(schemas, responses), MODELS, project)
     requests = selection(schemas, [operation.get("requestBody") for operation in operations])

@@ -14,14 +14,6 @@ const document = await response.json();
 delete document.servers;
 const codes = Object.keys(document.components.examples).sort();
 
-// Only hosted pages send their forms.
-for (const path of Object.keys(document.paths).filter((path) => path.startsWith('/ui'))) {
-  delete document.paths[path].post;
-}
-for (const form of Object.keys(document.components.schemas).filter((name) => name.endsWith('Form'))) {
-  delete document.components.schemas[form];
-}
-
 // The client sets the headers itself, and all errors have the same form.
 for (const operation of Object.values(document.paths).flatMap(Object.values)) {
   operation.parameters = operation.parameters?.filter((parameter) => parameter.in !== 'header');

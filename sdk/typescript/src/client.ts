@@ -98,7 +98,7 @@ export class JanuaClient {
   }
 
   /** Returns a URL for the browser. */
-  url(operation: Operation, { path, query = {} }: { path?: object; query?: object }): string {
+  url(operation: Operation | `GET /ui/${string}`, { path, query = {} }: { path?: object; query?: object }): string {
     const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
     const parameters = Object.entries(query).map(([name, value]) => [snakeCase(name), value]);
     return this.#transport.baseUrl + pathOf(operation, path, Object.fromEntries(parameters));

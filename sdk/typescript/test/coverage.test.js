@@ -8,7 +8,7 @@ import { server } from './support/node.js';
 /** Operations without a method. `request` can still send them. */
 const WITHOUT_METHOD = {
   'the method `update` sends the equivalent PATCH request': ['PUT /organizations/{orgId}', 'PUT /webhooks/{webhookId}'],
-  '`auth.pageUrl` returns the URLs of pages, and only pages send their forms': [/^\w+ \/(ui\b|docs\b|$)/],
+  'only browsers load the interactive documentation': [/^GET \/docs\b/],
 };
 
 test('the client has a method for each operation of the API', async () => {
@@ -25,7 +25,7 @@ test('the client has a method for each operation of the API', async () => {
   const isException = (operation) =>
     exceptions.some((exception) => exception === operation || (exception.test?.(operation) ?? false));
 
-  assert.ok(operations.length > 200);
+  assert.ok(operations.length > 150);
   assert.deepEqual(
     operations.filter((operation) => !isCalled(operation) && !isException(operation)),
     [],

@@ -5,11 +5,11 @@ use janua_actors::capability::mfa::Enrolment;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error, REAUTHENTICATION};
+use janua_http::fields::{FieldValue, OneTimeCode, Password};
 use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Data, Done};
 use janua_http::resources::SecondFactorStatus;
-use janua_http::{serialize, validation};
-use janua_services::hashing::Plaintext;
+use janua_http::serialize;
 use janua_storage::secret::Secret;
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
@@ -47,18 +47,17 @@ pub fn endpoints() -> Vec<Endpoint> {
 pub struct PasswordRequest {
     /// Current password, required if the user has one. Other users must have logged in within the
     /// last 15 minutes.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
 }
 
 /// Request with a second-factor code.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 pub struct CodeRequest {
     #[serde(default)]
-    #[garde(custom(validation::code))]
-    #[schema(required = true, min_length = 1, max_length = 64, example = "123456")]
-    code: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    code: OneTimeCode,
 }
 
 /// Request that confirms the password and a second-factor code.
@@ -66,18 +65,13 @@ pub struct CodeRequest {
 pub struct PasswordAndCodeRequest {
     /// Current password, required if the user has one. Other users must have logged in within the
     /// last 15 minutes.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
     /// Code of the authenticator app, or a backup code.
     #[serde(default)]
-    #[garde(custom(validation::code))]
-    #[schema(required = true, min_length = 1, max_length = 64, example = "123456")]
-    code: String,
-}
-
-fn plaintext(password: Option<String>) -> Option<Plaintext> {
-    password.as_deref().map(Plaintext::new)
+    #[garde(dive)]
+    #[schema(required = true)]
+    code: OneTimeCode,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<SecondFactorStatus>, Error> {
@@ -90,21 +84,23 @@ async fn enroll(
     OptionalJson(body): OptionalJson<PasswordRequest>,
 ) -> Result<Data<TotpEnrolment>, Error> {
     let caller = call.session()?;
-    let password = plaintext(body.password);
+    let password = body.password.value()?;
     Ok(Data(caller.tenant.enroll_totp(&call.context(), caller, password).await?.into()))
 }
 
 async fn verify(call: Call, Json(body): Json<CodeRequest>) -> Result<Data<BackupCodes>, Error> {
     let caller = call.session()?;
-    let codes = caller.tenant.enable_totp(&call.context(), caller, &body.code).await;
+    let code = body.code.value()?;
+    let codes = caller.tenant.enable_totp(&call.context(), caller, code.expose()).await;
     let codes = codes.map_err(explain_lock)?;
     Ok(Data(BackupCodes { backup_codes: codes }))
 }
 
 async fn remove(call: Call, Json(body): Json<PasswordAndCodeRequest>) -> Result<Done, Error> {
     let caller = call.session()?;
-    let password = plaintext(body.password);
-    caller.tenant.disable_totp(&call.context(), caller, password, &body.code).await?;
+    let password = body.password.value()?;
+    let code = body.code.value()?;
+    caller.tenant.disable_totp(&call.context(), caller, password, code.expose()).await?;
     Ok(Done("Multi-factor authentication switched off"))
 }
 
@@ -113,14 +109,15 @@ async fn renew(
     OptionalJson(body): OptionalJson<PasswordRequest>,
 ) -> Result<Data<BackupCodes>, Error> {
     let caller = call.session()?;
-    let password = plaintext(body.password);
+    let password = body.password.value()?;
     let codes = caller.tenant.renew_backup_codes(&call.context(), caller, password).await?;
     Ok(Data(BackupCodes { backup_codes: codes }))
 }
 
 async fn step_up(call: Call, Json(body): Json<CodeRequest>) -> Result<Data<SteppedUp>, Error> {
     let caller = call.session()?;
-    let counts = caller.tenant.step_up(&call.context(), caller, &body.code).await;
+    let code = body.code.value()?;
+    let counts = caller.tenant.step_up(&call.context(), caller, code.expose()).await;
     let counts = counts.map_err(explain_lock)?;
     Ok(Data(SteppedUp { valid_for: counts.as_secs() }))
 }
@@ -149,7 +146,7 @@ pub struct TotpEnrolment {
 pub struct BackupCodes {
     /// Single-use codes.
     #[serde(serialize_with = "exposed")]
-    #[schema(value_type = Vec<String>)]
+    #[schema(value_type = Vec<String>, example = json!(["7k2m-9xq4-hd3w-5tbr-n8fc-1vze"]))]
     backup_codes: Vec<Secret>,
 }
 

@@ -11,6 +11,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Detail, Error};
+use janua_http::fields::{FieldValue, OneTimeCode, Token};
 use janua_http::input::Json;
 use janua_http::output::Data;
 use janua_http::webauthn::SignedCredential;
@@ -78,19 +79,19 @@ pub enum FactorMethod {
 /// The second factor of a login.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "tempToken": "tmp_1_…", "method": "totp", "code": "123456" })))]
 pub struct SecondFactorRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "tmp_1_…")]
-    temp_token: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    temp_token: Token,
     #[serde(default)]
     #[garde(custom(validation::required))]
     #[schema(required = true, nullable = false)]
     method: Option<FactorMethod>,
     /// Code for the methods `totp` and `backup_code`.
-    #[garde(custom(validation::if_present(validation::code)))]
-    #[schema(min_length = 1, max_length = 64, example = "123456")]
-    code: Option<String>,
+    #[garde(dive)]
+    code: Option<OneTimeCode>,
     /// Signed assertion for the method `passkey`. Its challenge comes from `POST
     /// /auth/passkeys/authenticate/begin` with the same `tempToken`.
     #[serde(default, deserialize_with = "json::object")]
@@ -106,9 +107,9 @@ pub struct SecondFactorRequest {
 #[serde(rename_all = "camelCase")]
 pub struct DisownFactorRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "tmp_1_…")]
-    temp_token: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    temp_token: Token,
 }
 
 impl SecondFactorRequest {
@@ -119,7 +120,7 @@ impl SecondFactorRequest {
             let signed = credential.read().map_err(|error| error.within("credential"))?;
             return Ok(Factor::Passkey(Box::new(signed)));
         }
-        let code = Secret::given(&self.code.take().ok_or_else(|| missing("code"))?);
+        let code = self.code.value()?.ok_or_else(|| missing("code"))?;
         match self.method {
             Some(FactorMethod::Totp) => Ok(Factor::Totp(code)),
             _ => Ok(Factor::BackupCode(code)),
@@ -132,7 +133,7 @@ async fn log_in(
     Json(mut body): Json<SecondFactorRequest>,
 ) -> Result<Data<CompletedLogIn>, Error> {
     let factor = body.factor()?;
-    let token = Secret::given(&body.temp_token);
+    let token = body.temp_token.value()?;
     let device = body.device_info.unwrap_or_default().into();
     let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
     let context = call.context();
@@ -149,7 +150,7 @@ async fn disown(
     call: Call,
     Json(body): Json<DisownFactorRequest>,
 ) -> Result<Data<CompletedLogIn>, Error> {
-    let token = Secret::given(&body.temp_token);
+    let token = body.temp_token.value()?;
     let tenant = call.tenant_of(&token, Purpose::TempToken).await?;
     Ok(Data(tenant.disown_second_factor(&call.context(), &token).await?.into()))
 }
@@ -192,7 +193,7 @@ pub struct LogIn {
     temp_token: Option<Secret>,
     /// Accepted second factors: `totp`, `backup_code`, `passkey`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, example = json!(["totp", "backup_code"]))]
     mfa_methods: Option<Vec<&'static str>>,
     /// Present and true if the password was removed because it was set before the address was
     /// verified. `POST /users/me/change-password` sets a new one.
@@ -208,8 +209,11 @@ pub struct LoggedInUser {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    #[schema(example = "alice@example.com")]
     email: String,
+    #[schema(example = "Alice")]
     first_name: Option<String>,
+    #[schema(example = "Smith")]
     last_name: Option<String>,
     email_verified: bool,
     mfa_enabled: bool,

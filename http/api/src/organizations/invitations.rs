@@ -7,12 +7,12 @@ use janua_actors::capability::organizations::{
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::fields::{Email, FieldValue, Name, Password, Permissions, Role, Token};
 use janua_http::input::{Empty, Json};
 use janua_http::limits::counted::Counted;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
-use janua_http::{json, schemas, serialize, validation};
-use janua_services::hashing::Plaintext;
+use janua_http::serialize;
 use janua_storage::capability::organizations::{self as storage, InvitationId, OrganizationId};
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::permission::Permission;
@@ -78,11 +78,11 @@ async fn invite(
     call: Call,
     Json(body): Json<InviteRequest>,
 ) -> Result<Counted<Created<SentInvitation>>, Error> {
-    let role = body.role.map(|role| validation::id("role", &role)).transpose()?;
+    let role = body.role.value()?;
     let new = NewInvitation {
-        email: validation::address("email", &body.email)?,
+        email: body.email.value()?,
         role: role.unwrap_or(RoleId::System(SystemRole::Member)),
-        permissions: validation::as_permissions(&body.permissions)?,
+        permissions: body.permissions.value()?.unwrap_or_default(),
         message: body.message,
     };
     let invited = call.tenant()?.invite(&call.context(), call.organization()?, new).await?;
@@ -111,16 +111,16 @@ async fn accept(
     call: Call,
     Json(body): Json<AcceptInvitationRequest>,
 ) -> Result<Data<JoinedOrganization>, Error> {
-    let token = Secret::given(&body.token);
+    let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::Invitation).await?;
     let context = call.context();
     let accepted = match call.optional_session().await? {
         Some(caller) => tenant.accept_invitation(&context, &caller, &token).await?,
         None => {
             let new = NewMember {
-                password: body.password.as_deref().map(Plaintext::new),
-                first_name: body.first_name,
-                last_name: body.last_name,
+                password: body.password.value()?,
+                first_name: body.first_name.value()?,
+                last_name: body.last_name.value()?,
             };
             tenant.register_by_invitation(&context, &token, new).await?
         }
@@ -131,44 +131,45 @@ async fn accept(
 /// Request to invite an address.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "email": "bob@example.com", "role": "member" })))]
 pub struct InviteRequest {
     #[serde(default)]
-    #[garde(custom(validation::email))]
-    #[schema(required = true, format = Email, max_length = 254, example = "newuser@example.com")]
-    email: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
     /// Main role of the new member; `member` by default.
-    #[garde(custom(validation::if_present(validation::role)))]
-    #[schema(schema_with = schemas::role)]
-    role: Option<String>,
+    #[garde(dive)]
+    role: Option<Role>,
     /// Permissions of the new member that no role grants.
-    #[serde(default, deserialize_with = "json::or_default")]
-    #[garde(length(max = 100))]
-    #[schema(schema_with = schemas::permissions)]
-    permissions: Vec<String>,
+    #[garde(dive)]
+    permissions: Option<Permissions>,
     /// Message to the invited person. The mail omits it if it could contain a link or a telephone number.
     #[garde(length(chars, max = 1000))]
-    #[schema(max_length = 1000)]
+    #[schema(max_length = 1000, example = "Welcome to the team!")]
     message: Option<String>,
 }
 
 /// Request to accept an invitation. The names and the password are for a new account.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({
+    "token": "inv_1_…",
+    "password": "SecurePassword123!",
+    "firstName": "Alice",
+    "lastName": "Smith",
+})))]
 pub struct AcceptInvitationRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "inv_1_…")]
-    token: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    token: Token,
     /// Password of the new account. The tenant's password policy applies too: 8 to 256 characters by default.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    first_name: Option<String>,
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    last_name: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
+    #[garde(dive)]
+    first_name: Option<Name>,
+    #[garde(dive)]
+    last_name: Option<Name>,
 }
 
 /// A page of invitations.
@@ -187,8 +188,10 @@ pub struct SentInvitation {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "inv_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     invite_id: InvitationId,
+    #[schema(example = "alice@example.com")]
     email: String,
     /// Main role of the new member.
+    #[schema(example = "member")]
     role: String,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
@@ -202,10 +205,12 @@ pub struct Invitation {
     #[serde(flatten)]
     sent: SentInvitation,
     /// Permissions of the new member that no role grants.
-    #[schema(value_type = Vec<String>)]
+    #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
     permissions: Vec<Permission>,
+    #[schema(example = "Welcome to the team!")]
     message: Option<String>,
     /// The inviting member; `null` for a server.
+    #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     invited_by: Option<String>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
@@ -218,11 +223,15 @@ pub struct Invitation {
 pub struct ShownInvitation {
     organization: InvitingOrganization,
     /// The invited address.
+    #[schema(example = "alice@example.com")]
     email: String,
     /// Main role of the new member: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
+    #[schema(example = "member")]
     role: String,
     /// Display name of the role.
+    #[schema(example = "Member")]
     role_name: String,
+    #[schema(example = "Welcome to the team!")]
     message: Option<String>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
@@ -235,8 +244,11 @@ pub struct InvitingOrganization {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
+    #[schema(example = "Acme")]
     name: String,
+    #[schema(example = "acme")]
     slug: String,
+    #[schema(example = "https://example.com/logo.png")]
     logo: Option<String>,
 }
 

@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_http::error::Error;
-use janua_http::validation;
+use janua_http::fields::{FieldValue, Role};
 use janua_storage::capability::organizations::ListFilter;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -13,12 +13,11 @@ use utoipa::ToSchema;
 pub struct ListQuery {
     /// Role of the member, of the current user or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of
     /// a custom role.
-    #[garde(custom(validation::if_present(validation::role)))]
-    #[schema(pattern = "^(owner|admin|member|viewer)$")]
-    role: Option<String>,
+    #[garde(dive)]
+    role: Option<Role>,
     /// The beginning of a name or e-mail address, regardless of case.
     #[garde(length(chars, max = 200))]
-    #[schema(max_length = 200)]
+    #[schema(max_length = 200, example = "alice")]
     search: Option<String>,
 }
 
@@ -27,7 +26,7 @@ impl TryFrom<ListQuery> for ListFilter {
 
     /// Converts a validated query.
     fn try_from(query: ListQuery) -> Result<Self, Error> {
-        let role = query.role.as_deref().map(|role| validation::id("role", role)).transpose()?;
+        let role = query.role.value()?;
         Ok(Self { role, search: query.search.map(|text| text.trim().to_owned()) })
     }
 }

@@ -5,11 +5,12 @@ use janua_actors::capability::organizations::MemberInfo;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{self, FieldValue, Permissions, Role};
 use janua_http::input::{Empty, Json};
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::resources::UserStatus;
-use janua_http::{json, schemas, serialize, validation};
+use janua_http::serialize;
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::ids::UserId;
 use janua_storage::permission::Permission;
@@ -68,10 +69,10 @@ async fn list(
 
 async fn add(call: Call, Json(body): Json<AddMemberRequest>) -> Result<Created<Member>, Error> {
     let organization = organization_of(&call)?;
-    let user = validation::id("userId", &body.user_id)?;
-    let role = body.role.map(|role| validation::id("role", &role)).transpose()?;
+    let user = body.user_id.value()?;
+    let role = body.role.value()?;
     let role = role.unwrap_or(RoleId::System(SystemRole::Member));
-    let permissions = validation::as_permissions(&body.permissions)?;
+    let permissions = body.permissions.value()?.unwrap_or_default();
     let added =
         call.tenant()?.add_member(&call.context(), organization, user, role, permissions).await?;
     Ok(Created(added.into()))
@@ -79,9 +80,8 @@ async fn add(call: Call, Json(body): Json<AddMemberRequest>) -> Result<Created<M
 
 async fn set_role(call: Call, Json(body): Json<MemberRoleRequest>) -> Result<Data<Member>, Error> {
     let user = call.parameter("userId")?;
-    let role = body.role.map(|role| validation::id("role", &role)).transpose()?;
-    let permissions =
-        body.permissions.map(|texts| validation::as_permissions(&texts)).transpose()?;
+    let role = body.role.value()?;
+    let permissions = body.permissions.value()?;
     let changed = call.tenant()?.set_member_role(&call.context(), user, role, permissions).await?;
     Ok(Data(changed.into()))
 }
@@ -97,18 +97,15 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
 #[serde(rename_all = "camelCase")]
 pub struct AddMemberRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    user_id: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    user_id: fields::UserId,
     /// Main role; `member` by default.
-    #[garde(custom(validation::if_present(validation::role)))]
-    #[schema(schema_with = schemas::role)]
-    role: Option<String>,
+    #[garde(dive)]
+    role: Option<Role>,
     /// Permissions that no role grants.
-    #[serde(default, deserialize_with = "json::or_default")]
-    #[garde(length(max = 100))]
-    #[schema(schema_with = schemas::permissions)]
-    permissions: Vec<String>,
+    #[garde(dive)]
+    permissions: Option<Permissions>,
 }
 
 /// Changes to the role of a member: absent fields stay unchanged.
@@ -116,13 +113,11 @@ pub struct AddMemberRequest {
 #[serde(rename_all = "camelCase", default)]
 pub struct MemberRoleRequest {
     /// Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
-    #[garde(custom(validation::if_present(validation::role)))]
-    #[schema(schema_with = schemas::role)]
-    role: Option<String>,
+    #[garde(dive)]
+    role: Option<Role>,
     /// Permissions that no role grants. They replace the previous ones.
-    #[garde(length(max = 100))]
-    #[schema(schema_with = schemas::permissions_or_null)]
-    permissions: Option<Vec<String>>,
+    #[garde(dive)]
+    permissions: Option<Permissions>,
 }
 
 /// A page of members.
@@ -141,14 +136,19 @@ pub struct Member {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    #[schema(example = "alice@example.com")]
     email: String,
+    #[schema(example = "Alice")]
     first_name: Option<String>,
+    #[schema(example = "Smith")]
     last_name: Option<String>,
+    #[schema(example = "https://example.com/alice.png")]
     avatar: Option<String>,
     /// Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
+    #[schema(example = "member")]
     role: String,
     /// Every permission that a role grants or that was granted directly.
-    #[schema(value_type = Vec<String>)]
+    #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
     permissions: Vec<Permission>,
     #[schema(inline)]
     status: UserStatus,

@@ -11,11 +11,12 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::fields::{self, FieldValue};
 use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
-use janua_http::{serialize, validation};
+use janua_http::serialize;
 use janua_storage::capability::organizations::{self as storage, OrganizationId};
 use janua_storage::capability::roles::RoleId;
 use janua_storage::permission::Permission;
@@ -40,7 +41,11 @@ const TAG: Tag = Tag {
 
 /// The endpoints for organizations.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    Capability::new(endpoints())
+        .with_tag(TAG)
+        .with_path_example("orgId", "org_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .with_path_example("inviteId", "inv_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .with_path_example("token", "inv_1_…")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -121,7 +126,7 @@ async fn transfer(
     call: Call,
     Json(body): Json<TransferRequest>,
 ) -> Result<Data<Organization>, Error> {
-    let user = validation::id("userId", &body.user_id)?;
+    let user = body.user_id.value()?;
     Ok(Data(call.tenant()?.transfer_organization(&call.context(), user).await?.into()))
 }
 
@@ -147,9 +152,9 @@ fn organization_of(call: &Call) -> Result<OrganizationId, Error> {
 #[serde(rename_all = "camelCase")]
 pub struct TransferRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    user_id: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    user_id: fields::UserId,
 }
 
 /// A page of organizations.
@@ -168,14 +173,19 @@ pub struct OrganizationSummary {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
+    #[schema(example = "Acme")]
     name: String,
+    #[schema(example = "acme")]
     slug: String,
+    #[schema(example = "https://example.com/logo.png")]
     logo: Option<String>,
+    #[schema(example = "free")]
     plan: String,
     /// Role of the current user: `owner`, `admin`, `member`, `viewer` or the id of a custom role. `null` for a server.
+    #[schema(example = "owner")]
     user_role: Option<String>,
     /// Every permission of the current user in the organization. `null` for a server.
-    #[schema(value_type = Option<Vec<String>>)]
+    #[schema(value_type = Option<Vec<String>>, example = json!(["members:read", "content:read"]))]
     user_permissions: Option<Vec<Permission>>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
@@ -208,10 +218,14 @@ pub struct CreatedOrganization {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
+    #[schema(example = "Acme")]
     name: String,
+    #[schema(example = "acme")]
     slug: String,
+    #[schema(example = "acme.example")]
     domain: Option<String>,
     /// Role of the current user, or of the owner whom a server has named.
+    #[schema(example = "owner")]
     user_role: Option<String>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
@@ -238,16 +252,22 @@ pub struct Organization {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: OrganizationId,
+    #[schema(example = "Acme")]
     name: String,
+    #[schema(example = "acme")]
     slug: String,
+    #[schema(example = "acme.example")]
     domain: Option<String>,
+    #[schema(example = "https://example.com/logo.png")]
     logo: Option<String>,
+    #[schema(example = "free")]
     plan: String,
     settings: OrganizationSettings,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
     member_count: u32,
+    #[schema(example = "active")]
     subscription_status: String,
 }
 
@@ -256,6 +276,7 @@ pub struct Organization {
 #[serde(rename_all = "camelCase")]
 pub struct OrganizationSettings {
     /// The domains whose addresses may join. Any address may join if there are none.
+    #[schema(example = json!(["acme.example"]))]
     allowed_domains: Vec<String>,
     /// True if members sign in by single sign-on only.
     sso_required: bool,
@@ -264,6 +285,7 @@ pub struct OrganizationSettings {
     /// Seconds without activity after which the session of a managed member ends, and a guest must sign in again.
     session_timeout: Option<u32>,
     /// The address ranges from which members may act. Every address is allowed if there are none.
+    #[schema(example = json!(["203.0.113.0/24", "2001:db8::/32"]))]
     allowed_ip_ranges: Vec<String>,
 }
 
@@ -296,6 +318,7 @@ impl From<OrganizationInfo> for Organization {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SwitchedSession {
+    #[schema(example = "eyJhbGciOiJFUzI1NiIs…")]
     access_token: String,
     /// Expiry time of the access token.
     #[serde(serialize_with = "serialize::as_text")]

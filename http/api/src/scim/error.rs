@@ -3,12 +3,12 @@
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, StatusCode};
 use janua_http::error::{Code, Error, Problem};
+use janua_http::fields::string;
 use janua_http::input::Schemas;
 use janua_http::output::Response;
 use janua_http::stream::Body;
 use janua_scim::error::{INVALID_SYNTAX, INVALID_VALUE, UNIQUENESS};
 use serde_json::{Value, json};
-use utoipa::openapi::schema::Type;
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Ref, RefOr, Schema};
 
 use super::MEDIA_TYPE;
@@ -38,12 +38,14 @@ pub fn body(error: &Error) -> Value {
 
 /// Adds the schema of an error body, and returns a reference to it.
 pub fn schema(schemas: &mut Schemas) -> RefOr<Schema> {
-    let text = || ObjectBuilder::new().schema_type(Type::String);
     let body = ObjectBuilder::new()
-        .property("schemas", ArrayBuilder::new().items(text()))
-        .property("status", text())
-        .property("scimType", text())
-        .property("detail", text())
+        .property(
+            "schemas",
+            ArrayBuilder::new().items(string("urn:ietf:params:scim:api:messages:2.0:Error")),
+        )
+        .property("status", string("400"))
+        .property("scimType", string("invalidValue"))
+        .property("detail", string("userName: is required"))
         .required("schemas")
         .required("status");
     schemas.push(("ScimError".into(), body.build().into()));

@@ -67,7 +67,11 @@ const TAG: Tag = Tag {
 
 /// The endpoints for directories, and for their tokens.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    Capability::new(endpoints())
+        .with_tag(TAG)
+        .with_path_example("groupId", "grp_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .with_path_example("name", "User")
+        .with_path_example("urn", "urn:ietf:params:scim:schemas:core:2.0:User")
 }
 
 fn endpoints() -> Vec<Endpoint> {

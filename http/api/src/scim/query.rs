@@ -26,9 +26,11 @@ const MAX_NAME_LENGTH: usize = 256;
 pub struct AttributesQuery {
     /// Names of the wanted attributes, separated by commas.
     #[garde(skip)]
+    #[schema(example = "userName,emails")]
     attributes: Option<String>,
     /// Names of the unwanted attributes, separated by commas.
     #[garde(skip)]
+    #[schema(example = "groups")]
     excluded_attributes: Option<String>,
 }
 
@@ -38,12 +40,15 @@ pub struct AttributesQuery {
 pub struct ResourceQuery {
     /// A filter such as `userName eq "ada@example.com"`.
     #[garde(skip)]
+    #[schema(example = r#"userName eq "alice@example.com""#)]
     filter: Option<String>,
     /// Name of the attribute that determines the order.
     #[garde(skip)]
+    #[schema(example = "userName")]
     sort_by: Option<String>,
     /// `ascending` or `descending`.
     #[garde(skip)]
+    #[schema(example = "ascending")]
     sort_order: Option<String>,
     /// Position of the first resource, from 1.
     #[garde(skip)]
@@ -55,9 +60,11 @@ pub struct ResourceQuery {
     count: Option<i64>,
     /// Names of the wanted attributes, separated by commas.
     #[garde(skip)]
+    #[schema(example = "userName,emails")]
     attributes: Option<String>,
     /// Names of the unwanted attributes, separated by commas.
     #[garde(skip)]
+    #[schema(example = "groups")]
     excluded_attributes: Option<String>,
 }
 

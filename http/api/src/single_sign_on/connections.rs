@@ -7,14 +7,14 @@ use janua_actors::capability::single_sign_on::ConnectionUpdate;
 use janua_actors::tenant::TenantRef;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Code, Error};
+use janua_http::fields::{FieldValue, Role};
 use janua_http::input::{Empty, Json};
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
-use janua_http::{schemas, serialize, validation};
+use janua_http::{json, serialize};
 use janua_storage::capability::organizations::ConnectionId;
-use janua_storage::capability::roles::RoleId;
 use janua_storage::capability::single_sign_on;
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;
@@ -61,7 +61,6 @@ pub enum ConnectionType {
 pub struct ConnectionRequest {
     /// Protocol, which cannot be changed.
     #[garde(skip)]
-    #[schema(nullable = false)]
     r#type: Option<ConnectionType>,
     /// Issuer of the OpenID provider. Required, unless `enabled` is false.
     #[garde(length(max = 2048))]
@@ -69,24 +68,29 @@ pub struct ConnectionRequest {
     issuer: Option<String>,
     /// Client id at the provider. Required, unless `enabled` is false.
     #[garde(length(max = 1024))]
-    #[schema(max_length = 1024)]
+    #[schema(max_length = 1024, example = "0oa8f3k2m9XyZ1bQ75d7")]
     client_id: Option<String>,
     /// Client secret at the provider. It is never returned.
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(secret)))]
-    #[schema(value_type = Option<String>, format = Password, max_length = 4096)]
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(inner(inner(custom(secret))))]
+    #[schema(
+        value_type = Option<String>, format = Password, max_length = 4096,
+        example = "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
+    )]
     client_secret: Option<Option<String>>,
     /// Audiences that an ID token may have beside the client id.
     #[garde(length(max = 20), inner(inner(length(max = 1024))))]
-    #[schema(max_items = 20)]
+    #[schema(max_items = 20, example = json!(["https://api.acme.example"]))]
     trusted_audiences: Option<Vec<String>>,
     /// Role of users who join by their first login; `member` by default.
-    #[garde(custom(validation::if_present(validation::role)))]
-    #[schema(schema_with = schemas::role)]
-    default_role: Option<String>,
+    #[garde(dive)]
+    default_role: Option<Role>,
     /// Role by the group or role that the provider sends. The first entry that applies counts.
-    #[garde(custom(validation::if_present(few_groups)))]
-    #[schema(value_type = Option<std::collections::BTreeMap<String, String>>)]
+    #[garde(inner(custom(few_groups)))]
+    #[schema(
+        value_type = Option<std::collections::BTreeMap<String, String>>,
+        example = json!({ "IT": "admin", "Sales": "member" })
+    )]
     role_mapping: Option<RoleMapping>,
     /// True if members can sign in with it.
     #[garde(skip)]
@@ -141,15 +145,10 @@ fn few_groups(RoleMapping(entries): &RoleMapping, _: &()) -> garde::Result {
     }
 }
 
-fn role(field: &str, text: &str) -> Result<RoleId, Error> {
-    let rule = "must be owner, admin, member, viewer or the id of a role";
-    text.parse().map_err(|_| Error::invalid(vec![Detail::new(field, rule)]))
-}
-
 impl ConnectionRequest {
     fn into_update(self) -> Result<ConnectionUpdate, Error> {
         let mapped = |(group, text): (String, String)| {
-            let role = role(&format!("roleMapping.{group}"), &text)?;
+            let role = Role::new(text).checked(&format!("roleMapping.{group}"))?;
             Ok::<_, Error>((group, role))
         };
         let role_mapping = self.role_mapping.map(|RoleMapping(entries)| {
@@ -164,7 +163,7 @@ impl ConnectionRequest {
             client_id: self.client_id,
             client_secret,
             trusted_audiences: self.trusted_audiences,
-            default_role: self.default_role.map(|text| role("defaultRole", &text)).transpose()?,
+            default_role: self.default_role.value()?,
             role_mapping: role_mapping.transpose()?,
             enabled: self.enabled,
         })
@@ -179,14 +178,24 @@ pub struct Connection {
     #[schema(value_type = String, example = "conn_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: ConnectionId,
     r#type: ConnectionType,
+    #[schema(example = "https://login.acme.example")]
     issuer: Option<String>,
+    #[schema(example = "0oa8f3k2m9XyZ1bQ75d7")]
     client_id: Option<String>,
+    #[schema(example = json!(["https://api.acme.example"]))]
     trusted_audiences: Vec<String>,
+    #[schema(example = "member")]
     default_role: String,
-    #[schema(value_type = std::collections::BTreeMap<String, String>)]
+    #[schema(
+        value_type = std::collections::BTreeMap<String, String>,
+        example = json!({ "IT": "admin", "Sales": "member" })
+    )]
     role_mapping: RoleMapping,
     enabled: bool,
     /// URL to register at the provider.
+    #[schema(
+        example = "https://id.example.com/auth/oauth/conn_01jhmz5ajs9p9tbgc0n4d5x9xq/callback"
+    )]
     redirect_uri: String,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]

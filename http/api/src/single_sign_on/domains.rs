@@ -5,11 +5,12 @@ use janua_actors::capability::single_sign_on::txt_name;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields;
 use janua_http::input::{Empty, Json};
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
-use janua_http::{schemas, validation};
+use janua_http::validation;
 use janua_storage::capability::single_sign_on;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -41,7 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 pub struct DomainRequest {
     #[serde(default)]
     #[garde(custom(validation::not_empty), length(max = 1024))]
-    #[schema(required = true, schema_with = schemas::domain)]
+    #[schema(required = true, value_type = fields::Domain)]
     domain: String,
     /// True to verify the domain without a TXT record. It needs a secret key with `users:write`.
     #[garde(skip)]

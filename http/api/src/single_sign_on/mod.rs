@@ -9,10 +9,11 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{Email, FieldValue};
 use janua_http::input::Json;
 use janua_http::output::{Data, Redirect};
 use janua_http::query::Query;
-use janua_http::{serialize, validation};
+use janua_http::serialize;
 use janua_storage::capability::organizations::ConnectionId;
 use janua_storage::permission::Permission;
 use serde::{Deserialize, Serialize};
@@ -27,6 +28,8 @@ const WRITE: Access = Access::Organization(&Permission::new("settings:write"));
 /// The endpoints for single sign-on.
 pub fn capability() -> Capability {
     Capability::new(endpoints())
+        .with_path_example("connectionId", "conn_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .with_path_example("domain", "acme.example")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -45,11 +48,12 @@ fn endpoints() -> Vec<Endpoint> {
 
 /// Request to find the identity provider for an address.
 #[derive(Default, Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({ "email": "alice@acme.example" })))]
 pub struct DiscoverRequest {
     #[serde(default)]
-    #[garde(custom(validation::email))]
-    #[schema(required = true, format = Email, example = "alice@acme.example")]
-    email: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
 }
 
 /// Identity provider for an address. It depends only on the domain of the address.
@@ -63,11 +67,17 @@ pub struct Discovered {
         skip_serializing_if = "Option::is_none",
         serialize_with = "serialize::optional_as_text"
     )]
-    #[schema(value_type = Option<String>, nullable = false)]
+    #[schema(
+        value_type = Option<String>, nullable = false,
+        example = "conn_01jhmz5ajs9p9tbgc0n4d5x9xq"
+    )]
     connection_id: Option<ConnectionId>,
     /// URL that starts the login. Add the parameter `redirect_uri`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(
+        nullable = false,
+        example = "https://id.example.com/auth/sso/conn_01jhmz5ajs9p9tbgc0n4d5x9xq"
+    )]
     url: Option<String>,
 }
 
@@ -76,7 +86,7 @@ async fn discover(
     Json(body): Json<DiscoverRequest>,
 ) -> Result<Data<Discovered>, Error> {
     let tenant = call.tenant()?;
-    let email = validation::address("email", &body.email)?;
+    let email = body.email.value()?;
     let found = tenant.discover_connection(&email).await?;
     let url = found.map(|found| {
         let base = format!("{}/auth/sso/{}", call.app.settings.public_url, found.connection);

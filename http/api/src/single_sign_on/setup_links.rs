@@ -4,10 +4,11 @@ use garde::Validate;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{Email, FieldValue};
 use janua_http::input::{Empty, OptionalJson};
 use janua_http::limits::counted::Counted;
 use janua_http::output::{Created, Done};
-use janua_http::{serialize, validation};
+use janua_http::serialize;
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -32,12 +33,12 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 /// Request for a set-up link.
 #[derive(Default, Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({ "email": "it@acme.example" })))]
 pub struct SetupLinkRequest {
     /// Address that receives the link. Without one, pass the link on yourself.
     #[serde(default)]
-    #[garde(custom(validation::if_present(validation::email)))]
-    #[schema(format = Email, example = "it@acme.example")]
-    email: Option<String>,
+    #[garde(dive)]
+    email: Option<Email>,
 }
 
 /// A set-up link. It is valid for seven days, until the set-up is completed or the link is revoked.
@@ -57,9 +58,8 @@ async fn create(
     call: Call,
     OptionalJson(body): OptionalJson<SetupLinkRequest>,
 ) -> Result<Counted<Created<SetupLink>>, Error> {
-    let email = body.email.as_deref().map(|email| validation::address("email", email));
     let tenant = call.tenant()?;
-    let created = tenant.create_setup_link(&call.context(), email.transpose()?).await?;
+    let created = tenant.create_setup_link(&call.context(), body.email.value()?).await?;
     let level = body.email.and_then(|_| tenant.invitation_level(&call.context()));
     Ok(Counted(Created(SetupLink { url: created.url, expires_at: created.expires }), level))
 }

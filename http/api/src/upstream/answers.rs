@@ -38,7 +38,7 @@ pub struct FederatedLogIn {
     temp_token: Option<Secret>,
     /// Accepted second factors: `totp`, `backup_code`, `passkey`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, example = json!(["totp", "backup_code"]))]
     mfa_methods: Option<Vec<&'static str>>,
     /// The linked identity, if the flow linked one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -58,8 +58,11 @@ pub struct FederatedUser {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    #[schema(example = "alice@example.com")]
     email: String,
+    #[schema(example = "Alice")]
     first_name: Option<String>,
+    #[schema(example = "Smith")]
     last_name: Option<String>,
 }
 
@@ -87,6 +90,7 @@ pub struct LinkedIdentity {
     #[schema(example = "110248495921238986420")]
     subject: String,
     /// E-mail address that the provider sent at the last login.
+    #[schema(example = "alice@example.com")]
     email: Option<String>,
     /// True if the provider has verified the address.
     email_verified: bool,

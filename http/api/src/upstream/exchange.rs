@@ -6,10 +6,10 @@ use janua_actors::pkce;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error, RESTRICTED_SESSION};
+use janua_http::fields::{FieldValue, Token};
 use janua_http::input::Json;
 use janua_http::output::Data;
-use janua_http::validation;
-use janua_storage::secret::{Purpose, Secret};
+use janua_storage::secret::Purpose;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -35,17 +35,22 @@ pub fn endpoints() -> Vec<Endpoint> {
 /// Request to exchange a single-use code.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "code": "code_1_…" })))]
 pub struct ExchangeRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "code_1_…")]
-    code: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    code: Token,
     /// PKCE code verifier (RFC 7636). Required if the login was started with a code challenge, and
     /// forbidden otherwise. A wrong verifier consumes the code and ends the session that belongs to
     /// it.
     #[serde(alias = "code_verifier")]
     #[garde(skip)]
-    #[schema(min_length = 43, max_length = 128)]
+    #[schema(
+        min_length = 43,
+        max_length = 128,
+        example = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"
+    )]
     code_verifier: Option<String>,
 }
 
@@ -53,7 +58,7 @@ async fn exchange(
     call: Call,
     Json(body): Json<ExchangeRequest>,
 ) -> Result<Data<ExchangedLogIn>, Error> {
-    let code = Secret::given(&body.code);
+    let code = body.code.value()?;
     let tenant = call.tenant_of(&code, Purpose::Code).await?;
     let caller = call.optional_session().await?;
     let proof = pkce::proof(body.code_verifier.as_deref());

@@ -5,10 +5,10 @@ use janua_actors::capability::upstream::FlowParams;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error, REAUTHENTICATION};
+use janua_http::fields::{FieldValue, Password};
+use janua_http::flow_cookie;
 use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Data, Done, WithCookies};
-use janua_http::{flow_cookie, validation};
-use janua_services::hashing::Plaintext;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -42,25 +42,23 @@ pub struct LinkProviderRequest {
     /// Opaque value that is returned to the page, so that the page can match the response to its
     /// request.
     #[garde(skip)]
-    #[schema(max_length = 4096)]
+    #[schema(max_length = 4096, example = "af0ifjsldkj")]
     state: Option<String>,
     /// Scopes that replace the default ones, separated by spaces.
     #[garde(skip)]
-    #[schema(max_length = 512)]
+    #[schema(max_length = 512, example = "openid email profile")]
     scope: Option<String>,
     /// Current password, for a session without a recent login.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
 }
 
 /// Request to unlink an identity provider. A session without a recent login confirms the password.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct UnlinkProviderRequest {
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
 }
 
 /// Authorization URL that the page sends its browser to.
@@ -91,7 +89,7 @@ async fn link(
         challenge: None,
         login_hint: None,
     };
-    let password = body.password.as_deref().map(Plaintext::new);
+    let password = body.password.value()?;
     let context = call.context();
     let started = caller.tenant.start_link(&context, caller, &provider, start, password).await;
     let started =
@@ -112,7 +110,7 @@ async fn unlink(
 ) -> Result<Done, Error> {
     let caller = call.session()?;
     let provider: String = call.parameter("provider")?;
-    let password = body.password.as_deref().map(Plaintext::new);
+    let password = body.password.value()?;
     caller.tenant.unlink(&call.context(), caller, &provider, password).await?;
     Ok(Done("Provider unlinked successfully"))
 }

@@ -18,10 +18,11 @@ use janua_http::capability::Capability;
 use janua_http::cookies;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
+use janua_http::fields::{self, FieldValue, Token};
+use janua_http::flow_cookie;
 use janua_http::input::Empty;
 use janua_http::output::{Data, Redirect};
 use janua_http::query::Query;
-use janua_http::{flow_cookie, schemas, validation};
 use janua_storage::secret::{Purpose, Secret};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -46,7 +47,7 @@ const LOGIN_ERRORS: &[Code] = &[
 
 /// The endpoints for identity providers.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
+    Capability::new(endpoints()).with_path_example("provider", "google")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -83,64 +84,75 @@ pub struct StartQuery {
     /// Opaque value that is returned to the page, so that the page can match the response to its
     /// request.
     #[garde(skip)]
-    #[schema(max_length = 4096)]
+    #[schema(max_length = 4096, example = "af0ifjsldkj")]
     state: Option<String>,
     /// Scopes that replace the default ones, separated by spaces.
     #[garde(skip)]
-    #[schema(max_length = 512)]
+    #[schema(max_length = 512, example = "openid email profile")]
     scope: Option<String>,
     /// PKCE code challenge (RFC 7636) for the exchange of the code that the page receives.
     #[garde(skip)]
-    #[schema(schema_with = schemas::challenge)]
+    #[schema(schema_with = fields::pkce::challenge)]
     code_challenge: Option<String>,
     /// `S256`; required with a challenge.
     #[garde(skip)]
-    #[schema(schema_with = schemas::challenge_method)]
+    #[schema(schema_with = fields::pkce::challenge_method)]
     code_challenge_method: Option<String>,
     /// E-mail address that the user has entered. The provider can fill it in.
     #[garde(skip)]
-    #[schema(max_length = 256)]
+    #[schema(max_length = 256, example = "alice@example.com")]
     login_hint: Option<String>,
     /// Id of the tenant, for browsers that cannot send `X-Tenant-ID`.
     #[garde(skip)]
+    #[schema(example = "default")]
     tenant_id: Option<String>,
 }
 
 /// Authorization response that the provider sent to the page.
 #[derive(Default, Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({ "code": "SplxlOBeZQQYbYS6WxSbIA", "state": "state_1_…" })))]
 pub struct CallbackRequest {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "oauth_code_123")]
-    code: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    code: Token,
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "csrf_state_456")]
-    state: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    state: Token,
     /// Issuer identifier, if the provider sends one (RFC 9207).
     #[garde(skip)]
+    #[schema(example = "https://accounts.google.com")]
     iss: Option<String>,
     /// PKCE code verifier (RFC 7636). Required if the login was started with a code challenge, and
     /// forbidden otherwise. A wrong verifier consumes `state`.
     #[serde(rename = "codeVerifier", alias = "code_verifier")]
     #[garde(skip)]
-    #[schema(min_length = 43, max_length = 128)]
+    #[schema(
+        min_length = 43,
+        max_length = 128,
+        example = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"
+    )]
     code_verifier: Option<String>,
 }
 
 /// Authorization response in the query of the provider's redirect.
 #[derive(Default, Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({ "state": "state_1_…" })))]
 pub struct CallbackQuery {
     #[serde(default)]
-    #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1)]
-    state: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    state: Token,
     #[garde(skip)]
+    #[schema(example = "SplxlOBeZQQYbYS6WxSbIA")]
     code: Option<String>,
     #[garde(skip)]
+    #[schema(example = "access_denied")]
     error: Option<String>,
     /// Issuer identifier (RFC 9207).
     #[garde(skip)]
+    #[schema(example = "https://accounts.google.com")]
     iss: Option<String>,
 }
 
@@ -204,7 +216,7 @@ async fn end(call: Call, callback: PostedCallback) -> Result<CallbackResponse, E
     let body = match callback {
         PostedCallback::Json(body) => body,
         // The redirect contains the decoded name, which must not change its target.
-        PostedCallback::Form(_) if !validation::is_provider_name(&provider) => {
+        PostedCallback::Form(_) if !fields::is_provider_name(&provider) => {
             return Err(Error::not_found());
         }
         PostedCallback::Form(query) => {
@@ -213,8 +225,8 @@ async fn end(call: Call, callback: PostedCallback) -> Result<CallbackResponse, E
         }
     };
     let returned = CallbackParams {
-        state: Secret::given(&body.state),
-        response: ProviderResponse::Code(Secret::given(&body.code)),
+        state: body.state.value()?,
+        response: ProviderResponse::Code(body.code.value()?),
         issuer: body.iss,
     };
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
@@ -235,8 +247,7 @@ async fn redirect_callback(
         (Some(code), None) => ProviderResponse::Code(Secret::given(&code)),
         (None, None) => return Err(Error::invalid(vec![Detail::missing("code")])),
     };
-    let returned =
-        CallbackParams { state: Secret::given(&query.state), response, issuer: query.iss };
+    let returned = CallbackParams { state: query.state.value()?, response, issuer: query.iss };
     let provider: String = call.parameter("provider")?;
     let tenant = call.tenant_of(&returned.state, Purpose::State).await?;
     let cookie = flow_cookie::name(&call, &returned.flow());

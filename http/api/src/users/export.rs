@@ -16,7 +16,7 @@ pub struct ExportQuery {
     /// Returns only events after this position: the `next` value of the previous response. No event
     /// is skipped.
     #[garde(skip)]
-    #[schema(minimum = 0, default = 0)]
+    #[schema(format = "uint64", minimum = 0, default = 0)]
     after: Option<u64>,
     /// Maximum number of events.
     #[garde(range(min = 1, max = 1000))]

@@ -7,16 +7,23 @@ use janua_actors::capability::users::{
 use janua_actors::context::Context;
 use janua_http::call::Call;
 use janua_http::error::{Code, Detail, Error};
+use janua_http::fields::{
+    Email, Field, FieldValue, HttpsUrl, Metadata, Name, Phone, Rule, Time, Violation, string,
+    string_or_integer,
+};
 use janua_http::lines::{Line, Lines};
 use janua_http::output::Data;
-use janua_http::{input, json, schemas, validation};
+use janua_http::{input, json};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
+use utoipa::openapi::schema::{Schema, SchemaType, Type};
 
 /// Maximum number of errors in the response. Further errors are only counted.
 const MOST_ERRORS: usize = 1000;
+
+const MAX_HASH_LENGTH: usize = 1024;
 
 /// Handles `POST /users/import`.
 pub async fn import(call: Call, mut lines: Lines<ImportLine>) -> Result<Data<Imported>, Error> {
@@ -127,18 +134,18 @@ fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
     let kept_id = body.id.as_deref().and_then(|id| id.parse().ok());
     Ok(ImportedUser {
         line,
-        email: validation::address("email", &body.email)?,
+        email: body.email.value()?,
         email_verified: body.email_verified,
-        first_name: body.first_name,
-        last_name: body.last_name,
-        phone_number: body.phone_number.and_then(|number| number.parse().ok()),
+        first_name: body.first_name.value()?,
+        last_name: body.last_name.value()?,
+        phone_number: body.phone_number.value()?,
         phone_verified: body.phone_verified,
-        avatar: body.avatar,
-        metadata: Value::Object(body.metadata.unwrap_or_default()).to_string(),
-        password: body.password_hash.and_then(|hash| hash.parse().ok()),
+        avatar: body.avatar.value()?,
+        metadata: body.metadata.unwrap_or_default().value()?,
+        password: body.password_hash.value()?,
         external_id: body.external_id.or(body.id.filter(|_| kept_id.is_none())),
         kept_id,
-        created: body.created_at.and_then(|time| time.parse().ok()),
+        created: body.created_at.value()?,
     })
 }
 
@@ -159,59 +166,85 @@ fn conflict() -> Error {
 /// A user to be imported.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({
+    "email": "alice@example.com",
+    "emailVerified": true,
+    "firstName": "Alice",
+    "lastName": "Smith",
+})))]
 pub struct ImportLine {
     #[serde(default)]
-    #[garde(custom(validation::email))]
-    #[schema(required = true, format = Email, max_length = 254, example = "user@example.com")]
-    email: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
     #[serde(default, deserialize_with = "json::or_default")]
     #[garde(skip)]
+    #[schema(nullable)]
     email_verified: bool,
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100)]
-    first_name: Option<String>,
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100)]
-    last_name: Option<String>,
-    #[garde(custom(validation::if_present(validation::phone_number)))]
-    #[schema(schema_with = schemas::phone_number)]
-    phone_number: Option<String>,
+    #[garde(dive)]
+    first_name: Option<Name>,
+    #[garde(dive)]
+    last_name: Option<Name>,
+    #[garde(dive)]
+    phone_number: Option<Phone>,
     #[serde(default, deserialize_with = "json::or_default")]
     #[garde(skip)]
+    #[schema(nullable)]
     phone_verified: bool,
-    #[garde(custom(validation::if_present(validation::https_url)))]
-    #[schema(schema_with = schemas::picture)]
-    avatar: Option<String>,
+    #[garde(dive)]
+    avatar: Option<HttpsUrl>,
     /// Id in the former system. An id of the form `usr_…` remains the id of the user, unless another
     /// user has it. Any other id becomes `externalId`.
     #[garde(length(bytes, max = 255))]
-    #[schema(max_length = 255)]
+    #[schema(schema_with = former_id)]
     id: Option<String>,
     #[garde(length(bytes, max = 255))]
-    #[schema(max_length = 255)]
+    #[schema(schema_with = former_id)]
     external_id: Option<String>,
     /// Time of creation in the former system.
-    #[garde(custom(validation::if_present(validation::timestamp)))]
-    #[schema(format = DateTime)]
-    created_at: Option<String>,
+    #[garde(dive)]
+    created_at: Option<Time>,
     /// Password hash: bcrypt, scrypt, PBKDF2, Argon2 or SHA-crypt. Accepted formats are PHC, modular
     /// crypt, Django, passlib, Werkzeug, WordPress, ASP.NET Identity, and Firebase as
     /// `$fbscrypt$v=1,n=14,r=8,p=1,ss=…,sk=…$salt$hash`. The first login with the password replaces
     /// the hash with Argon2id.
-    #[garde(custom(validation::if_present(foreign_hash)))]
-    #[schema(max_length = 1024, example = "$2b$12$…")]
-    password_hash: Option<String>,
-    /// Custom data; at most 16 KiB as JSON.
-    #[garde(custom(validation::if_present(validation::metadata)))]
-    #[schema(value_type = Option<Object>)]
-    metadata: Option<Map<String, Value>>,
+    #[garde(dive)]
+    password_hash: Option<PasswordHash>,
+    #[garde(dive)]
+    metadata: Option<Metadata>,
 }
 
-fn foreign_hash(text: &str, _: &()) -> garde::Result {
-    if text.len() > 1024 {
-        return Err(garde::Error::new("must have at most 1024 characters"));
+/// A password hash of another system.
+type PasswordHash = Field<PasswordHashRule>;
+
+struct PasswordHashRule;
+
+impl Rule for PasswordHashRule {
+    type Sent = String;
+    type Value = ForeignHash;
+
+    fn parse(text: &String) -> Result<ForeignHash, Violation> {
+        if text.len() > MAX_HASH_LENGTH {
+            return Err(Violation::new("must have at most 1024 characters"));
+        }
+        text.parse().map_err(Violation::new)
     }
-    text.parse::<ForeignHash>().map(drop).map_err(garde::Error::new)
+
+    fn schema() -> impl Into<Schema> {
+        string("$2b$12$R9h/cIPz0gi.URNNX3kh2OPST9/PgBkqquzi.Ss7KIUgO2t0jWMUW")
+            .max_length(Some(MAX_HASH_LENGTH))
+    }
+}
+
+/// Returns the schema of an id in the former system.
+fn former_id() -> Schema {
+    let id = string("auth0|507f1f77bcf86cd799439020")
+        .schema_type(SchemaType::from_iter([Type::String, Type::Null]))
+        .max_length(Some(255))
+        .description(Some(
+            "Id in the former system. An `id` of the form `usr_…` remains the id of the user.",
+        ));
+    string_or_integer(id)
 }
 
 /// Result of an import. If the API key expires or is revoked during the import, the request fails
@@ -233,6 +266,7 @@ pub struct ImportError {
     line: u64,
     #[schema(example = "email_already_exists")]
     code: String,
+    #[schema(example = "An account with this address exists already")]
     message: String,
 }
 

@@ -5,18 +5,16 @@ use janua_actors::capability::users::{NewUser, Search, UserUpdate};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
+use janua_http::fields::{Email, FieldValue, HttpsUrl, Metadata, Name, Password, Phone, Time};
 use janua_http::input::{Empty, Json};
+use janua_http::json;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, UserStatus};
-use janua_http::{json, schemas, validation};
-use janua_services::hashing::Plaintext;
 use janua_storage::capability::users::{Action, Changes, Status};
 use janua_storage::permission::Permission;
-use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use super::import;
@@ -63,7 +61,7 @@ async fn list(
     Filtered(query, page): Filtered<UserQuery>,
 ) -> Result<Data<Users>, Error> {
     let list = ListId::new(&call, "users", &query);
-    let found = call.tenant()?.search_users(query.into(), list.request(page)?).await?;
+    let found = call.tenant()?.search_users(query.try_into()?, list.request(page)?).await?;
     let (users, page) = list.split(found);
     Ok(Data(Users { users, page }))
 }
@@ -73,14 +71,14 @@ async fn create(
     Json(body): Json<CreateUserRequest>,
 ) -> Result<Created<ManagedUser>, Error> {
     let new = NewUser {
-        email: validation::address("email", &body.email)?,
+        email: body.email.value()?,
         email_verified: body.email_verified,
-        password: body.password.as_deref().map(Plaintext::new),
-        first_name: body.first_name,
-        last_name: body.last_name,
-        phone_number: body.phone_number.and_then(|number| number.parse().ok()),
-        avatar: body.avatar,
-        metadata: Value::Object(body.metadata.unwrap_or_default()).to_string(),
+        password: body.password.value()?,
+        first_name: body.first_name.value()?,
+        last_name: body.last_name.value()?,
+        phone_number: body.phone_number.value()?,
+        avatar: body.avatar.value()?,
+        metadata: body.metadata.unwrap_or_default().value()?,
     };
     let user = call.tenant()?.create_user(&call.context(), new).await?;
     Ok(Created(ManagedUser(user)))
@@ -147,15 +145,14 @@ async fn end_sessions(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
 pub struct UserQuery {
     /// Part of the e-mail address, name or phone number, regardless of case, or the user's id.
     #[garde(length(chars, max = 200))]
-    #[schema(max_length = 200)]
+    #[schema(max_length = 200, example = "alice")]
     search: Option<String>,
     /// Exact e-mail address.
-    #[garde(custom(validation::if_present(validation::email)))]
-    #[schema(format = Email, max_length = 254)]
-    email: Option<String>,
+    #[garde(dive)]
+    email: Option<Email>,
     /// Id in the system from which the user was imported.
     #[garde(length(bytes, max = 255))]
-    #[schema(max_length = 255)]
+    #[schema(max_length = 255, example = "auth0|507f1f77bcf86cd799439020")]
     external_id: Option<String>,
     /// Status of the account.
     #[garde(skip)]
@@ -164,124 +161,112 @@ pub struct UserQuery {
     #[garde(skip)]
     email_verified: Option<bool>,
     /// Earliest creation time, inclusive.
-    #[garde(custom(validation::if_present(validation::timestamp)))]
-    #[schema(format = DateTime)]
-    created_after: Option<String>,
+    #[garde(dive)]
+    created_after: Option<Time>,
     /// Latest creation time, exclusive.
-    #[garde(custom(validation::if_present(validation::timestamp)))]
-    #[schema(format = DateTime)]
-    created_before: Option<String>,
+    #[garde(dive)]
+    created_before: Option<Time>,
 }
 
-impl From<UserQuery> for Search {
-    /// Converts a validated query. Values that do not parse were rejected before.
-    fn from(query: UserQuery) -> Self {
-        let timestamp = |text: Option<String>| text.and_then(|text| text.parse::<Timestamp>().ok());
-        Self {
+impl TryFrom<UserQuery> for Search {
+    type Error = Error;
+
+    fn try_from(query: UserQuery) -> Result<Self, Error> {
+        Ok(Self {
             text: query.search.map(|text| text.trim().to_owned()),
-            email: query.email.and_then(|email| email.parse().ok()),
+            email: query.email.value()?,
             external_id: query.external_id,
             status: query.status.map(Status::from),
             email_verified: query.email_verified,
-            created_after: timestamp(query.created_after),
-            created_before: timestamp(query.created_before),
-        }
+            created_after: query.created_after.value()?,
+            created_before: query.created_before.value()?,
+        })
     }
 }
 
 /// Request to create a user.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({
+    "email": "alice@example.com",
+    "password": "SecurePassword123!",
+    "firstName": "Alice",
+    "lastName": "Smith",
+})))]
 pub struct CreateUserRequest {
     #[serde(default)]
-    #[garde(custom(validation::email))]
-    #[schema(required = true, format = Email, max_length = 254, example = "user@example.com")]
-    email: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
     /// Password. Absent for users who log in by other methods.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    first_name: Option<String>,
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    last_name: Option<String>,
-    #[garde(custom(validation::if_present(validation::phone_number)))]
-    #[schema(schema_with = schemas::phone_number)]
-    phone_number: Option<String>,
-    #[garde(custom(validation::if_present(validation::https_url)))]
-    #[schema(schema_with = schemas::picture)]
-    avatar: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
+    #[garde(dive)]
+    first_name: Option<Name>,
+    #[garde(dive)]
+    last_name: Option<Name>,
+    #[garde(dive)]
+    phone_number: Option<Phone>,
+    #[garde(dive)]
+    avatar: Option<HttpsUrl>,
     /// True if the address is already verified.
     #[serde(default, deserialize_with = "json::or_default")]
     #[garde(skip)]
+    #[schema(nullable)]
     email_verified: bool,
-    /// Custom data; at most 16 KiB as JSON.
-    #[garde(custom(validation::if_present(validation::metadata)))]
-    #[schema(value_type = Option<Object>)]
-    metadata: Option<Map<String, Value>>,
+    #[garde(dive)]
+    metadata: Option<Metadata>,
 }
 
 /// Changes to a user: absent fields stay unchanged, `null` clears a field, `metadata` is replaced.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schema(examples(json!({ "firstName": "Alice", "lastName": "Smith" })))]
 pub struct UpdateUserRequest {
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::name)))]
-    #[schema(value_type = Option<String>, max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    first_name: Option<Option<String>>,
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::name)))]
-    #[schema(value_type = Option<String>, max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    last_name: Option<Option<String>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    first_name: Option<Option<Name>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    last_name: Option<Option<Name>>,
     /// Phone number. A new number is unverified unless `phoneVerified` is true.
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::phone_number)))]
-    #[schema(schema_with = schemas::phone_number)]
-    phone_number: Option<Option<String>>,
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::https_url)))]
-    #[schema(schema_with = schemas::picture)]
-    avatar: Option<Option<String>>,
-    /// Custom data; at most 16 KiB as JSON.
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::metadata)))]
-    #[schema(value_type = Option<Object>)]
-    metadata: Option<Option<Map<String, Value>>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    phone_number: Option<Option<Phone>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    avatar: Option<Option<HttpsUrl>>,
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(dive)]
+    metadata: Option<Metadata>,
     /// New e-mail address. It is unverified unless `emailVerified` is true.
-    #[garde(custom(validation::if_present(validation::email)))]
-    #[schema(format = Email, max_length = 254)]
-    email: Option<String>,
+    #[garde(dive)]
+    email: Option<Email>,
     #[garde(skip)]
     email_verified: Option<bool>,
     #[garde(skip)]
     phone_verified: Option<bool>,
     /// New password. Setting it revokes all sessions.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
 }
 
 impl TryFrom<UpdateUserRequest> for UserUpdate {
     type Error = Error;
 
     fn try_from(body: UpdateUserRequest) -> Result<Self, Error> {
-        let email =
-            body.email.as_deref().map(|email| validation::address("email", email)).transpose()?;
-        let object = |metadata: Option<_>| Value::Object(metadata.unwrap_or_default()).to_string();
         Ok(Self {
             changes: Changes {
-                first_name: body.first_name,
-                last_name: body.last_name,
-                phone_number: body.phone_number,
-                avatar: body.avatar,
-                metadata: body.metadata.map(object),
+                first_name: body.first_name.value()?,
+                last_name: body.last_name.value()?,
+                phone_number: body.phone_number.value()?.map(|number| number.map(String::from)),
+                avatar: body.avatar.value()?,
+                metadata: body.metadata.value()?,
             },
-            email,
+            email: body.email.value()?,
             email_verified: body.email_verified,
             phone_verified: body.phone_verified,
-            password: body.password.as_deref().map(Plaintext::new),
+            password: body.password.value()?,
         })
     }
 }

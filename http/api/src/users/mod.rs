@@ -13,20 +13,20 @@ use janua_actors::session::ActiveSession;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post, put};
-use janua_http::error::{Code, Error, NEW_PASSWORD, REAUTHENTICATION};
+use janua_http::error::{Code, Detail, Error, NEW_PASSWORD, REAUTHENTICATION};
+use janua_http::fields::{
+    self, Confirmation, Email, FieldValue, HttpsUrl, Metadata, Name, Password, Phone,
+};
 use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done, DoneWith};
 use janua_http::resources::Profile;
-use janua_http::{schemas, serialize, validation};
-use janua_services::hashing::Plaintext;
+use janua_http::{json, serialize};
 use janua_storage::capability::users::{self, Changes};
 use janua_storage::ids::UserId;
 use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize, Serializer};
-use serde_json::{Map, Value};
-use utoipa::openapi::schema::{Object, Type};
-use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
+use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 /// OpenAPI tag of these endpoints.
@@ -38,7 +38,9 @@ const TAG: Tag = Tag {
 
 /// The endpoints for the current user.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    Capability::new(endpoints())
+        .with_tag(TAG)
+        .with_path_example("userId", "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -69,20 +71,19 @@ async fn me(call: Call, _: Empty) -> Result<Data<CurrentUser>, Error> {
 
 async fn update(
     call: Call,
-    Json(mut body): Json<UpdateRequest>,
+    Json(body): Json<UpdateRequest>,
 ) -> Result<Data<UpdatedProfile>, Error> {
     let caller = call.session()?;
-    let email = body.email.take().map(|email| validation::address("email", &email)).transpose()?;
-    let password = body.current_password.take().map(|password| Plaintext::new(&password));
-    let email = email.map(|address| NewEmail { address, password });
+    let password = body.current_password.value()?;
+    let email = body.email.value()?.map(|address| NewEmail { address, password });
     let context = call.context();
-    let profile = caller.tenant.update_me(&context, caller, body.into(), email).await?;
+    let profile = caller.tenant.update_me(&context, caller, body.try_into()?, email).await?;
     Ok(Data(UpdatedProfile::of(profile, call.app.services.clock.now())))
 }
 
 async fn remove(call: Call, Json(body): Json<DeleteRequest>) -> Result<Done, Error> {
     let caller = call.session()?;
-    let password = body.password.as_deref().map(Plaintext::new);
+    let password = body.password.value()?;
     caller.tenant.delete_me(&call.context(), caller, password).await?;
     Ok(Done("Account deleted successfully"))
 }
@@ -92,16 +93,13 @@ async fn change_password(
     Json(body): Json<ChangePasswordRequest>,
 ) -> Result<DoneWith<PasswordChanged>, Error> {
     let caller = call.session()?;
-    let has_one = caller.active.user.password.is_some();
-    validation::check([
-        (
-            "currentPassword",
-            if has_one { validation::required(&body.current_password, &()) } else { Ok(()) },
-        ),
-        ("newPassword", validation::password(&body.new_password, &())),
+    let lacks_current = caller.active.user.password.is_some() && body.current_password.is_none();
+    fields::check([
+        lacks_current.then(|| Detail::missing("currentPassword")),
+        body.new_password.detail("newPassword"),
     ])?;
-    let current = body.current_password.as_deref().map(Plaintext::new);
-    let new = Plaintext::new(&body.new_password);
+    let current = body.current_password.value()?;
+    let new = body.new_password.value()?;
     // Reason for the default: a stolen password is the usual reason to change it.
     let others = body.logout_other_sessions.unwrap_or(true);
     let context = call.context();
@@ -116,56 +114,51 @@ async fn change_password(
 /// replaced.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schema(examples(json!({ "firstName": "Alice", "lastName": "Smith" })))]
 pub struct UpdateRequest {
     /// New e-mail address. It replaces the current one when its reader confirms it by the link in
     /// the mail. The response contains it as `pendingEmail`.
-    #[garde(custom(validation::if_present(validation::email)))]
-    #[schema(format = Email, max_length = 254)]
-    email: Option<String>,
+    #[garde(dive)]
+    email: Option<Email>,
     /// Current password. Required for a new address, if the last login is not recent.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    current_password: Option<String>,
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::name)))]
-    #[schema(value_type = Option<String>, max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    first_name: Option<Option<String>>,
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::name)))]
-    #[schema(value_type = Option<String>, max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    last_name: Option<Option<String>>,
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::phone_number)))]
-    #[schema(schema_with = schemas::phone_number)]
-    phone_number: Option<Option<String>>,
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::https_url)))]
-    #[schema(schema_with = schemas::picture)]
-    avatar: Option<Option<String>>,
-    /// Custom data; at most 16 KiB as JSON.
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::metadata)))]
-    #[schema(value_type = Option<Object>)]
-    metadata: Option<Option<Map<String, Value>>>,
+    #[garde(dive)]
+    current_password: Option<Password>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    first_name: Option<Option<Name>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    last_name: Option<Option<Name>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    phone_number: Option<Option<Phone>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    avatar: Option<Option<HttpsUrl>>,
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(dive)]
+    metadata: Option<Metadata>,
 }
 
 /// Request to change the password.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({
+    "currentPassword": "SecurePassword123!",
+    "newPassword": "NewPassword456!",
+})))]
 pub struct ChangePasswordRequest {
     /// Current password, required if the user has one. Other users must have logged in within the
     /// last 15 minutes.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    current_password: Option<String>,
+    #[garde(dive)]
+    current_password: Option<Password>,
     /// New password. The tenant's password policy applies too: 8 to 256 characters by default.
     #[serde(default)]
     #[garde(skip)]
-    #[schema(required = true, format = Password, min_length = 1, max_length = 4096)]
-    new_password: String,
+    #[schema(required = true)]
+    new_password: Password,
     /// True if all other sessions are revoked; the default.
     #[garde(skip)]
-    #[schema(nullable = false)]
     logout_other_sessions: Option<bool>,
 }
 
@@ -175,22 +168,13 @@ pub struct ChangePasswordRequest {
 pub struct DeleteRequest {
     /// Current password, required if the user has one. Other users must have logged in within the
     /// last 15 minutes.
-    #[garde(custom(validation::if_present(validation::password)))]
-    #[schema(format = Password, min_length = 1, max_length = 4096)]
-    password: Option<String>,
+    #[garde(dive)]
+    password: Option<Password>,
     /// Confirmation: the word `DELETE`.
     #[serde(default)]
-    #[garde(custom(is_delete))]
-    #[schema(required = true, schema_with = the_word_delete)]
-    confirmation: String,
-}
-
-fn the_word_delete() -> Object {
-    ObjectBuilder::new().schema_type(Type::String).enum_values(Some(["DELETE"])).build()
-}
-
-fn is_delete(text: &str, _: &()) -> garde::Result {
-    if text == "DELETE" { Ok(()) } else { Err(garde::Error::new("must be the word DELETE")) }
+    #[garde(dive)]
+    #[schema(required = true)]
+    confirmation: Confirmation,
 }
 
 /// Profile of the current user, serialized directly from the cached record.
@@ -222,14 +206,19 @@ pub struct UpdatedProfile {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: UserId,
+    #[schema(example = "alice@example.com")]
     email: String,
     /// Requested address that its reader has not confirmed yet.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, example = "alice.smith@example.com")]
     pending_email: Option<String>,
+    #[schema(example = "Alice")]
     first_name: Option<String>,
+    #[schema(example = "Smith")]
     last_name: Option<String>,
+    #[schema(example = "+14155550123")]
     phone_number: Option<String>,
+    #[schema(example = "https://example.com/alice.png")]
     avatar: Option<String>,
 }
 
@@ -246,16 +235,17 @@ impl PasswordChanged {
     }
 }
 
-impl From<UpdateRequest> for Changes {
-    fn from(body: UpdateRequest) -> Self {
-        let object = |metadata: Option<_>| Value::Object(metadata.unwrap_or_default()).to_string();
-        Self {
-            first_name: body.first_name,
-            last_name: body.last_name,
-            phone_number: body.phone_number,
-            avatar: body.avatar,
-            metadata: body.metadata.map(object),
-        }
+impl TryFrom<UpdateRequest> for Changes {
+    type Error = Error;
+
+    fn try_from(body: UpdateRequest) -> Result<Self, Error> {
+        Ok(Self {
+            first_name: body.first_name.value()?,
+            last_name: body.last_name.value()?,
+            phone_number: body.phone_number.value()?.map(|number| number.map(String::from)),
+            avatar: body.avatar.value()?,
+            metadata: body.metadata.value()?,
+        })
     }
 }
 

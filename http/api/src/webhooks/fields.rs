@@ -1,61 +1,103 @@
-//! Rules and schemas of the fields of webhooks.
+//! Field types of webhooks.
 
 use std::fmt;
 
-use janua_http::validation;
+use janua_http::fields::{Field, Rule, Violation, not_empty, string, string_or_integer};
 use janua_storage::event_type::EventType;
+use janua_storage::secret::Secret;
 use serde::Deserializer;
 use serde::de::Visitor;
-use utoipa::openapi::schema::{SchemaType, Type};
-use utoipa::openapi::{Array, ArrayBuilder, ObjectBuilder};
+use utoipa::openapi::schema::Type;
+use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Schema};
 
-/// Maximum length of a URL.
-const LONGEST_URL: usize = 2048;
+const MAX_URL_LENGTH: usize = 2048;
+const MAX_EVENT_NAMES: usize = 100;
 
-/// The schema of a list of names of events, including wildcards.
-pub(super) fn event_names() -> Array {
-    let names: Vec<_> = EventType::all().map(|known| known.name.to_owned()).collect();
-    let resources = names.iter().filter_map(|name| name.split_once('.'));
-    let mut wildcards: Vec<_> = resources.map(|(resource, _)| format!("{resource}.*")).collect();
-    wildcards.sort_unstable();
-    wildcards.dedup();
-    let all = ["*".to_owned()].into_iter().chain(wildcards).chain(names);
-    let name = ObjectBuilder::new().schema_type(Type::String).enum_values(Some(all));
-    ArrayBuilder::new().items(name).min_items(Some(1)).max_items(Some(100)).build()
-}
+/// URL of an endpoint. The actors check its scheme and its address.
+pub type WebhookUrl = Field<WebhookUrlRule>;
 
-/// The schema of a nullable list of names of events.
-pub(super) fn event_names_or_null() -> Array {
-    let kind: SchemaType = [Type::Array, Type::Null].into_iter().collect();
-    ArrayBuilder::from(event_names()).schema_type(kind).build()
-}
+/// Rule of [`WebhookUrl`].
+pub struct WebhookUrlRule;
 
-/// Validates the length of a URL. The actors check the address.
-pub(super) fn url_text(text: &str, _: &()) -> garde::Result {
-    validation::not_empty(text, &())?;
-    if text.len() <= LONGEST_URL {
-        Ok(())
-    } else {
-        Err(garde::Error::new("must have at most 2048 characters"))
+impl Rule for WebhookUrlRule {
+    type Sent = String;
+    type Value = String;
+
+    fn parse(text: &String) -> Result<String, Violation> {
+        not_empty(text)?;
+        if text.len() > MAX_URL_LENGTH {
+            return Err(Violation::new("must have at most 2048 characters"));
+        }
+        Ok(text.clone())
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("https://api.example.com/webhooks/janua")
+            .min_length(Some(1))
+            .max_length(Some(MAX_URL_LENGTH))
     }
 }
 
-/// Validates the length of a list of names of events.
-pub(super) fn event_list(names: &[String], _: &()) -> garde::Result {
-    match names.len() {
-        0 => Err(garde::Error::new(janua_actors::error::REQUIRED)),
-        1..=100 => Ok(()),
-        _ => Err(garde::Error::new("must have at most 100 names")),
+/// Names of events, and wildcards over them. The actors reject unknown ones.
+pub type EventNames = Field<EventNamesRule>;
+
+/// Rule of [`EventNames`].
+pub struct EventNamesRule;
+
+impl Rule for EventNamesRule {
+    type Sent = Vec<String>;
+    type Value = Vec<String>;
+
+    fn parse(names: &Vec<String>) -> Result<Vec<String>, Violation> {
+        match names.len() {
+            0 => Err(Violation::missing()),
+            1..=MAX_EVENT_NAMES => Ok(names.clone()),
+            _ => Err(Violation::new("must have at most 100 names")),
+        }
+    }
+
+    fn schema() -> impl Into<Schema> {
+        let names: Vec<_> = EventType::all().map(|known| known.name.to_owned()).collect();
+        let resources =
+            names.iter().flat_map(|name| name.match_indices('.').map(|(dot, _)| &name[..dot]));
+        let mut wildcards: Vec<_> = resources.map(|resource| format!("{resource}.*")).collect();
+        wildcards.sort_unstable();
+        wildcards.dedup();
+        let all = ["*".to_owned()].into_iter().chain(wildcards).chain(names);
+        ArrayBuilder::new()
+            .items(ObjectBuilder::new().schema_type(Type::String).enum_values(Some(all)))
+            .min_items(Some(1))
+            .max_items(Some(MAX_EVENT_NAMES))
+            .examples([["user.created", "user.deleted"]])
     }
 }
 
-/// Validates a secret that a client has chosen.
-pub(super) fn secret_text(text: &str, _: &()) -> garde::Result {
-    if (8..=256).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_graphic()) {
-        Ok(())
-    } else {
-        Err(garde::Error::new("must have 8 to 256 printable characters without spaces"))
+/// A secret that signs deliveries, chosen by the client.
+pub type SigningSecret = Field<SigningSecretRule>;
+
+/// Rule of [`SigningSecret`].
+pub struct SigningSecretRule;
+
+impl Rule for SigningSecretRule {
+    type Sent = String;
+    type Value = Secret;
+
+    fn parse(text: &String) -> Result<Secret, Violation> {
+        if !(8..=256).contains(&text.len()) || !text.bytes().all(|byte| byte.is_ascii_graphic()) {
+            return Err(Violation::new("must have 8 to 256 printable characters without spaces"));
+        }
+        Ok(Secret::given(text))
     }
+
+    fn schema() -> impl Into<Schema> {
+        string("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").pattern(Some("^[!-~]{8,256}$"))
+    }
+}
+
+/// Returns the schema of the header `X-Janua-Timestamp` in a body.
+pub(super) fn timestamp_header() -> Schema {
+    let text = string("1736937000").min_length(Some(1));
+    string_or_integer(text.description(Some("The header `X-Janua-Timestamp`.")))
 }
 
 /// Reads the value of a header, which a client may send as a number.

@@ -9,15 +9,14 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
 use janua_http::error::{Code, Error, row};
+use janua_http::fields::FieldValue;
 use janua_http::input::{Empty, Json};
 use janua_http::limits::counted::Counted;
 use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageQuery};
 use janua_http::query::Query;
-use janua_http::validation;
 use janua_storage::permission::Permission;
-use janua_storage::secret::Secret;
 
 use self::types::{
     CreateWebhookRequest, CreatedWebhook, Deliveries, Delivery, ReplayRequest,
@@ -40,7 +39,10 @@ const TAG: Tag =
 
 /// The endpoints for webhooks.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    Capability::new(endpoints())
+        .with_tag(TAG)
+        .with_path_example("webhookId", "wh_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .with_path_example("deliveryId", "dlv_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -101,10 +103,10 @@ async fn create(
 ) -> Result<Created<CreatedWebhook>, Error> {
     let is_generated = body.secret.is_none();
     let new = NewWebhook {
-        url: body.url,
-        events: body.events,
-        description: body.description,
-        secret: body.secret.as_deref().map(Secret::given),
+        url: body.url.value()?,
+        events: body.events.value()?,
+        description: body.description.value()?,
+        secret: body.secret.value()?,
         is_active: body.active.unwrap_or(true),
         ordering: body.ordering.unwrap_or_default().into(),
     };
@@ -123,10 +125,10 @@ async fn update(
     Json(body): Json<UpdateWebhookRequest>,
 ) -> Result<Data<Webhook>, Error> {
     let changes = WebhookChanges {
-        url: body.url,
-        events: body.events,
-        description: body.description,
-        secret: body.secret.as_deref().map(Secret::given),
+        url: body.url.value()?,
+        events: body.events.value()?,
+        description: body.description.value()?,
+        secret: body.secret.value()?,
         is_active: body.active,
         ordering: body.ordering.map(Into::into),
     };
@@ -167,8 +169,7 @@ async fn redeliver(call: Call, _: Empty) -> Result<Done, Error> {
 }
 
 async fn replay(call: Call, Json(body): Json<ReplayRequest>) -> Result<Done, Error> {
-    let from = validation::as_timestamp("from", &body.from)?;
-    let to = validation::as_timestamp("to", &body.to)?;
+    let (from, to) = (body.from.value()?, body.to.value()?);
     let id = call.parameter("webhookId")?;
     call.tenant()?.replay_events(&call.context(), id, from, to).await?;
     Ok(Done("The events are sent again"))

@@ -1,8 +1,9 @@
 //! Requests and responses of the endpoints for webhooks.
 
 use garde::Validate;
+use janua_http::fields::{Name, Time};
 use janua_http::pagination::PageInfo;
-use janua_http::{serialize, validation};
+use janua_http::{json, serialize, validation};
 use janua_storage::capability::webhooks::{self as records, AttemptResult, DeliveryState};
 use janua_storage::secret::Secret;
 use janua_storage::timestamp::Timestamp;
@@ -10,9 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::fields::{
-    event_list, event_names, event_names_or_null, secret_text, text_or_number, url_text,
-};
+use super::fields::{EventNames, SigningSecret, WebhookUrl, text_or_number, timestamp_header};
 
 /// Rule for the events after a failed delivery.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, ToSchema)]
@@ -49,30 +48,28 @@ impl From<records::Ordering> for WebhookOrdering {
 
 /// Request to create a webhook.
 #[derive(Default, Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({
+    "url": "https://api.example.com/webhooks/janua",
+    "events": ["user.created", "user.deleted"],
+    "description": "Updates the CRM",
+})))]
 pub struct CreateWebhookRequest {
     /// URL of the endpoint: `https`, and no private address.
     #[serde(default)]
-    #[garde(custom(url_text))]
-    #[schema(
-        required = true,
-        min_length = 1,
-        max_length = 2048,
-        example = "https://api.example.com/webhooks/janua"
-    )]
-    pub url: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    pub url: WebhookUrl,
     /// Names of events. `*` and `user.*` are wildcards.
     #[serde(default)]
-    #[garde(custom(event_list))]
-    #[schema(required = true, schema_with = event_names)]
-    pub events: Vec<String>,
+    #[garde(dive)]
+    #[schema(required = true)]
+    pub events: EventNames,
     /// A note for people.
-    #[garde(custom(validation::if_present(validation::name)))]
-    #[schema(max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    pub description: Option<String>,
+    #[garde(dive)]
+    pub description: Option<Name>,
     /// The secret that signs deliveries: 8 to 256 printable characters. If it is absent, one is generated.
-    #[garde(custom(validation::if_present(secret_text)))]
-    #[schema(pattern = "^[!-~]{8,256}$", example = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")]
-    pub secret: Option<String>,
+    #[garde(dive)]
+    pub secret: Option<SigningSecret>,
     /// False for a webhook that receives no events yet; true by default.
     #[garde(skip)]
     pub active: Option<bool>,
@@ -84,28 +81,21 @@ pub struct CreateWebhookRequest {
 /// Changes of a webhook: absent fields stay unchanged.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(default)]
+#[schema(examples(json!({ "description": "Updates the CRM", "active": true })))]
 pub struct UpdateWebhookRequest {
     /// URL of the endpoint.
-    #[garde(custom(validation::if_present(url_text)))]
-    #[schema(
-        min_length = 1,
-        max_length = 2048,
-        example = "https://api.example.com/webhooks/janua"
-    )]
-    pub url: Option<String>,
+    #[garde(dive)]
+    pub url: Option<WebhookUrl>,
     /// Names of events. `*` and `user.*` are wildcards.
-    #[garde(custom(validation::if_present(event_list)))]
-    #[schema(schema_with = event_names_or_null)]
-    pub events: Option<Vec<String>>,
+    #[garde(dive)]
+    pub events: Option<EventNames>,
     /// A note for people; `null` removes it.
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(custom(validation::if_set(validation::name)))]
-    #[schema(value_type = Option<String>, max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    pub description: Option<Option<String>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    pub description: Option<Option<Name>>,
     /// A new secret, which replaces the old one at once.
-    #[garde(custom(validation::if_present(secret_text)))]
-    #[schema(pattern = "^[!-~]{8,256}$", example = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")]
-    pub secret: Option<String>,
+    #[garde(dive)]
+    pub secret: Option<SigningSecret>,
     /// True if the webhook receives events. An activated webhook continues with the next event.
     #[garde(skip)]
     pub active: Option<bool>,
@@ -116,17 +106,18 @@ pub struct UpdateWebhookRequest {
 
 /// Request to send the events of a time span again.
 #[derive(Default, Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({ "from": "2025-01-15T00:00:00Z", "to": "2025-01-16T00:00:00Z" })))]
 pub struct ReplayRequest {
     /// Time of the first event.
     #[serde(default)]
-    #[garde(custom(validation::timestamp))]
-    #[schema(required = true, format = DateTime)]
-    pub from: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    pub from: Time,
     /// Time of the last event.
     #[serde(default)]
-    #[garde(custom(validation::timestamp))]
-    #[schema(required = true, format = DateTime)]
-    pub to: String,
+    #[garde(dive)]
+    #[schema(required = true)]
+    pub to: Time,
 }
 
 /// A received delivery whose signature is to be verified.
@@ -135,20 +126,28 @@ pub struct ReplayRequest {
 pub struct VerifyWebhookRequest {
     /// The body, exactly as received.
     #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1)]
+    #[schema(
+        required = true,
+        min_length = 1,
+        example = r#"{"id":"evt_01jhmz5ajs9p9tbgc0n4d5x9xq","type":"user.created"}"#
+    )]
     pub payload: String,
     /// The header `X-Janua-Signature`.
     #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1)]
+    #[schema(
+        required = true,
+        min_length = 1,
+        example = "sha256=5257a869e7ecebeda32affa62cdca3fa…"
+    )]
     pub signature: String,
     /// The header `X-Janua-Timestamp`.
     #[serde(deserialize_with = "text_or_number")]
     #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1, example = "1736937000")]
+    #[schema(required = true, schema_with = timestamp_header)]
     pub timestamp: String,
     /// The webhook that has received it.
     #[garde(custom(validation::not_empty))]
-    #[schema(required = true, min_length = 1)]
+    #[schema(required = true, min_length = 1, example = "wh_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     pub webhook_id: String,
 }
 
@@ -163,15 +162,18 @@ pub struct Verified {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Webhook {
+    #[schema(example = "wh_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    #[schema(example = "https://api.example.com/webhooks/janua")]
     url: String,
+    #[schema(example = json!(["user.created", "user.deleted"]))]
     events: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, example = "Updates the CRM")]
     description: Option<String>,
     /// The organization whose events it receives. Absent if it receives those of the whole tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
     active: bool,
     /// Time at which it was switched off, because all deliveries had failed for five days.
@@ -197,7 +199,10 @@ pub struct CreatedWebhook {
         skip_serializing_if = "Option::is_none",
         serialize_with = "serialize::optional_secret"
     )]
-    #[schema(value_type = Option<String>, nullable = false)]
+    #[schema(
+        value_type = Option<String>, nullable = false,
+        example = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
+    )]
     pub secret: Option<Secret>,
 }
 
@@ -226,8 +231,11 @@ pub enum DeliveryStatus {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Delivery {
+    #[schema(example = "dlv_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    #[schema(example = "evt_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     event_id: String,
+    #[schema(example = "user.created")]
     event_type: String,
     status: DeliveryStatus,
     /// Number of attempts so far.
@@ -246,12 +254,14 @@ pub struct Delivery {
     /// Response to the last attempt; null if there was none.
     response: Option<DeliveryResponse>,
     /// Reason for a missing response.
+    #[schema(example = "connection refused")]
     error: Option<String>,
 }
 
 /// Request of a delivery.
 #[derive(Serialize, ToSchema)]
 pub struct DeliveryRequest {
+    #[schema(example = "https://api.example.com/webhooks/janua")]
     url: String,
     /// The body, with the present state of erased personal data. Null without `audit:read`, and for events that are no
     /// longer in the audit log.
@@ -264,6 +274,7 @@ pub struct DeliveryRequest {
 pub struct DeliveryResponse {
     status: u16,
     /// The first 500 characters of the body; empty without `audit:read`.
+    #[schema(example = "OK")]
     body: String,
 }
 

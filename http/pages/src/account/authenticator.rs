@@ -7,9 +7,9 @@ use janua_actors::capability::mfa::Enrolment;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{FieldValue, OneTimeCode, Password};
 use janua_http::input::Empty;
 use janua_http::output::Raw;
-use janua_http::validation;
 use janua_storage::secret::Secret;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -26,9 +26,9 @@ pub(super) const PATH: &str = "/ui/authenticator";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::page(get(PATH, Access::Session, Limit::Api, show))
+        get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the authenticator app and its backup codes"),
-        crate::page(post(PATH, Access::Session, Limit::Api, act))
+        post(PATH, Access::Session, Limit::Api, act)
             .describes("Hosted page: set up or remove the app, or create backup codes")
             .errors(&[
                 Code::InsufficientPermissions,
@@ -68,7 +68,7 @@ pub struct AuthenticatorForm {
     form_token: String,
     /// Action: `enroll`, `enable`, `renew` or `disable`.
     action: String,
-    current_password: String,
+    current_password: Password,
     /// Code of the app, or a backup code.
     code: String,
 }
@@ -93,9 +93,9 @@ async fn act(call: Call, Form(form): Form<AuthenticatorForm>) -> Result<Raw, Err
 }
 
 async fn change(page: &mut Page, call: &Call, form: &AuthenticatorForm) -> Result<Raw, Error> {
-    let (caller, context, code) = (call.session()?, call.context(), form.code.trim());
+    let (caller, context) = (call.session()?, call.context());
     let tenant = &caller.tenant;
-    let is_code = || validation::check([("code", validation::code(code, &()))]);
+    let code = OneTimeCode::new(form.code.trim());
     let codes = match form.action.as_str() {
         "enroll" => {
             let password = current_password(caller, &form.current_password)?;
@@ -104,21 +104,21 @@ async fn change(page: &mut Page, call: &Call, form: &AuthenticatorForm) -> Resul
             return render(page, call, StatusCode::OK, true, Some(enrolment)).await;
         }
         "enable" => {
-            is_code()?;
-            tenant.enable_totp(&context, caller, code).await?
+            let code = code.checked("code")?;
+            tenant.enable_totp(&context, caller, code.expose()).await?
         }
         "renew" => {
             let password = current_password(caller, &form.current_password)?;
-            is_code()?;
+            let code = code.checked("code")?;
             // A wrong password must not consume the code.
             tenant.verify_identity(&context, caller, password.clone()).await?;
-            tenant.step_up(&context.for_step(), caller, code).await?;
+            tenant.step_up(&context.for_step(), caller, code.expose()).await?;
             tenant.renew_backup_codes(&context, caller, password).await?
         }
         "disable" => {
             let password = current_password(caller, &form.current_password)?;
-            is_code()?;
-            tenant.disable_totp(&context, caller, password, code).await?;
+            let code = code.checked("code")?;
+            tenant.disable_totp(&context, caller, password, code.expose()).await?;
             return page.go_to_with(PATH, "done=1").map(Raw);
         }
         _ => return Err(Error::not_found()),

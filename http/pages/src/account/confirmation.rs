@@ -3,8 +3,8 @@
 use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
 use janua_http::error::{Code, Error};
+use janua_http::fields::{FieldValue, Password};
 use janua_http::output::Raw;
-use janua_http::validation;
 use janua_services::hashing::Plaintext;
 
 use crate::form_errors::FormErrors;
@@ -14,12 +14,14 @@ use crate::page::{Page, see_other};
 const FIELD: &str = "currentPassword";
 
 /// Returns the current password of a form. A user without a password needs a recent login instead.
-pub fn current_password(caller: &SessionCaller, given: &str) -> Result<Option<Plaintext>, Error> {
+pub fn current_password(
+    caller: &SessionCaller,
+    given: &Password,
+) -> Result<Option<Plaintext>, Error> {
     if caller.active.user.password.is_none() {
         return Ok(None);
     }
-    validation::check([(FIELD, validation::password(given, &()))])?;
-    Ok(Some(Plaintext::new(given)))
+    given.checked(FIELD).map(Some)
 }
 
 /// True if the visitor must sign in again before the change.

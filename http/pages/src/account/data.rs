@@ -8,7 +8,8 @@ use janua_actors::capability::users::{EventsPage, MOST_EVENTS};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
-use janua_http::input::{Empty, reference};
+use janua_http::fields::{Confirmation, FieldValue, Password};
+use janua_http::input::Empty;
 use janua_http::output::{Raw, json};
 use janua_http::resources::Exported;
 use serde::Deserialize;
@@ -16,7 +17,7 @@ use utoipa::ToSchema;
 
 use super::confirmation::{current_password, needs_login};
 use crate::cookies::Cookie;
-use crate::form::{Form, confirmed};
+use crate::form::Form;
 use crate::frame::Frame;
 use crate::page::Page;
 
@@ -28,9 +29,9 @@ const MOST_PARTS: u32 = 50;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::page(get(PATH, Access::Session, Limit::Api, show))
+        get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: export or delete the account"),
-        crate::page(post(PATH, Access::Session, Limit::Api, delete))
+        post(PATH, Access::Session, Limit::Api, delete)
             .describes("Hosted page: delete the account")
             .errors(&[
                 Code::InsufficientPermissions,
@@ -39,9 +40,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
                 Code::LastOwner,
             ]),
         get("/ui/data/export", Access::Session, Limit::Api, export)
-            .describes("Hosted page: a file with all data about the current user")
-            .sends(StatusCode::OK, "application/json", reference::<Exported>)
-            .answers(StatusCode::SEE_OTHER),
+            .describes("Hosted page: a file with all data about the current user"),
     ]
 }
 
@@ -58,9 +57,9 @@ struct Data<'a> {
 #[garde(allow_unvalidated)]
 pub struct DeleteAccountForm {
     form_token: String,
-    current_password: String,
+    current_password: Password,
     /// The word `DELETE`, from the checkbox.
-    confirmation: String,
+    confirmation: Confirmation,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -101,7 +100,7 @@ async fn delete(call: Call, Form(form): Form<DeleteAccountForm>) -> Result<Raw, 
 async fn delete_account(call: &Call, form: &DeleteAccountForm) -> Result<(), Error> {
     let caller = call.session()?;
     let password = current_password(caller, &form.current_password)?;
-    confirmed(&form.confirmation)?;
+    form.confirmation.checked("confirmation")?;
     caller.tenant.delete_me(&call.context(), caller, password).await?;
     Ok(())
 }

@@ -27,9 +27,9 @@ pub(super) const PATH: &str = "/ui/identities";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::page(get(PATH, Access::Session, Limit::Api, show))
+        get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the linked provider accounts"),
-        crate::page(post(PATH, Access::Session, Limit::Api, unlink))
+        post(PATH, Access::Session, Limit::Api, unlink)
             .describes("Hosted page: unlink a provider account")
             .errors(&[Code::InsufficientPermissions, Code::LastLoginMethod]),
     ]

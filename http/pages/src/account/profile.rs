@@ -7,9 +7,9 @@ use janua_actors::capability::users::NewEmail;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{self, Email, FieldValue, HttpsUrl, Name, OneTimeCode, Phone};
 use janua_http::input::Empty;
 use janua_http::output::Raw;
-use janua_http::validation;
 use janua_storage::capability::users::{Changes, Profile};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -26,9 +26,9 @@ pub(super) const PATH: &str = "/ui/profile";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        crate::page(get(PATH, Access::Session, Limit::Api, show))
+        get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: names, picture, phone number and e-mail address"),
-        crate::page(post(PATH, Access::Session, Limit::Api, act))
+        post(PATH, Access::Session, Limit::Api, act)
             .describes("Hosted page: change the profile, or verify an address or a number")
             .errors(&[Code::InsufficientPermissions, Code::InvalidMfaCode]),
     ]
@@ -56,12 +56,12 @@ pub struct ProfileForm {
     form_token: String,
     /// Action: `save`, `change-email`, `verify-email`, `send-code` or `verify-phone`.
     action: String,
-    first_name: String,
-    last_name: String,
+    first_name: Name,
+    last_name: Name,
     phone_number: String,
     /// URL of a picture.
     avatar: String,
-    email: String,
+    email: Email,
     /// Code that was sent to the phone.
     code: String,
 }
@@ -93,8 +93,7 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
             Ok("saved")
         }
         "change-email" => {
-            validation::check([("email", validation::email(&form.email, &()))])?;
-            let address = validation::address("email", &form.email)?;
+            let address = form.email.checked("email")?;
             if address.as_str() == caller.active.user.profile.email {
                 return Ok("saved");
             }
@@ -112,8 +111,13 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
         }
         "verify-phone" => {
             let code = form.code.replace(|character: char| !character.is_ascii_digit(), "");
-            validation::check([("code", validation::code(&code, &()))])?;
-            match caller.tenant.confirm_phone(&context, caller, &code).await.map_err(Error::from) {
+            let code = OneTimeCode::new(code).checked("code")?;
+            match caller
+                .tenant
+                .confirm_phone(&context, caller, code.expose())
+                .await
+                .map_err(Error::from)
+            {
                 // The text of these codes is about links.
                 Err(error) if matches!(error.code(), Code::InvalidToken | Code::TokenUsed) => {
                     Err(Code::InvalidMfaCode.into())
@@ -161,23 +165,19 @@ impl ProfileForm {
         // begin an extension.
         let is_separator =
             |character: char| !character.is_alphanumeric() && !"+,;#*".contains(character);
-        let number = self.phone_number.replace(is_separator, "");
-        let is_number =
-            if number.is_empty() { Ok(()) } else { validation::phone_number(&number, &()) };
-        let avatar = self.avatar.trim();
-        let is_picture =
-            if avatar.is_empty() { Ok(()) } else { validation::https_url(avatar, &()) };
-        validation::check([
-            ("firstName", validation::name(&self.first_name, &())),
-            ("lastName", validation::name(&self.last_name, &())),
-            ("phoneNumber", is_number),
-            ("avatar", is_picture),
+        let number = optional(&self.phone_number.replace(is_separator, "")).map(Phone::new);
+        let avatar = optional(&self.avatar).map(HttpsUrl::new);
+        fields::check([
+            self.first_name.detail("firstName"),
+            self.last_name.detail("lastName"),
+            number.detail("phoneNumber"),
+            avatar.detail("avatar"),
         ])?;
         Ok(Changes {
-            first_name: Some(optional(&self.first_name)),
-            last_name: Some(optional(&self.last_name)),
-            phone_number: Some(optional(&number)),
-            avatar: Some(optional(avatar)),
+            first_name: Some(optional(&self.first_name.value()?)),
+            last_name: Some(optional(&self.last_name.value()?)),
+            phone_number: Some(number.value()?.map(String::from)),
+            avatar: Some(avatar.value()?),
             ..Changes::default()
         })
     }
@@ -187,13 +187,13 @@ impl ProfileForm {
         let present = |value: &Option<String>| value.clone().unwrap_or_default();
         let mut form = self;
         if form.action != "save" {
-            form.first_name = present(&profile.first_name);
-            form.last_name = present(&profile.last_name);
+            form.first_name = Name::new(present(&profile.first_name));
+            form.last_name = Name::new(present(&profile.last_name));
             form.phone_number = present(&profile.phone_number);
             form.avatar = present(&profile.avatar);
         }
         if form.action != "change-email" {
-            form.email = profile.email.clone();
+            form.email = Email::new(&profile.email);
         }
         form
     }

@@ -6,8 +6,8 @@ use http::StatusCode;
 use janua_actors::capability::organizations::MemberInfo;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{FieldValue, Role};
 use janua_http::output::{Raw, Response};
-use janua_http::validation;
 use janua_storage::capability::roles::RoleId;
 use janua_storage::ids::UserId;
 use janua_storage::permission::Permission;
@@ -81,7 +81,7 @@ pub struct MemberForm {
     user: String,
     /// Action: `save`, `assign`, `unassign`, `transfer` or `remove`.
     action: String,
-    role: String,
+    role: Role,
     /// Permissions, separated by spaces or commas.
     permissions: String,
 }
@@ -101,7 +101,7 @@ impl OrganizationForm for MemberForm {
 
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let (tenant, user) = (&selected.page.owner, user_id(self)?);
-        let role = || validation::id::<RoleId>("role", &self.role);
+        let role = || self.role.checked("role");
         let members = selected.context(WRITE);
         let roles = selected.context(WRITE_ROLES);
         match self.action.as_str() {
@@ -148,7 +148,7 @@ impl OrganizationForm for MemberForm {
             done: selected.saved(),
             user: member.user.to_string(),
             email: user.profile.email,
-            role: if is_rejected { self.role.clone() } else { member.role.name() },
+            role: if is_rejected { self.role.as_sent().to_owned() } else { member.role.name() },
             permissions: if is_rejected {
                 self.permissions.clone()
             } else {

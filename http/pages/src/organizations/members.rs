@@ -6,10 +6,10 @@ use http::StatusCode;
 use janua_actors::capability::organizations::{MemberInfo, NewInvitation};
 use janua_actors::capability::roles::RoleInfo;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Code, Error};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::fields::{Email, FieldValue, Role};
 use janua_http::output::{Raw, Response};
-use janua_http::validation;
-use janua_storage::capability::organizations::{Invitation, ListFilter};
+use janua_storage::capability::organizations::{Invitation, InvitationId, ListFilter};
 use janua_storage::capability::roles::RoleId;
 use janua_storage::ids::UserId;
 use janua_storage::page::PageRequest;
@@ -117,9 +117,16 @@ pub struct MembersForm {
     /// Id of the invitation.
     invitation: String,
     /// Address to invite.
-    email: String,
-    role: String,
+    email: Email,
+    role: Role,
     message: String,
+}
+
+impl MembersForm {
+    fn invitation(&self) -> Result<InvitationId, Error> {
+        let invalid = |_| Error::invalid(vec![Detail::new("invitation", "is not a valid id")]);
+        self.invitation.parse().map_err(invalid)
+    }
 }
 
 impl OrganizationForm for MembersForm {
@@ -138,23 +145,20 @@ impl OrganizationForm for MembersForm {
         let invitations = selected.context(WRITE_INVITATIONS);
         match self.action.as_str() {
             "invite" => {
-                validation::check([("email", validation::email(&self.email, &()))])?;
                 let message: String = self.message.trim().chars().take(1000).collect();
                 let new = NewInvitation {
-                    email: validation::address("email", &self.email)?,
-                    role: validation::id("role", &self.role)?,
+                    email: self.email.checked("email")?,
+                    role: self.role.checked("role")?,
                     permissions: Permissions::default(),
                     message: Some(message).filter(|message| !message.is_empty()),
                 };
                 tenant.invite(&invitations, id, new).await?;
             }
             "resend" => {
-                let invitation = validation::id("invitation", &self.invitation)?;
-                tenant.resend_invitation(&invitations, id, invitation).await?;
+                tenant.resend_invitation(&invitations, id, self.invitation()?).await?;
             }
             "revoke" => {
-                let invitation = validation::id("invitation", &self.invitation)?;
-                tenant.revoke_invitation(&invitations, invitation).await?;
+                tenant.revoke_invitation(&invitations, self.invitation()?).await?;
             }
             _ => return Err(Error::not_found()),
         }
@@ -203,7 +207,7 @@ impl OrganizationForm for MembersForm {
             organization: id.to_string(),
             done: selected.saved(),
             roles: choices(&roles, t),
-            invited_role: if self.action == "invite" { &self.role } else { "member" },
+            invited_role: if self.action == "invite" { self.role.as_sent() } else { "member" },
             flow: form_urlencoded::parse(frame.flow.query().as_bytes()).into_owned().collect(),
             search,
             members,

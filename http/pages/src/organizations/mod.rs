@@ -18,9 +18,9 @@ use janua_actors::settings::Creation;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::fields::{self, FieldValue, RequiredName};
 use janua_http::input::Empty;
 use janua_http::output::{Raw, Response};
-use janua_http::validation;
 use janua_storage::capability::organizations::{ListFilter, Organization, OrganizationId};
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::command::Rejection;
@@ -44,9 +44,9 @@ const PATH: &str = "/ui/organizations";
 /// The endpoints of the pages.
 pub fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
-        super::page(get(PATH, Access::Session, Limit::Api, show))
+        get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the organizations of the user"),
-        super::page(post(PATH, Access::Session, Limit::Api, act))
+        post(PATH, Access::Session, Limit::Api, act)
             .describes("Hosted page: create, select or leave an organization")
             .errors(IN_ORGANIZATION)
             .errors(&[Code::LastOwner, Code::MemberProvisioned]),
@@ -63,7 +63,7 @@ const DELETE: &Permission = &Permission::new("organizations:delete");
 
 /// Marks a page that acts in one organization.
 fn organization_page(endpoint: Endpoint) -> Endpoint {
-    super::page(endpoint).allows_restricted_session().errors(IN_ORGANIZATION)
+    endpoint.allows_restricted_session().errors(IN_ORGANIZATION)
 }
 
 #[derive(Template)]
@@ -151,8 +151,7 @@ async fn create(
     call: &Call,
     form: &OrganizationsForm,
 ) -> Result<OrganizationId, Error> {
-    let name = form.name.trim().to_owned();
-    validation::check([("name", validation::required_name(&name))])?;
+    let name = RequiredName::new(form.name.trim()).checked("name")?;
     let new = NewOrganization { name, ..NewOrganization::default() };
     Ok(page.owner.create_organization(&call.context(), new).await?.organization.id)
 }
@@ -369,8 +368,7 @@ fn permissions_text<'a>(permissions: impl Iterator<Item = &'a Permission>) -> St
 
 /// Parses a field with permissions.
 fn permissions(text: &str) -> Result<Permissions, Error> {
-    validation::check([("permissions", validation::entry_count(entries(text).count()))])?;
-    entries(text).map(|entry| validation::as_permission("permissions", entry)).collect()
+    fields::Permissions::new(entries(text)).checked("permissions")
 }
 
 /// Returns every permission that can be granted.
@@ -380,6 +378,6 @@ async fn known_permissions(page: &Page) -> Result<Vec<String>, Error> {
 }
 
 /// Returns the entries of a field that separates them by spaces or commas.
-fn entries(text: &str) -> impl Iterator<Item = &str> {
-    text.split([' ', ',', '\t']).filter(|entry| !entry.is_empty())
+fn entries(text: &str) -> Vec<String> {
+    text.split([' ', ',', '\t']).filter(|entry| !entry.is_empty()).map(str::to_owned).collect()
 }

@@ -6,8 +6,8 @@ use http::StatusCode;
 use janua_actors::capability::roles::{NewRole, RoleChanges, RoleInfo};
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::{self, FieldValue, RequiredName};
 use janua_http::output::{Raw, Response};
-use janua_http::validation;
 use janua_storage::capability::roles::RoleId;
 use janua_storage::permission::Permission;
 use serde::Deserialize;
@@ -104,18 +104,17 @@ impl OrganizationForm for RoleForm {
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let (tenant, context) = (&selected.page.owner, selected.context(WRITE));
         if self.action == "delete" {
-            tenant.delete_role(&context, validation::id("role", &self.role)?).await?;
+            tenant.delete_role(&context, fields::Role::new(&self.role).checked("role")?).await?;
             return selected.go_to(PATH, "&done=saved");
         }
-        let name = self.name.trim().to_owned();
-        validation::check([("name", validation::required_name(&name))])?;
+        let name = RequiredName::new(self.name.trim()).checked("name")?;
         let description: String =
             self.description.trim().chars().take(LONGEST_DESCRIPTION).collect();
         let permissions = permissions(&self.permissions)?;
         if self.role.is_empty() {
             tenant.create_role(&context, NewRole { name, description, permissions }).await?;
         } else {
-            let id = validation::id("role", &self.role)?;
+            let id = fields::Role::new(&self.role).checked("role")?;
             let changes = RoleChanges {
                 name: Some(name),
                 description: Some(description),

@@ -5,8 +5,8 @@ use garde::Validate;
 use http::StatusCode;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Detail, Error};
+use janua_http::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
 use janua_http::output::{Raw, Response};
-use janua_http::validation;
 use janua_storage::capability::organizations::{Changes, Settings, SettingsChanges};
 use janua_storage::permission::Permission;
 use janua_storage::secret::Secret;
@@ -14,7 +14,6 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::{DELETE, OrganizationForm, Selected, Tab, show_page, submit_form};
-use crate::form::confirmed;
 use crate::frame::Frame;
 
 /// Path of the page.
@@ -78,7 +77,7 @@ pub struct SettingsForm {
     /// Not empty if it is chosen.
     sso_required: String,
     /// The word `DELETE`, from the checkbox that confirms a deletion.
-    confirmation: String,
+    confirmation: Confirmation,
 }
 
 impl OrganizationForm for SettingsForm {
@@ -105,7 +104,7 @@ impl OrganizationForm for SettingsForm {
                 selected.page.show(StatusCode::OK, &template).map(|Raw(response)| response)
             }
             "delete" => {
-                confirmed(&self.confirmation)?;
+                self.confirmation.checked("confirmation")?;
                 selected.page.owner.delete_organization(&selected.context(DELETE)).await?;
                 selected.page.go_to_with(super::PATH, "done=deleted")
             }
@@ -125,30 +124,26 @@ impl OrganizationForm for SettingsForm {
 }
 
 async fn save(selected: &Selected, form: &SettingsForm) -> Result<(), Error> {
-    let name = form.name.trim().to_owned();
-    let domains: Vec<_> = super::entries(&form.allowed_domains).map(str::to_owned).collect();
-    let ranges: Vec<_> = super::entries(&form.allowed_ip_ranges).map(str::to_owned).collect();
-    validation::check([
-        ("name", validation::required_name(&name)),
-        ("allowedDomains", validation::each(&domains, |text| validation::domain(text, &()))),
-        ("allowedIpRanges", validation::each(&ranges, |text| validation::ip_range(text, &()))),
+    let name = RequiredName::new(form.name.trim());
+    let domains = Domains::new(super::entries(&form.allowed_domains));
+    let ranges = IpRanges::new(super::entries(&form.allowed_ip_ranges));
+    fields::check([
+        name.detail("name"),
+        domains.detail("allowedDomains"),
+        ranges.detail("allowedIpRanges"),
     ])?;
     // The form has a lower resolution than the setting.
     let is_timeout_changed =
         form.session_timeout.trim() != SettingsForm::of(selected).session_timeout;
     let session_timeout = is_timeout_changed.then(|| timeout(&form.session_timeout)).transpose()?;
     let changes = Changes {
-        name: Some(name),
+        name: Some(name.value()?),
         settings: SettingsChanges {
-            allowed_domains: Some(
-                domains.iter().filter_map(|text| validation::as_domain(text)).collect(),
-            ),
+            allowed_domains: Some(domains.value()?),
             sso_required: Some(!form.sso_required.is_empty()),
             mfa_required: Some(!form.mfa_required.is_empty()),
             session_timeout,
-            allowed_ip_ranges: Some(
-                ranges.iter().filter_map(|text| validation::as_ip_range(text)).collect(),
-            ),
+            allowed_ip_ranges: Some(ranges.value()?),
         },
         ..Changes::default()
     };

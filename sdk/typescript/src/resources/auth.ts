@@ -1,10 +1,50 @@
-import type { Body, Operation, UrlQuery } from '../api.js';
+import type { Body, UrlQuery } from '../api.js';
 import { JanuaError } from '../errors.js';
 import type { CallOptions } from '../transport.js';
 import { Resource } from './resource.js';
 
-/** Names of the hosted pages, such as `sign-in`. */
-export type Page = { [O in Operation]: O extends `GET /ui/${infer Name}` ? Name : never }[Operation];
+/** Names of the hosted pages. */
+export type Page =
+  | 'account'
+  | 'authenticator'
+  | 'data'
+  | 'forgot'
+  | 'identities'
+  | 'invitation'
+  | 'link'
+  | 'magic-link'
+  | 'mfa'
+  | 'organization/member'
+  | 'organization/members'
+  | 'organization/roles'
+  | 'organization/settings'
+  | 'organizations'
+  | 'passkeys'
+  | 'password'
+  | 'profile'
+  | 'reset'
+  | 'setup'
+  | 'sign-in'
+  | 'sign-up'
+  | 'verify';
+
+/** Parameters of a hosted page. */
+export interface PageQuery {
+  /** Id of the tenant, if it is not the default one. */
+  tenant?: string;
+  /** Page of the application that receives a code after the login: one of the tenant's `redirectUrls`. */
+  redirectUri?: string;
+  /** Application that the page links to: one of the tenant's `redirectUrls`. */
+  application?: string;
+  /** Opaque value that is returned to `redirectUri` with the code. */
+  state?: string;
+  /** PKCE code challenge for the exchange of the code (RFC 7636). */
+  codeChallenge?: string;
+  /** `S256`; required with a challenge. */
+  codeChallengeMethod?: string;
+  /** `en` or `es`. */
+  lang?: string;
+}
 
 /** Registration, login and account recovery. After a login, the client sends its requests for that user. */
 export class Auth extends Resource {
@@ -73,7 +113,7 @@ export class Auth extends Resource {
   }
 
   /** Returns the URL of a hosted page. After a login, the browser returns to `redirectUri` with a code. */
-  pageUrl<P extends Page>(page: P, query?: UrlQuery<`GET /ui/${P}`>) {
+  pageUrl(page: Page, query?: PageQuery) {
     return this.client.url(`GET /ui/${page}`, { query });
   }
 }

@@ -100,15 +100,20 @@ fn bodies(
     size: usize,
 ) -> (Value, Vec<(String, Value)>) {
     let (mut usual, mut fields) = (Map::new(), Vec::new());
-    for (name, field) in resolve(document, schema)["properties"].as_object().into_iter().flatten() {
+    let schema = resolve(document, schema);
+    // Other fields could make the request fail before it reaches the hostile one.
+    let is_usual =
+        |name: &str| schema.get("example").is_none_or(|example| example.get(name).is_some());
+    for (name, field) in schema["properties"].as_object().into_iter().flatten() {
         let field = resolve(document, field);
         let named = |(shape, value): Shape| (format!("{shape} in `{name}`"), value);
         let hostile: Vec<_> = if field["properties"].is_object() {
             let (inner, hostile) = bodies(document, field, owner, size);
-            usual.insert(name.clone(), inner);
+            usual.extend(is_usual(name).then(|| (name.clone(), inner)));
             hostile
         } else {
-            usual.extend(owner.usual(name, field).map(|value| (name.clone(), value)));
+            let value = owner.usual(name, field).filter(|_| is_usual(name));
+            usual.extend(value.map(|value| (name.clone(), value)));
             let shapes = match field["type"].as_str() {
                 _ if name == "formToken" => Vec::new(),
                 Some("boolean" | "integer" | "number") => Vec::new(),
@@ -127,6 +132,14 @@ fn bodies(
     });
     let variants = variants.collect();
     (usual.into(), variants)
+}
+
+/// Returns the schemas and the operation of a hosted form, which the OpenAPI document omits.
+fn describe_form(endpoint: &Endpoint) -> (Value, Value) {
+    let mut schemas = Vec::new();
+    let body = (endpoint.input)(&mut schemas);
+    let schemas: BTreeMap<_, _> = schemas.into_iter().collect();
+    (json!({ "components": { "schemas": schemas } }), json!({ "requestBody": body }))
 }
 
 fn encode(media_type: &str, body: &Value) -> String {
@@ -149,7 +162,12 @@ pub async fn measure(meter: &mut Meter) {
     for (number, endpoint) in endpoints.iter().enumerate() {
         let owner = Owner::new(&meter.node, &format!("owner-{number}")).await;
         let media_type = endpoint.media_types[0];
-        let operation = &document["paths"][endpoint.path][endpoint.method.as_str().to_lowercase()];
+        let (document, operation) = if endpoint.is_documented {
+            let method = endpoint.method.as_str().to_lowercase();
+            (document.clone(), document["paths"][endpoint.path][method].clone())
+        } else {
+            describe_form(endpoint)
+        };
         let schema = &operation["requestBody"]["content"][media_type]["schema"];
         let (usual, mut variants) = bodies(&document, schema, &owner, SIZE);
         for (shape, value) in shapes::objects() {

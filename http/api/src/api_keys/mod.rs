@@ -1,24 +1,28 @@
 //! API keys of a tenant, managed by its servers or by the operator on its behalf.
 
+mod fields;
+
 use garde::Validate;
 use janua_actors::capability::api_keys::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use janua_http::error::{Code, Detail, Error};
+use janua_http::error::{Code, Error};
+use janua_http::fields::{FieldValue, RequiredName};
 use janua_http::input::{Empty, Json};
 use janua_http::limits::rate::Rate;
 use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
-use janua_http::{json, schemas, serialize, validation};
+use janua_http::{json, serialize};
 use janua_storage::capability::api_keys::ApiKeyKind;
 use janua_storage::permission::Permission;
 use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use utoipa::ToSchema;
+
+use self::fields::{Expiry, RateLimit, Scopes};
 
 const READ: Access = Access::Permission(&Permission::new("api_keys:read"));
 const WRITE: Access = Access::Permission(&Permission::new("api_keys:write"));
@@ -29,7 +33,9 @@ const TAG: Tag =
 
 /// The endpoints for API keys.
 pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG)
+    Capability::new(endpoints())
+        .with_tag(TAG)
+        .with_path_example("keyId", "key_01jhmz5ajs9p9tbgc0n4d5x9xq")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -63,11 +69,11 @@ async fn create(
     Json(body): Json<CreateApiKeyRequest>,
 ) -> Result<Created<NewKey>, Error> {
     let new = NewApiKey {
-        name: body.name,
+        name: body.name.value()?,
         kind: body.r#type.into(),
-        scopes: body.scopes,
-        expires: body.expires_at.as_deref().map(expiry).transpose()?,
-        rate_limit: body.rate_limit.as_ref().map(rate).transpose()?,
+        scopes: body.scopes.value()?.unwrap_or_default(),
+        expires: body.expires_at.value()?,
+        rate_limit: body.rate_limit.value()?,
     };
     let tenant = call.tenant()?;
     Ok(Created(tenant.create_api_key(&call.context(), new).await?.into()))
@@ -80,10 +86,10 @@ async fn show(call: Call, _: Empty) -> Result<Data<ApiKey>, Error> {
 
 async fn update(call: Call, Json(body): Json<UpdateApiKeyRequest>) -> Result<Data<ApiKey>, Error> {
     let changes = ApiKeyChanges {
-        name: body.name,
-        scopes: body.scopes,
-        expires: body.expires_at.map(|at| at.as_deref().map(expiry).transpose()).transpose()?,
-        rate_limit: body.rate_limit.map(|sent| sent.as_ref().map(rate).transpose()).transpose()?,
+        name: body.name.value()?,
+        scopes: body.scopes.value()?,
+        expires: body.expires_at.value()?,
+        rate_limit: body.rate_limit.value()?,
     };
     let id = call.parameter("keyId")?;
     let key = call.tenant()?.update_api_key(&call.context(), id, changes).await?;
@@ -99,17 +105,6 @@ async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
 async fn rotate(call: Call, _: Empty) -> Result<Data<NewKey>, Error> {
     let id = call.parameter("keyId")?;
     Ok(Data(call.tenant()?.rotate_api_key(&call.context(), id).await?.into()))
-}
-
-fn expiry(text: &str) -> Result<Timestamp, Error> {
-    validation::as_timestamp("expiresAt", text)
-}
-
-/// Reads a rate limit. A number is a number of requests per hour, like the default limit of API calls.
-fn rate(sent: &Value) -> Result<Rate, Error> {
-    let message = "must be N/second, N/min, N/hour, N/day, or 0";
-    let text = sent.as_str().map_or_else(|| format!("{sent}/hour"), str::to_owned);
-    text.parse().map_err(|_| Error::invalid(vec![Detail::new("rateLimit", message)]))
 }
 
 /// Type of an API key.
@@ -143,63 +138,61 @@ impl From<ApiKeyKind> for ApiKeyType {
 /// Request to create an API key.
 #[derive(Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
+#[schema(examples(json!({
+    "name": "Billing service",
+    "type": "secret",
+    "scopes": ["users:read"],
+})))]
 pub struct CreateApiKeyRequest {
-    #[garde(custom(validation::not_empty), custom(validation::name))]
-    #[schema(min_length = 1, max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    name: String,
+    #[garde(dive)]
+    name: RequiredName,
     #[garde(skip)]
     r#type: ApiKeyType,
     /// Permissions of the key; only for secret keys.
-    #[garde(length(max = 100))]
-    #[serde(default, deserialize_with = "json::or_default")]
-    #[schema(schema_with = schemas::scopes)]
-    scopes: Vec<String>,
+    #[garde(dive)]
+    scopes: Option<Scopes>,
     /// Expiry time. The default and the maximum is the expiry of the API key that makes the
     /// request.
-    #[garde(skip)]
-    #[schema(format = DateTime)]
-    expires_at: Option<String>,
+    #[garde(dive)]
+    expires_at: Option<Expiry>,
     /// Rate limit that replaces the tenant's: "N/second", "N/min", "N/hour", "N/day"; "0" for none.
     /// A number is accepted as requests per hour.
-    #[garde(skip)]
-    #[schema(schema_with = schemas::rate)]
-    rate_limit: Option<Value>,
+    #[garde(dive)]
+    rate_limit: Option<RateLimit>,
 }
 
 /// Changes to an API key: absent fields stay unchanged, `null` clears a field.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schema(examples(json!({ "name": "Billing service", "rateLimit": "1000/hour" })))]
 pub struct UpdateApiKeyRequest {
-    #[garde(
-        custom(validation::if_present(validation::not_empty)),
-        custom(validation::if_present(validation::name))
-    )]
-    #[schema(min_length = 1, max_length = 100, pattern = "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")]
-    name: Option<String>,
-    #[garde(length(max = 100))]
-    #[schema(schema_with = schemas::scopes_or_null)]
-    scopes: Option<Vec<String>>,
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(skip)]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    expires_at: Option<Option<String>>,
-    #[serde(deserialize_with = "validation::nullable")]
-    #[garde(skip)]
-    #[schema(schema_with = schemas::rate)]
-    rate_limit: Option<Option<Value>>,
+    #[garde(dive)]
+    name: Option<RequiredName>,
+    #[garde(dive)]
+    scopes: Option<Scopes>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    expires_at: Option<Option<Expiry>>,
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    rate_limit: Option<Option<RateLimit>>,
 }
 
 /// An API key.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ApiKey {
+    #[schema(example = "key_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
+    #[schema(example = "Billing service")]
     name: String,
     r#type: ApiKeyType,
+    #[schema(example = json!(["users:read"]))]
     scopes: Vec<String>,
     /// First characters of the key.
+    #[schema(example = "jsk_1_Xq3f")]
     prefix: String,
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, example = "1000/hour")]
     rate_limit: Option<Rate>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
@@ -218,6 +211,7 @@ pub struct NewKey {
     #[serde(flatten)]
     info: ApiKey,
     /// The key itself, returned only in this response.
+    #[schema(example = "jsk_1_Xq3f…")]
     key: String,
 }
 

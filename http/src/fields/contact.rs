@@ -1,0 +1,78 @@
+//! Email addresses and phone numbers.
+
+use janua_actors::phone::PhoneNumber;
+use janua_storage::email::EmailAddress;
+use utoipa::openapi::Schema;
+
+use super::{Field, Rule, Violation, not_empty, string};
+
+/// An email address (RFC 5321, RFC 6531).
+pub type Email = Field<EmailRule>;
+
+/// Rule of [`Email`].
+pub struct EmailRule;
+
+impl Rule for EmailRule {
+    type Sent = String;
+    type Value = EmailAddress;
+
+    fn parse(text: &String) -> Result<EmailAddress, Violation> {
+        not_empty(text)?;
+        text.parse().map_err(Violation::new)
+    }
+
+    /// The format `email` would reject Unicode and surrounding spaces. The maximum length applies only
+    /// to the normalized address.
+    fn schema() -> impl Into<Schema> {
+        string("alice@example.com")
+            .pattern(Some("^[^@]+@[^@]+$"))
+            .description(Some("Email address"))
+    }
+}
+
+/// A phone number (ITU-T E.164) with an existing country code.
+pub type Phone = Field<PhoneRule>;
+
+/// Rule of [`Phone`].
+pub struct PhoneRule;
+
+impl Rule for PhoneRule {
+    type Sent = String;
+    type Value = PhoneNumber;
+
+    fn parse(text: &String) -> Result<PhoneNumber, Violation> {
+        text.parse().map_err(Violation::new)
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("+14155550123").pattern(Some(r"^\+[1-9][0-9]{6,14}$"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use garde::Validate;
+
+    use super::*;
+
+    #[test]
+    fn only_email_addresses_are_accepted() {
+        for good in ["user@example.com", "a+b@sub.example.co", "jürgen@müller.example"] {
+            assert!(Email::new(good).validate().is_ok(), "{good}");
+        }
+        let long = format!("{}@example.com", "x".repeat(250));
+        for bad in ["user", "user@", "@example.com", "a b@example.com", "a@b@c.example", &long] {
+            assert!(Email::new(bad).validate().is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn only_phone_numbers_are_accepted() {
+        for good in ["+1234567890", "+9876543210", "+4915112345678"] {
+            assert!(Phone::new(good).validate().is_ok(), "{good}");
+        }
+        for bad in ["", "1234567890", "+0123456789", "+12", "+1234567890123456", "+9991234567"] {
+            assert!(Phone::new(bad).validate().is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! Field types of requests and forms. Each type validates and describes itself.
+//!
+//! ```ignore
+//! #[derive(Deserialize, Validate, ToSchema)]
+//! pub struct ForgotPasswordRequest {
+//!     #[garde(dive)]
+//!     email: Email,
+//! }
+//!
+//! let address: EmailAddress = body.email.value()?;
+//! ```
+//!
+//! A field type is a [`Field`] with a [`Rule`]. A rule checks only the syntax. The actors decide if a
+//! well-formed value is acceptable.
+//!
+//! Decision: an invalid value does not fail the deserialization. The field keeps the violation, so that
+//! one response lists all invalid fields.
+//!
+//! Invariant: the schema of a rule accepts every value that the rule accepts. It may accept more.
+
+mod contact;
+mod data;
+mod field;
+mod ids;
+mod names;
+mod network;
+mod permissions;
+pub mod pkce;
+mod rule;
+mod secrets;
+
+pub use self::contact::{Email, Phone};
+pub use self::data::{Binary, Confirmation, Metadata, Time};
+pub(crate) use self::field::SCHEMA_PREFIX;
+pub use self::field::{Field, FieldValue, check};
+pub use self::ids::{TenantId, UserId};
+pub use self::names::{Name, RequiredName, Slug, is_provider_name};
+pub use self::network::{Domain, Domains, HttpsUrl, IpRange, IpRanges};
+pub use self::permissions::{NonEmptyPermissions, Permissions, Role, SinglePermission};
+pub use self::rule::{Rule, Violation, not_empty, string, string_or_integer};
+pub use self::secrets::{OneTimeCode, Password, Token};

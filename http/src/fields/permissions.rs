@@ -1,0 +1,85 @@
+//! Roles and permissions.
+
+use janua_storage::capability::roles::RoleId;
+use janua_storage::permission::{self, Permission};
+use utoipa::openapi::{ArrayBuilder, Schema};
+
+use super::{Field, Rule, Violation, not_empty, string};
+
+const MAX_PERMISSIONS: usize = 100;
+
+/// The name of a system role, or the id of a role.
+pub type Role = Field<RoleRule>;
+
+/// Rule of [`Role`].
+pub struct RoleRule;
+
+impl Rule for RoleRule {
+    type Sent = String;
+    type Value = RoleId;
+
+    fn parse(text: &String) -> Result<RoleId, Violation> {
+        let message = "must be owner, admin, member, viewer or the id of a role";
+        text.parse().map_err(|_| Violation::new(message))
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("member").pattern(Some("^((role_)?(owner|admin|member|viewer)|role_[0-9a-z]{26})$"))
+    }
+}
+
+/// One permission that is no wildcard.
+pub type SinglePermission = Field<SinglePermissionRule>;
+
+/// Rule of [`SinglePermission`].
+pub struct SinglePermissionRule;
+
+impl Rule for SinglePermissionRule {
+    type Sent = String;
+    type Value = Permission;
+
+    fn parse(text: &String) -> Result<Permission, Violation> {
+        not_empty(text)?;
+        let permission = Permission::parse_any(text).ok().filter(|one| !one.is_wildcard());
+        permission.ok_or_else(|| Violation::new("must be resource:action in lower case"))
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("projects:read").pattern(Some("^[a-z0-9_-]{1,40}:[a-z0-9_-]{1,40}$"))
+    }
+}
+
+/// A list of permissions and wildcards. The tenant may have defined them.
+pub type Permissions = Field<PermissionsRule<0>>;
+
+/// [`Permissions`] with at least one entry.
+pub type NonEmptyPermissions = Field<PermissionsRule<1>>;
+
+/// Rule of a list with at least `MIN` permissions.
+pub struct PermissionsRule<const MIN: usize>;
+
+impl<const MIN: usize> Rule for PermissionsRule<MIN> {
+    type Sent = Vec<String>;
+    type Value = permission::Permissions;
+
+    fn parse(texts: &Vec<String>) -> Result<Self::Value, Violation> {
+        if texts.len() < MIN {
+            return Err(Violation::new(format!("must have a length of at least {MIN}")));
+        }
+        if texts.len() > MAX_PERMISSIONS {
+            return Err(Violation::new(format!("must have a length of at most {MAX_PERMISSIONS}")));
+        }
+        let parse = |(index, text): (usize, &String)| {
+            Permission::parse_any(text).map_err(|error| Violation::new(error).at(index))
+        };
+        texts.iter().enumerate().map(parse).collect()
+    }
+
+    fn schema() -> impl Into<Schema> {
+        let pattern = r"^(\*|[a-z0-9_-]{1,40}:(\*|[a-z0-9_-]{1,40}))$";
+        ArrayBuilder::new()
+            .items(string("content:read").pattern(Some(pattern)))
+            .min_items((MIN > 0).then_some(MIN))
+            .max_items(Some(MAX_PERMISSIONS))
+    }
+}

@@ -1,0 +1,97 @@
+//! Passwords, tokens and codes.
+
+use janua_services::hashing::Plaintext;
+use janua_storage::secret::Secret;
+use utoipa::openapi::Schema;
+use utoipa::openapi::schema::{KnownFormat, SchemaFormat};
+
+use super::{Field, Rule, Violation, not_empty, string};
+use crate::validation::TOO_LONG;
+
+const MAX_PASSWORD_LENGTH: usize = 4096;
+const MAX_CODE_LENGTH: usize = 64;
+
+/// A password. The password policy is checked later and has its own status.
+pub type Password = Field<PasswordRule>;
+
+/// Rule of [`Password`].
+pub struct PasswordRule;
+
+impl Rule for PasswordRule {
+    type Sent = String;
+    type Value = Plaintext;
+
+    fn parse(text: &String) -> Result<Plaintext, Violation> {
+        not_empty(text)?;
+        if text.chars().count() > MAX_PASSWORD_LENGTH {
+            return Err(Violation::new(TOO_LONG));
+        }
+        Ok(Plaintext::new(text))
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("SecurePassword123!")
+            .format(Some(SchemaFormat::KnownFormat(KnownFormat::Password)))
+            .min_length(Some(1))
+            .max_length(Some(MAX_PASSWORD_LENGTH))
+    }
+}
+
+/// An opaque token. A malformed token fails later, like an unknown one.
+pub type Token = Field<TokenRule>;
+
+/// Rule of [`Token`].
+pub struct TokenRule;
+
+impl Rule for TokenRule {
+    type Sent = String;
+    type Value = Secret;
+
+    fn parse(text: &String) -> Result<Secret, Violation> {
+        not_empty(text)?;
+        Ok(Secret::given(text))
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("tmp_1_…").min_length(Some(1))
+    }
+}
+
+/// A code of an authenticator app or of a text message, or a backup code, in any notation.
+pub type OneTimeCode = Field<OneTimeCodeRule>;
+
+/// Rule of [`OneTimeCode`].
+pub struct OneTimeCodeRule;
+
+impl Rule for OneTimeCodeRule {
+    type Sent = String;
+    type Value = Secret;
+
+    fn parse(text: &String) -> Result<Secret, Violation> {
+        not_empty(text)?;
+        if text.len() > MAX_CODE_LENGTH {
+            return Err(Violation::new(TOO_LONG));
+        }
+        Ok(Secret::given(text))
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("123456").min_length(Some(1)).max_length(Some(MAX_CODE_LENGTH))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::error::Problem;
+    use crate::fields::FieldValue;
+
+    #[test]
+    fn a_violated_rule_has_its_kind_of_problem() {
+        let long = "x".repeat(MAX_PASSWORD_LENGTH + 1);
+        for (text, problem) in [("", Problem::Missing), (long.as_str(), Problem::TooLong)] {
+            let detail = Password::new(text).detail("password").expect("a bad password");
+            assert_eq!(detail.problem, problem);
+        }
+    }
+}
