@@ -22,19 +22,19 @@ const EXPOSED: &str = "retry-after, x-janua-node, x-ratelimit-bucket, x-ratelimi
                        x-ratelimit-remaining, x-ratelimit-reset, x-request-id";
 
 /// Returns the origin of the page that sends the request, if there is one.
-pub fn origin(headers: &HeaderMap) -> Option<&HeaderValue> {
+pub(crate) fn origin(headers: &HeaderMap) -> Option<&HeaderValue> {
     headers.get(ORIGIN)
 }
 
 /// True if the request is a CORS preflight.
-pub fn is_preflight(method: &Method, headers: &HeaderMap) -> bool {
+pub(crate) fn is_preflight(method: &Method, headers: &HeaderMap) -> bool {
     *method == Method::OPTIONS
         && headers.contains_key(ORIGIN)
         && headers.contains_key(ACCESS_CONTROL_REQUEST_METHOD)
 }
 
 /// True if a preflight announces a header that names a tenant.
-pub fn announces_tenant_header(preflight: &HeaderMap) -> bool {
+pub(crate) fn announces_tenant_header(preflight: &HeaderMap) -> bool {
     announced(preflight).any(|name| {
         let known = ["authorization", "x-api-key", "x-tenant-id"];
         known.iter().any(|known| name.eq_ignore_ascii_case(known))
@@ -50,7 +50,7 @@ fn announced(preflight: &HeaderMap) -> impl Iterator<Item = &str> {
 
 /// Creates the response to `OPTIONS` for a path with these methods. `preflight` has the headers of a
 /// CORS preflight.
-pub fn options(allow: &HeaderValue, preflight: Option<&HeaderMap>) -> Response {
+pub(crate) fn options(allow: &HeaderValue, preflight: Option<&HeaderMap>) -> Response {
     let mut response = Response::default();
     *response.status_mut() = StatusCode::NO_CONTENT;
     let headers = response.headers_mut();
@@ -71,7 +71,7 @@ pub fn options(allow: &HeaderValue, preflight: Option<&HeaderMap>) -> Response {
 
 /// Allows a page of `origin` to read the response if the tenant allows that origin. An entry
 /// matches exactly, or is `*` for any origin; `*` never allows credentials.
-pub fn allow_origin(response: &mut HeaderMap, origin: &HeaderValue, allowed: &[String]) {
+pub(crate) fn allow_origin(response: &mut HeaderMap, origin: &HeaderValue, allowed: &[String]) {
     let exact = allowed.iter().any(|known| known.as_bytes() == origin.as_bytes());
     if !exact && !allowed.iter().any(|known| known == "*") {
         return;
@@ -92,17 +92,17 @@ pub fn allow_all_origins(response: &mut HeaderMap) {
 
 /// Allows a page of `origin` to send the request that the preflight announces. The response to that
 /// request decides if the page can read it.
-pub fn allow_preflight(response: &mut HeaderMap, origin: &HeaderValue) {
+pub(crate) fn allow_preflight(response: &mut HeaderMap, origin: &HeaderValue) {
     response.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
 }
 
 /// True if the response allows an origin.
-pub fn allows_an_origin(response: &HeaderMap) -> bool {
+pub(crate) fn allows_an_origin(response: &HeaderMap) -> bool {
     response.contains_key(ACCESS_CONTROL_ALLOW_ORIGIN)
 }
 
 /// Removes the preflight permissions from a response that allows no origin.
-pub fn remove_preflight_headers(response: &mut HeaderMap) {
+pub(crate) fn remove_preflight_headers(response: &mut HeaderMap) {
     if !allows_an_origin(response) {
         response.remove(ACCESS_CONTROL_ALLOW_METHODS);
         response.remove(ACCESS_CONTROL_ALLOW_HEADERS);
@@ -111,7 +111,7 @@ pub fn remove_preflight_headers(response: &mut HeaderMap) {
 }
 
 /// Adds `Vary: origin`, because the response depends on the origin.
-pub fn vary(response: &mut HeaderMap) {
+pub(crate) fn vary(response: &mut HeaderMap) {
     response.append(VARY, HeaderValue::from_static("origin"));
 }
 

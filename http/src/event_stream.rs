@@ -43,7 +43,7 @@ pub fn accept(request: &StreamRequest) -> Result<Response, Error> {
 }
 
 /// Opens the event stream on this node if the response accepts one.
-pub fn open(app: &App, response: &mut Response) {
+pub(crate) fn open(app: &App, response: &mut Response) {
     let Some(accepted) = response.headers_mut().remove(ACCEPTED) else { return };
     let request =
         URL_SAFE_NO_PAD.decode(accepted).ok().and_then(|bytes| StreamRequest::decode(&bytes).ok());
@@ -56,7 +56,7 @@ pub fn open(app: &App, response: &mut Response) {
 }
 
 /// Ends the event stream of another node, if the response contains one, when this node stops.
-pub fn relay(app: &App, response: &mut Response) {
+pub(crate) fn relay(app: &App, response: &mut Response) {
     if is_open(response)
         && let Body::Stream(messages, held) = std::mem::take(response.body_mut())
     {
@@ -72,7 +72,7 @@ fn reject(response: &mut Response, error: Error) {
 }
 
 /// True if the body of a response is an event stream.
-pub fn is_open(response: &Response) -> bool {
+pub(crate) fn is_open(response: &Response) -> bool {
     matches!(response.body(), Body::Stream(..))
         && response.headers().get(CONTENT_TYPE).is_some_and(|media_type| media_type == MEDIA_TYPE)
 }
