@@ -18,6 +18,14 @@ const TRANSPORTS: usize = 8;
 /// Default name of a passkey.
 const NAME: &str = "Passkey";
 
+/// Example of the client data of a registration.
+const CREATION_CLIENT_DATA: &str = "eyJ0eXBlIjoid2ViYXV0aG4uY3JlYXRlIiwiY2hhbGxlbmdlIjoiS0Vi\
+    V05DYzdOZ2FZblV5ck5lRkdYdyIsIm9yaWdpbiI6Imh0dHBzOi8vZXhhbXBsZS5jb20ifQ";
+
+/// Example of the client data of a login.
+const LOGIN_CLIENT_DATA: &str = "eyJ0eXBlIjoid2ViYXV0aG4uZ2V0IiwiY2hhbGxlbmdlIjoiS0ViV05D\
+    YzdOZ2FZblV5ck5lRkdYdyIsIm9yaWdpbiI6Imh0dHBzOi8vZXhhbXBsZS5jb20ifQ";
+
 fn public_key(text: &str, _: &()) -> garde::Result {
     if text == "public-key" { Ok(()) } else { Err(garde::Error::new("must be public-key")) }
 }
@@ -32,7 +40,7 @@ fn public_key(text: &str, _: &()) -> garde::Result {
     "name": "MacBook",
     "response": {
         "attestationObject": "o2NmbXRkbm9uZWdhdHRTdG10oGhhdXRoRGF0YUA",
-        "clientDataJSON": "eyJ0eXBlIjoid2ViYXV0aG4uY3JlYXRlIn0",
+        "clientDataJSON": CREATION_CLIENT_DATA,
     },
 })))]
 pub struct AttestedCredential {
@@ -64,7 +72,7 @@ pub struct AttestedCredential {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({
     "attestationObject": "o2NmbXRkbm9uZWdhdHRTdG10oGhhdXRoRGF0YUA",
-    "clientDataJSON": "eyJ0eXBlIjoid2ViYXV0aG4uY3JlYXRlIn0",
+    "clientDataJSON": CREATION_CLIENT_DATA,
     "transports": ["internal"],
 })))]
 pub struct Attestation {
@@ -113,7 +121,7 @@ pub struct SignedCredential {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({
     "authenticatorData": "SZYN5YgOjGh0NBcPZHZgW4_krrmihjLHmVzzuoMdl2MFAAAAAQ",
-    "clientDataJSON": "eyJ0eXBlIjoid2ViYXV0aG4uZ2V0In0",
+    "clientDataJSON": LOGIN_CLIENT_DATA,
     "signature": "MEUCIQDT7pOkX0pEuxXHvbJ0aZ3Wc1sQ",
 })))]
 pub struct SignedResponse {
