@@ -1,5 +1,7 @@
 //! Types that a handler can read from a request.
 
+mod form;
+
 use bytes::Bytes;
 use garde::Validate;
 use janua_actors::tenant::TenantRef;
@@ -11,6 +13,7 @@ use utoipa::openapi::request_body::{RequestBody, RequestBodyBuilder};
 use utoipa::openapi::schema::{Object, Type};
 use utoipa::openapi::{ObjectBuilder, Ref, RefOr, Required, Schema};
 
+pub use self::form::Form;
 use crate::call::Call;
 use crate::error::Error;
 use crate::json;

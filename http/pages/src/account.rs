@@ -14,7 +14,7 @@ use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Redirect};
 use janua_storage::capability::organizations::OrganizationId;
 use janua_storage::capability::sessions::Session;
@@ -24,7 +24,6 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::cookies::Cookie;
-use super::form::Form;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::Anchor;

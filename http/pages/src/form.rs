@@ -7,57 +7,12 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use garde::Validate;
 use http::header::{HOST, ORIGIN};
 use http::{HeaderMap, HeaderName};
-use janua_http::call::Call;
-use janua_http::error::{Code, Detail, Error};
-use janua_http::input::{FORM, Input, Schemas, reference};
-use serde::de::DeserializeOwned;
-use serde_json::{Map, Value};
+use janua_http::error::{Code, Error};
 use sha2::{Digest, Sha256};
-use utoipa::ToSchema;
-use utoipa::openapi::Required;
-use utoipa::openapi::content::ContentBuilder;
-use utoipa::openapi::request_body::{RequestBody, RequestBodyBuilder};
 
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
-
-/// Maximum number of fields of a form.
-const MAX_FIELDS: usize = 100;
-
-/// Fields of a posted form. All fields are texts, and a missing field is empty. The page displays
-/// their errors.
-pub struct Form<T>(pub T);
-
-impl<T> Input for Form<T>
-where
-    T: DeserializeOwned + Validate<Context = ()> + ToSchema + Send + 'static,
-{
-    const TAKES_BODY: bool = true;
-    const MEDIA_TYPES: &'static [&'static str] = &[FORM];
-
-    fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
-        let mut fields = Map::new();
-        for (name, value) in url::form_urlencoded::parse(body) {
-            if fields.len() == MAX_FIELDS {
-                let message = format!("must have at most {MAX_FIELDS} fields");
-                return Err(Error::invalid(vec![Detail::new("body", message)]));
-            }
-            if fields.insert(name.clone().into_owned(), Value::from(&*value)).is_some() {
-                return Err(Error::invalid(vec![Detail::new(name, "must occur only once")]));
-            }
-        }
-        let malformed = |_| Error::invalid(vec![Detail::new("body", "must have text fields only")]);
-        serde_json::from_value(Value::Object(fields)).map(Self).map_err(malformed)
-    }
-
-    fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
-        let content = ContentBuilder::new().schema(Some(reference::<T>(schemas))).build();
-        let body = RequestBodyBuilder::new().content(FORM, content);
-        Some(body.required(Some(Required::True)).build())
-    }
-}
 
 /// Rejects a form that another site has sent, or that was issued to another browser.
 pub fn guard(headers: &HeaderMap, cookie: Option<&str>, sent: &str) -> Result<(), Error> {

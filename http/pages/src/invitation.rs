@@ -13,7 +13,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{FieldValue, Name, Password};
-use janua_http::input::{self, Empty};
+use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
 use janua_storage::capability::roles::{RoleId, SystemRole};
 use janua_storage::command::Rejection;
@@ -22,7 +22,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::cookies::Cookie;
-use super::form::{Form, optional};
+use super::form::optional;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::mailed::incomplete;

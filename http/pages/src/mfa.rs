@@ -11,7 +11,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, OneTimeCode};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::{Data, Raw};
 use janua_http::webauthn::RequestOptions;
 use janua_storage::capability::mfa::SecondFactor;
@@ -21,7 +21,6 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::cookies::Cookie;
-use super::form::Form;
 use super::form_errors::{FormErrors, minutes};
 use super::frame::Frame;
 use super::hosted_flow::parameter;

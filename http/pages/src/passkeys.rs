@@ -9,7 +9,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, RequiredName};
-use janua_http::input::{Empty, Input, Json};
+use janua_http::input::{Empty, Form, Input, Json};
 use janua_http::output::{Data, Raw};
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
@@ -21,7 +21,6 @@ use utoipa::ToSchema;
 
 use super::account::confirmation::needs_login;
 use super::account::{ignore_missing, time_text};
-use super::form::Form;
 use super::form_errors::FormErrors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;

@@ -9,13 +9,12 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, Password};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::account::confirmation::{current_password, needs_login};
-use super::form::Form;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::Page;

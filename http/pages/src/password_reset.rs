@@ -7,13 +7,12 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{Email, FieldValue, Password};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_storage::secret::{Purpose, Secret};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::form::Form;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, incomplete};

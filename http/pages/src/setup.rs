@@ -15,7 +15,7 @@ use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
 use janua_storage::capability::scim::DirectoryRequest;
 use janua_storage::capability::single_sign_on::{Domain, TestLogin, TestResult};
@@ -26,7 +26,6 @@ use utoipa::ToSchema;
 
 use super::account::time_text;
 use super::cookies::Cookie;
-use super::form::Form;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::Notice;

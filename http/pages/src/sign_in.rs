@@ -11,13 +11,12 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{Email, FieldValue, Password};
-use janua_http::input::{self, Empty};
+use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
 use janua_storage::capability::organizations::ConnectionId;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::form::Form;
 use super::frame::Frame;
 use super::page::Page;
 use super::texts::fill;

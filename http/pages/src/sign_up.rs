@@ -8,12 +8,12 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{Email, FieldValue, Name, Password};
-use janua_http::input::{self, Empty};
+use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::form::{Form, optional};
+use super::form::optional;
 use super::frame::Frame;
 use super::notice::{Anchor, Notice};
 use super::page::Page;

@@ -19,7 +19,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::flow_cookie;
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_storage::capability::organizations::ConnectionId;
 use janua_storage::command::Rejection;
@@ -28,7 +28,6 @@ use janua_storage::secret::Secret;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::form::Form;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::{Anchor, Notice};

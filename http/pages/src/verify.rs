@@ -8,14 +8,13 @@ use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_storage::capability::email_verification::Confirmation;
 use janua_storage::command::Rejection;
 use janua_storage::secret::{Purpose, Secret};
 
 use super::cookies::Cookie;
-use super::form::Form;
 use super::hosted_flow::{HostedFlow, parameter};
 use super::mailed::{Confirm, TokenForm, incomplete};
 use super::notice::{Anchor, Notice};

@@ -8,14 +8,13 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, OneTimeCode, Password};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_storage::secret::Secret;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::confirmation::{current_password, needs_login};
-use crate::form::Form;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::page::Page;

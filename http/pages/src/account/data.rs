@@ -9,7 +9,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{Confirmation, FieldValue, Password};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, json};
 use janua_http::resources::Exported;
 use serde::Deserialize;
@@ -17,7 +17,6 @@ use utoipa::ToSchema;
 
 use super::confirmation::{current_password, needs_login};
 use crate::cookies::Cookie;
-use crate::form::Form;
 use crate::frame::Frame;
 use crate::page::Page;
 

@@ -6,7 +6,7 @@ use http::StatusCode;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_storage::capability::oauth::Identity;
 use janua_storage::capability::organizations::ConnectionId;
@@ -15,7 +15,6 @@ use utoipa::ToSchema;
 
 use super::confirmation::needs_login;
 use super::ignore_missing;
-use crate::form::Form;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::notice::Anchor;

@@ -8,14 +8,14 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{self, Email, FieldValue, HttpsUrl, Name, OneTimeCode, Phone};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_storage::capability::users::{Changes, Profile};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::confirmation::needs_login;
-use crate::form::{Form, optional};
+use crate::form::optional;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::page::Page;

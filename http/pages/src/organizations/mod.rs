@@ -19,7 +19,7 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{self, FieldValue, RequiredName};
-use janua_http::input::Empty;
+use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
 use janua_storage::capability::organizations::{ListFilter, Organization, OrganizationId};
 use janua_storage::capability::roles::{RoleId, SystemRole};
@@ -30,7 +30,6 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::cookies::Cookie;
-use super::form::Form;
 use super::form_errors::FormErrors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
