@@ -14,10 +14,10 @@ use janua_services::geoip::GeoIp;
 use janua_services::hashing::{Cost, HashingPool};
 use janua_services::outbound::{DeliveryClient, DeliverySettings, Outbound, OutboundSettings};
 use janua_services::upstream::{DeploymentProvider, UpstreamClient};
-use janua_storage::capability::phones::Allowance;
 use janua_storage::effect::Effect;
 use janua_storage::engine::Shards;
 use janua_storage::ids::{SessionId, TenantId, TenantNumber, UserId};
+use janua_storage::rate::Rate;
 use janua_storage::replication;
 use janua_storage::seal::Key;
 use janua_storage::view::View;
@@ -69,7 +69,7 @@ pub struct Options {
     /// True if URLs that tenants configure may refer to the host itself or a private network.
     pub allow_private_addresses: bool,
     /// Limit for the codes that one phone number receives.
-    pub phone_allowance: Allowance,
+    pub phone_rate: Rate,
     /// Delivery of events to webhooks.
     pub deliveries: DeliveryOptions,
     /// Path of a geolocation database in MaxMind's format.
@@ -95,7 +95,7 @@ impl Default for Options {
             fresh_for: Duration::from_secs(600),
             breaches: "https://api.pwnedpasswords.com/range".into(),
             allow_private_addresses: false,
-            phone_allowance: Allowance { most: 5, window_ms: 3_600_000 },
+            phone_rate: Rate::new(5, Duration::from_secs(3600)),
             deliveries: DeliveryOptions::default(),
             geoip: None,
             dns: None,
@@ -128,7 +128,7 @@ pub(crate) struct LocalNode {
     pub outbound: Arc<Outbound>,
     pub deliveries: DeliveryClient,
     pub breaches: BreachClient,
-    pub phone_allowance: Allowance,
+    pub phone_rate: Rate,
     pub geoip: GeoIp,
     pub dns: Option<SocketAddr>,
     /// Deliveries to webhooks.
@@ -236,7 +236,7 @@ impl Runtime {
             breaches: BreachClient::new(options.breaches, outbound.clone()),
             outbound,
             deliveries,
-            phone_allowance: options.phone_allowance,
+            phone_rate: options.phone_rate,
             geoip: GeoIp::new(options.geoip),
             dns: options.dns,
             event_notifier: EventNotifier::default(),

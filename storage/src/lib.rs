@@ -16,5 +16,6 @@ pub use janua_base::{
 pub use janua_engine::{self as engine, backup};
 pub use janua_state::{
     authorization, capability, command, effect, event, event_type, expiry, idempotency, notice,
-    one_time_token, outbox, page, permission, record, state_machine, subject_index, view,
+    one_time_token, outbox, pagination as page, permission, record, state_machine, subject_index,
+    view,
 };

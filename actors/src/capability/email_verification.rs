@@ -6,7 +6,7 @@ use janua_services::hashing::Plaintext;
 use janua_storage::capability::email_verification::{
     Confirm, Confirmation, Request, RequestChange, Send, Verification,
 };
-use janua_storage::capability::limits::{Bucket, Limit};
+use janua_storage::capability::limits::{ActionLimit, Bucket};
 use janua_storage::capability::users::{Profile, User};
 use janua_storage::email::EmailAddress;
 use janua_storage::ids::UserId;
@@ -67,7 +67,7 @@ impl TenantRef {
         let requested = self.propose_with(context, async {
             let name = self.first_name(email).await?;
             let bucket = Bucket::VerificationByAnybody;
-            let limit = Limit { bucket, ..self.0.node.mail_limits.email_verification };
+            let limit = ActionLimit { bucket, ..self.0.node.mail_limits.email_verification };
             let mail =
                 self.verification(email.as_str(), name.as_deref(), post_login_redirect).await?;
             PreparedCommand::new(&Request { email: email.as_str().into(), mail, limit })

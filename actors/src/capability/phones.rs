@@ -50,7 +50,7 @@ impl TenantRef {
             PreparedCommand::new(&SendCode {
                 number,
                 code: digest(&cached, &code),
-                allowance: self.0.node.phone_allowance,
+                rate: self.0.node.phone_rate,
                 message: self.outgoing_message(Channel::Sms, &content, CODE_TTL).await?,
             })
         });

@@ -1,10 +1,11 @@
 //! Tenants: creation of the cluster with the first tenant, settings, and signing keys.
 
-mod directory;
 mod reset;
+mod tenant_registry;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_services::clock::Clock;
 use janua_storage::capability::api_keys::{ApiKey, ApiKeyKind};
 use janua_storage::capability::tenants::{
     Algorithm, Cluster, Configure, Create, CreateCluster, RevokeSigningKeys, RotateSigningKey,
@@ -20,11 +21,9 @@ use janua_storage::secret::{Purpose, Secret};
 use janua_storage::view::View;
 use serde_json::Value;
 
-pub(crate) use self::directory::remove_incomplete;
-pub use self::directory::{CreatedTenant, NewTenant};
 pub use self::reset::ResetReport;
-use janua_services::clock::Clock;
-
+pub(crate) use self::tenant_registry::remove_incomplete;
+pub use self::tenant_registry::{CreatedTenant, NewTenant};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};

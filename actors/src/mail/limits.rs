@@ -2,27 +2,31 @@
 
 use std::time::Duration;
 
-use janua_storage::capability::limits::{Bucket, Limit};
+use janua_storage::capability::limits::{ActionLimit, Bucket};
 use janua_storage::capability::organizations::InvitationLimits;
+use janua_storage::rate::Rate;
 
 /// Limits for the mails that one address receives, by kind.
 #[derive(Debug, Clone)]
 pub struct MailLimits {
     /// Mails that reset a password.
-    pub password_reset: Limit,
+    pub password_reset: ActionLimit,
     /// Mails that verify the address, sent on request.
-    pub email_verification: Limit,
+    pub email_verification: ActionLimit,
     /// Mails with a magic link.
-    pub magic_link: Limit,
+    pub magic_link: ActionLimit,
     /// Mails that follow a registration.
-    pub registration: Limit,
+    pub registration: ActionLimit,
     /// Invitations to organizations.
     pub invitation: InvitationLimits,
 }
 
 impl Default for MailLimits {
     fn default() -> Self {
-        let an_hour = |bucket, count| Limit { bucket, count, window: Duration::from_secs(3600) };
+        let an_hour = |bucket, count| ActionLimit {
+            bucket,
+            rate: Rate::new(count, Duration::from_secs(3600)),
+        };
         Self {
             password_reset: an_hour(Bucket::PasswordReset, 3),
             email_verification: an_hour(Bucket::EmailVerification, 5),

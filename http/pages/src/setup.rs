@@ -17,7 +17,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
-use janua_storage::capability::scim::DirectoryRequest;
+use janua_storage::capability::scim::ScimClientRequest;
 use janua_storage::capability::single_sign_on::{Domain, TestLogin, TestResult};
 use janua_storage::command::Rejection;
 use janua_storage::secret::{Purpose, Secret};
@@ -297,7 +297,7 @@ fn render(
 }
 
 impl RequestRow {
-    fn of(request: &DirectoryRequest) -> Self {
+    fn of(request: &ScimClientRequest) -> Self {
         Self {
             text: format!("{} → {}", request.request, request.status),
             reason: request.reason.clone().unwrap_or_default(),

@@ -13,13 +13,14 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use ipnet::IpNet;
+use janua_storage::rate::Rate;
 use janua_storage::version;
 use serde::Serialize;
 
 pub use self::check::warnings;
 use self::layers::Layers;
 pub use self::problem::Problem;
-pub use self::values::{Limit, LogFormat, Number, OrOff, Secret, SigningAlgorithm, Span, WebUrl};
+pub use self::values::{LogFormat, Number, OrOff, Secret, SigningAlgorithm, Span, WebUrl};
 
 /// A size in bytes: 1 KiB to 1 TiB.
 pub type Bytes = Number<1024, { 1 << 40 }>;
@@ -162,16 +163,16 @@ sections! {
     }
     /// Rate limits.
     limits: Limits {
-        authentication: OrOff<Limit>,
+        authentication: Rate,
         tenants_per_address: Number<0, 1_000_000>,
-        password_reset: OrOff<Limit>,
-        email_verification: OrOff<Limit>,
-        magic_link: OrOff<Limit>,
-        invitations: OrOff<Limit>,
-        api: OrOff<Limit>,
-        scim: OrOff<Limit>,
-        webhook_delivery: OrOff<Limit>,
-        phone_verification: OrOff<Limit>,
+        password_reset: Rate,
+        email_verification: Rate,
+        magic_link: Rate,
+        invitations: Rate,
+        api: Rate,
+        scim: Rate,
+        webhook_delivery: Rate,
+        phone_verification: Rate,
     }
     /// Logging.
     log: Log {

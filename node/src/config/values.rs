@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use ipnet::IpNet;
+use janua_storage::rate::Rate;
 use serde::{Serialize, Serializer};
 use toml::Value;
 
@@ -178,41 +179,18 @@ impl<T: Setting> Setting for OrOff<T> {
     }
 }
 
-/// A rate limit: `count` events per window `per`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Limit {
-    /// Number of events; at least 1.
-    pub count: u32,
-    /// Length of the window.
-    pub per: Duration,
-}
-
-/// Units of a limit: accepted spellings and seconds. The first spelling is used for output.
-const UNITS: [(&[&str], u64); 4] = [
-    (&["second", "sec", "s"], 1),
-    (&["min", "minute", "m"], 60),
-    (&["hour", "h"], 3600),
-    (&["day", "d"], 86400),
-];
-
-impl Setting for Limit {
+impl Setting for Rate {
     fn allowed() -> String {
-        "N/second, N/min, N/hour or N/day".into()
+        "N/second, N/min, N/hour or N/day, or 0 for off".into()
     }
 
     fn read(value: &Value) -> Option<Self> {
-        let (count, unit) = value.as_str()?.split_once('/')?;
-        let count = count.parse().ok().filter(|count| *count > 0)?;
-        let (_, seconds) = UNITS.iter().find(|(names, _)| names.contains(&unit))?;
-        Some(Self { count, per: Duration::from_secs(*seconds) })
-    }
-}
-
-impl Serialize for Limit {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let unit = UNITS.iter().find(|(_, seconds)| *seconds == self.per.as_secs());
-        let unit = unit.map_or("second", |(names, _)| names[0]);
-        serializer.collect_str(&format_args!("{}/{unit}", self.count))
+        match value {
+            Value::Integer(0) => Some(Self::OFF),
+            Value::String(text) if text == "0" => Some(Self::OFF),
+            // "0/hour" reads like a ban, and would switch the limit off.
+            value => value.as_str()?.parse().ok().filter(|rate| *rate != Self::OFF),
+        }
     }
 }
 

@@ -8,15 +8,13 @@ use janua_actors::capability::webhooks::DeliveryOptions;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Settings, Tokens, Webauthn};
-use janua_http::limits::rate::Rate;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
 use janua_services::hashing::Cost;
 use janua_services::smtp::Relay;
 use janua_services::upstream::{DeploymentProvider, TokenPolicy};
 use janua_storage::capability::cluster::FOUNDER;
-use janua_storage::capability::limits::{Bucket, Limit as ActionLimit};
+use janua_storage::capability::limits::{ActionLimit, Bucket};
 use janua_storage::capability::organizations::InvitationLimits;
-use janua_storage::capability::phones::Allowance;
 use janua_storage::engine::Options as Storage;
 use janua_storage::ids::TenantId;
 use janua_storage::membership::node_identity::NodeIdentity;
@@ -27,7 +25,7 @@ use janua_storage::version;
 use zeroize::Zeroizing;
 
 use crate::config::files::{authority, key_material};
-use crate::config::{self, Config, Limit, Number, OrOff, SigningAlgorithm, WebUrl};
+use crate::config::{self, Config, Number, OrOff, SigningAlgorithm, WebUrl};
 use crate::failure::{Failure, failed};
 
 /// Reads the keys that wrap the secret files of the data folder. Each command calls this once,
@@ -114,9 +112,12 @@ pub fn actor_options(config: &Config) -> Result<Actors, Failure> {
         streams_per_session: saturate(config.sessions.streams),
         fresh_for: config.sessions.fresh.0,
         allow_private_addresses: config.webhooks.allow_private_addresses,
-        phone_allowance: allowance(config.limits.phone_verification),
+        phone_rate: config.limits.phone_verification,
         deliveries: DeliveryOptions {
-            limit: limit(Bucket::WebhookDelivery, config.limits.webhook_delivery),
+            limit: ActionLimit {
+                bucket: Bucket::WebhookDelivery,
+                rate: config.limits.webhook_delivery,
+            },
             retries: config.webhooks.retries.iter().map(|retry| retry.0).collect(),
             per_organization: saturate(config.webhooks.per_organization),
         },
@@ -163,22 +164,20 @@ fn default_tenant(config: &Config) -> Result<Option<TenantId>, Failure> {
 /// Returns the mail limits per address.
 fn mail_limits(limits: &config::Limits) -> MailLimits {
     MailLimits {
-        password_reset: limit(Bucket::PasswordReset, limits.password_reset),
-        email_verification: limit(Bucket::EmailVerification, limits.email_verification),
-        magic_link: limit(Bucket::MagicLink, limits.magic_link),
-        registration: limit(Bucket::Registration, limits.email_verification),
-        invitation: InvitationLimits {
-            total: limit(Bucket::SentInvitations, limits.invitations),
-            per_recipient: limit(Bucket::Invitation, limits.email_verification),
+        password_reset: ActionLimit { bucket: Bucket::PasswordReset, rate: limits.password_reset },
+        email_verification: ActionLimit {
+            bucket: Bucket::EmailVerification,
+            rate: limits.email_verification,
         },
-    }
-}
-
-/// Returns the limit of one kind of action.
-fn limit(bucket: Bucket, limit: OrOff<Limit>) -> ActionLimit {
-    match limit {
-        OrOff::On(limit) => ActionLimit { bucket, count: limit.count, window: limit.per },
-        OrOff::Off => ActionLimit { bucket, count: 0, window: Duration::ZERO },
+        magic_link: ActionLimit { bucket: Bucket::MagicLink, rate: limits.magic_link },
+        registration: ActionLimit { bucket: Bucket::Registration, rate: limits.email_verification },
+        invitation: InvitationLimits {
+            total: ActionLimit { bucket: Bucket::SentInvitations, rate: limits.invitations },
+            per_recipient: ActionLimit {
+                bucket: Bucket::Invitation,
+                rate: limits.email_verification,
+            },
+        },
     }
 }
 
@@ -230,10 +229,10 @@ pub fn http_settings(config: &Config) -> Result<Http, Failure> {
         trusted_proxies: http.trusted_proxies.clone(),
         tls,
         rates: Rates {
-            authentication: rate(config.limits.authentication),
+            authentication: config.limits.authentication,
             tenants_per_address: saturate(config.limits.tenants_per_address),
-            api: rate(config.limits.api),
-            clients: [(janua_api::scim::BUCKET.name, rate(config.limits.scim))].into(),
+            api: config.limits.api,
+            clients: [(janua_api::scim::BUCKET.name, config.limits.scim)].into(),
         },
         sizes: Sizes {
             body: saturate(http.max_body_bytes),
@@ -261,23 +260,6 @@ pub fn http_settings(config: &Config) -> Result<Http, Failure> {
 /// Converts a configured secret.
 pub fn secret(configured: Option<&config::Secret>) -> Option<Secret> {
     configured.map(|secret| Secret::given(secret.expose()))
-}
-
-fn allowance(limit: OrOff<Limit>) -> Allowance {
-    match limit {
-        OrOff::On(limit) => {
-            let window_ms = u64::try_from(limit.per.as_millis()).unwrap_or(u64::MAX);
-            Allowance { most: limit.count, window_ms }
-        }
-        OrOff::Off => Allowance { most: 0, window_ms: 0 },
-    }
-}
-
-fn rate(limit: OrOff<Limit>) -> Rate {
-    match limit {
-        OrOff::On(limit) => Rate::new(limit.count, limit.per),
-        OrOff::Off => Rate::OFF,
-    }
 }
 
 const fn algorithm(name: SigningAlgorithm) -> AlgorithmName {

@@ -1,14 +1,13 @@
-//! A rate in the operator's configuration: `10/min`, `1000/hour`, or `0` for no limit.
+//! The rate of a limit: `10/min`, `1000/hour`, or `0` for no limit.
 
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// A burst of `count`, refilled evenly over `per`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Rate {
     count: u32,
     per: Duration,
@@ -20,12 +19,12 @@ impl Rate {
 
     /// `count` requests in each `per`; a count of zero switches the limit off.
     pub const fn new(count: u32, per: Duration) -> Self {
-        Self { count, per }
+        if count == 0 { Self::OFF } else { Self { count, per } }
     }
 
     /// The rate of `factor` such buckets together; no limit if either is 0.
     pub const fn times(self, factor: u32) -> Self {
-        Self { count: self.count.saturating_mul(factor), per: self.per }
+        Self::new(self.count.saturating_mul(factor), self.per)
     }
 
     /// The burst, in requests.
@@ -48,7 +47,7 @@ impl Rate {
     }
 }
 
-const UNITS: [(&str, u64); 9] = [
+const UNITS: [(&str, u64); 10] = [
     ("s", 1),
     ("sec", 1),
     ("second", 1),
@@ -57,6 +56,7 @@ const UNITS: [(&str, u64); 9] = [
     ("minute", 60),
     ("h", 3600),
     ("hour", 3600),
+    ("d", 86_400),
     ("day", 86_400),
 ];
 
@@ -97,17 +97,25 @@ impl fmt::Display for Rate {
     }
 }
 
-impl TryFrom<String> for Rate {
-    type Error = InvalidRate;
-
-    fn try_from(text: String) -> Result<Self, InvalidRate> {
-        text.parse()
+/// JSON and TOML contain the text. Records and commands contain the numbers, which may have any window.
+impl Serialize for Rate {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if serializer.is_human_readable() {
+            serializer.collect_str(self)
+        } else {
+            (self.count, self.per).serialize(serializer)
+        }
     }
 }
 
-impl From<Rate> for String {
-    fn from(rate: Rate) -> Self {
-        rate.to_string()
+impl<'de> Deserialize<'de> for Rate {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        if deserializer.is_human_readable() {
+            String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
+        } else {
+            let (count, per) = Deserialize::deserialize(deserializer)?;
+            Ok(Self { count, per })
+        }
     }
 }
 

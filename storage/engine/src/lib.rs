@@ -25,7 +25,6 @@ mod raft;
 pub mod recovery;
 mod rejection;
 mod replica_removal;
-mod restore;
 mod scrub;
 mod shard;
 mod shards;
@@ -34,6 +33,7 @@ mod supervise;
 mod suspend;
 mod threads;
 mod tree;
+mod tree_loading;
 
 #[cfg(test)]
 mod tests;

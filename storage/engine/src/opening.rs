@@ -22,13 +22,13 @@ use super::log::store::ShardLog;
 use super::log::{Log, LogOptions};
 use super::raft::machine::Core;
 use super::replica_removal::ReplicaRemoval;
-use super::restore::{self, StartAttempts};
 use super::shard::{Confirmation, Leadership, Phase, Shard};
 use super::shards::Shards;
 use super::snapshot::Snapshots;
 use super::supervise::{self, Start};
 use super::threads::Threads;
 use super::tree::store::Store;
+use super::tree_loading::{self, StartAttempts};
 use super::{ClusterListener, Components, Options};
 
 /// Data folder that is being opened, with the components that its shards share.
@@ -197,7 +197,7 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
         path: opening.options.data_dir.join("state"),
         problem: error.to_string(),
     };
-    restore::open_tree(&core, opening.folder.clean_state).map_err(state_failed)?;
+    tree_loading::open_tree(&core, opening.folder.clean_state).map_err(state_failed)?;
     if core.log.is_removal_pending() {
         core.snapshots.forget(id).map_err(|error| state_failed(error.into()))?;
     }
@@ -220,7 +220,7 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
         data_versions: opening.data_versions.clone(),
     });
     let mut attempts = StartAttempts::default();
-    restore::prepare(&shard.core, &mut attempts)?;
+    tree_loading::prepare(&shard.core, &mut attempts)?;
     Ok(Prepared { shard, waiting, removal_requests, attempts })
 }
 
@@ -228,7 +228,7 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
 pub async fn start_shard(prepared: Prepared, start: Start) -> Result<(), OpenError> {
     let Prepared { shard, waiting, removal_requests, attempts } = prepared;
     let forgotten = shard.core.log.finish_removal().await;
-    forgotten.map_err(|error| restore::failed(&shard.core, &error))?;
+    forgotten.map_err(|error| tree_loading::failed(&shard.core, &error))?;
     start.raft(&shard, attempts).await?;
     let runtime = tokio::runtime::Handle::current();
     runtime.spawn(supervise::supervise(shard.clone(), start, removal_requests));

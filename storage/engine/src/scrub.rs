@@ -10,8 +10,8 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 
 use super::raft::machine::Core;
-use super::restore;
 use super::shard::Shard;
+use super::tree_loading;
 
 /// Pause after each step, which takes a fraction of it.
 const PAUSE: Duration = Duration::from_millis(2);
@@ -31,7 +31,7 @@ pub fn run(shards: &[Arc<Shard>], trees_too: bool) {
 /// Verifies a tree. The tree itself records damage, and wakes the task that rebuilds it.
 fn read_tree(core: &Core) {
     if let Ok(tree) = core.tree() {
-        drop(tree.audit(|| pause(core)));
+        drop(tree.verify_online(|| pause(core)));
     }
 }
 
@@ -44,7 +44,7 @@ fn snapshot_is_sound(core: &Core) -> bool {
     match snapshot.verify(core.shard, || pause(core)) {
         // A read error may be temporary.
         Ok(()) | Err(StorageError::Io(_)) => true,
-        Err(error) => restore::discard(core, &error).is_err(),
+        Err(error) => tree_loading::discard(core, &error).is_err(),
     }
 }
 

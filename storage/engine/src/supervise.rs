@@ -20,8 +20,8 @@ use super::raft::machine::Machine;
 use super::raft::network::Network;
 use super::raft::{Raft, Types};
 use super::replica_removal::{self, ReplicaRemoval};
-use super::restore::{self, StartAttempts, StartFailure};
 use super::shard::{Confirmation, Leadership, Phase, Running, Shard};
+use super::tree_loading::{self, StartAttempts, StartFailure};
 
 /// Time limit for a quorum to confirm a read.
 const READ_DEADLINE: Duration = Duration::from_secs(1);
@@ -53,7 +53,7 @@ impl Start {
                 Err(StartFailure::Final(error)) => return Err(error),
                 Err(StartFailure::State(error)) => attempts.renew(&shard.core, &error)?,
             }
-            restore::prepare(&shard.core, &mut attempts)?;
+            tree_loading::prepare(&shard.core, &mut attempts)?;
         }
     }
 
@@ -109,7 +109,7 @@ impl Start {
         let tree = shard.core.tree();
         match tree.as_ref().ok().and_then(|tree| tree.damage()) {
             Some(damage) => StartFailure::State(StorageError::Damaged(damage.into())),
-            None => StartFailure::Final(restore::failed(&shard.core, problem)),
+            None => StartFailure::Final(tree_loading::failed(&shard.core, problem)),
         }
     }
 }
@@ -249,7 +249,7 @@ pub(super) async fn restart(shard: &Shard, start: &Start) -> Result<(), String> 
     core.log.flush().await.map_err(|error| error.to_string())?;
     core.exchange(core.fresh_tree().map_err(|error| error.to_string())?);
     let mut attempts = StartAttempts::default();
-    restore::prepare(core, &mut attempts).map_err(|error| error.to_string())?;
+    tree_loading::prepare(core, &mut attempts).map_err(|error| error.to_string())?;
     start.raft(shard, attempts).await.map_err(|error| error.to_string())
 }
 

@@ -34,7 +34,7 @@ use self::node_identity::NodeIdentity;
 pub use self::propose::ProposalError;
 pub use self::set_time::TimeNotSet;
 pub use self::version_agreement::{ClusterSettings, StartError, UnsupportedCommand};
-use crate::capability::cluster::{self, Announce, Drain, Node, NodeState, Replicate, Version};
+use crate::capability::cluster::{self, Announce, Drain, Node, NodeState, SetReplicas, Version};
 use crate::capability::tenants::Cluster;
 use crate::codec;
 use crate::engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
@@ -206,8 +206,8 @@ impl Membership {
 
     /// Sets the number of replicas of each shard, one of [`cluster::REPLICAS`].
     pub async fn set_replicas(&self, replicas: u8) -> Result<(), ProposalError> {
-        self.inner.check_supported::<Replicate>().map_err(ProposalError::Unsupported)?;
-        self.inner.propose(&Replicate { replicas, overwrites: true }).await
+        self.inner.check_supported::<SetReplicas>().map_err(ProposalError::Unsupported)?;
+        self.inner.propose(&SetReplicas { replicas, overwrites: true }).await
     }
 
     /// Returns the state of the cluster. Requests a report from every node.

@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use super::Inner;
 use super::run::{NOW_AND_THEN, SOON};
-use crate::capability::cluster::{self, Agree, Node, NodeState, Replicate};
+use crate::capability::cluster::{self, AgreeOnVersion, Node, NodeState, SetReplicas};
 use crate::command::{Command, EncodedCommand, Outcome};
 use crate::engine::Unavailable;
 use crate::error::StorageError;
@@ -60,11 +60,11 @@ impl Inner {
         let Ok(settings) = self.cluster_settings() else { return SOON };
         let supported = self.supported_by_all(nodes);
         let command = if supported > settings.version {
-            EncodedCommand::new(&Agree { version: supported })
+            EncodedCommand::new(&AgreeOnVersion { version: supported })
         } else {
             match u8::try_from(self.options.replicas) {
                 Ok(replicas) if settings.replicas.is_none() => {
-                    EncodedCommand::new(&Replicate { replicas, overwrites: false })
+                    EncodedCommand::new(&SetReplicas { replicas, overwrites: false })
                 }
                 _ => return NOW_AND_THEN,
             }

@@ -42,8 +42,8 @@ pub enum Principal {
         /// Hash of the secret that was presented. During a rotation, a key has two.
         secret: SecretHash,
     },
-    /// Directory of an organization, with its SCIM token.
-    Directory {
+    /// SCIM client of an organization, with its SCIM token.
+    ScimClient {
         /// Hash of the token.
         token: SecretHash,
     },
@@ -78,7 +78,7 @@ impl Principal {
         match self {
             Self::User { user, .. } => Some(user.to_string()),
             Self::ApiKey { key, .. } => Some(key.to_string()),
-            Self::Directory { .. } => Some("scim".into()),
+            Self::ScimClient { .. } => Some("scim".into()),
             Self::Operator => Some("operator".into()),
             Self::SetupLink(_) => Some("setup_link".into()),
             Self::Anonymous | Self::System => None,
@@ -112,7 +112,7 @@ impl Principal {
                 let key: Option<ApiKey> = context.get::<ApiKey>(*secret)?;
                 key.map(|key| key.permissions()).unwrap_or_default()
             }
-            Self::Directory { .. } => ScimToken::permissions(),
+            Self::ScimClient { .. } => ScimToken::permissions(),
             Self::Operator | Self::System => Permissions::all(),
             Self::SetupLink(_) => SETUP_PERMISSIONS.iter().cloned().collect(),
             Self::User { .. } | Self::Anonymous => Permissions::default(),
@@ -167,7 +167,7 @@ impl Authorization {
         match self.principal {
             Principal::User { user, session } => sessions::require_live(context, user, session)?,
             Principal::ApiKey { key, secret } => ApiKey::require_live(context, key, &secret)?,
-            Principal::Directory { token } => {
+            Principal::ScimClient { token } => {
                 ScimToken::require_live(context, self.organization, token)?;
             }
             Principal::SetupLink(token) => require_setup_link(context, token, self)?,

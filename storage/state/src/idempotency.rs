@@ -96,7 +96,7 @@ impl Record for OutcomeOfUser {
 }
 
 /// The result of a command, before it is recorded.
-pub(crate) enum Answer {
+pub(crate) enum CommandResult {
     /// The command was accepted.
     Reply(EncodedReply),
     /// The command was rejected and has changed nothing.
@@ -105,7 +105,7 @@ pub(crate) enum Answer {
     FailedAttempt(Rejection),
 }
 
-impl Answer {
+impl CommandResult {
     /// True if a repeated request receives this answer again.
     fn is_repeated(&self, retention: Retention) -> bool {
         match self {
@@ -143,7 +143,7 @@ pub(crate) fn record(
     context: &mut ApplyContext<'_, '_>,
     idempotency_keys: &[IdempotencyKey],
     secrets: Option<Sealed>,
-    answer: &Answer,
+    answer: &CommandResult,
 ) -> Result<(), StorageError> {
     let mut idempotency_keys = idempotency_keys.iter();
     let Some(idempotency_key) =
@@ -152,10 +152,10 @@ pub(crate) fn record(
         return Ok(());
     };
     let (outcome, user) = match answer {
-        Answer::Reply(reply) => {
+        CommandResult::Reply(reply) => {
             (Outcome { result: Ok(reply.content.clone()), secrets }, reply.user)
         }
-        Answer::Rejected(rejection) | Answer::FailedAttempt(rejection) => {
+        CommandResult::Rejected(rejection) | CommandResult::FailedAttempt(rejection) => {
             (Outcome::new(Err(rejection.clone())), None)
         }
     };

@@ -12,7 +12,7 @@ pub mod idempotency;
 pub mod notice;
 pub mod one_time_token;
 pub mod outbox;
-pub mod page;
+pub mod pagination;
 pub mod permission;
 pub mod record;
 pub mod state_machine;

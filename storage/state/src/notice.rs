@@ -4,9 +4,10 @@
 
 use std::time::Duration;
 
+use janua_base::rate::Rate;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::limits::{Bucket, Limit};
+use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::organizations::{ConnectionId, Organization, OrganizationId};
 use crate::command::ApplyError;
 use crate::error::StorageError;
@@ -22,8 +23,8 @@ const TTL_MS: u64 = 7 * 24 * 3_600_000;
 const MAX_ITEMS: usize = 50;
 
 /// Limit of the notices about SCIM tokens from one organization to one address. Members can cause any number of them.
-const SCIM_NOTICES: Limit =
-    Limit { bucket: Bucket::Notice, count: 20, window: Duration::from_secs(3600) };
+const SCIM_NOTICES: ActionLimit =
+    ActionLimit { bucket: Bucket::Notice, rate: Rate::new(20, Duration::from_secs(3600)) };
 
 /// Cause of a notice. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

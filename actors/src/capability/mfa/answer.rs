@@ -1,6 +1,6 @@
 //! Completion of a login with a second factor.
 
-use janua_storage::capability::mfa::{Answer, Disown, Factors, FirstFactor, Proof};
+use janua_storage::capability::mfa::{Disown, Factors, FirstFactor, Proof, VerifySecondFactor};
 use janua_storage::capability::passkeys::CeremonyPurpose;
 use janua_storage::command::Rejection;
 use janua_storage::ids::UserId;
@@ -45,7 +45,7 @@ impl TenantRef {
                 new = new.on_device_of(first);
             }
             let policy = self.settings().await?.second_factor_policy();
-            let answer = Answer { temp_token: token, user, proof, policy, new };
+            let answer = VerifySecondFactor { temp_token: token, user, proof, policy, new };
             Ok(PreparedCommand::new(&answer)?.with_secrets(refresh_token))
         });
         let (started, refresh_token) = started.await?.with_secrets()?;

@@ -8,7 +8,7 @@ use janua_scim::normalize::{invalid, is_primary};
 use janua_scim::path::Attributes;
 use janua_scim::schema::ResourceType;
 use janua_storage::capability::scim::{
-    DirectoryUser, GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues, ScimGroup,
+    GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues, ScimAccount, ScimGroup,
     Scope, UserData,
 };
 use janua_storage::command::Rejection;
@@ -125,7 +125,7 @@ impl Reader<'_> {
         }
     }
 
-    fn user(&self, user: &DirectoryUser, with_groups: bool) -> Result<Attributes, RequestError> {
+    fn user(&self, user: &ScimAccount, with_groups: bool) -> Result<Attributes, RequestError> {
         let profile = &user.account.profile;
         let times = match &user.record {
             Some(record) => (record.created, record.modified),
@@ -271,7 +271,7 @@ pub fn user_version(attributes: &Attributes) -> String {
 }
 
 /// The attributes that a client has sent for a user. A user whom no client has changed has those of the account.
-pub fn user_attributes(user: &DirectoryUser) -> Result<Attributes, RequestError> {
+pub fn user_attributes(user: &ScimAccount) -> Result<Attributes, RequestError> {
     let profile = &user.account.profile;
     let mut attributes = match &user.record {
         Some(record) => parse(&record.attributes)?,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use janua_storage::authorization::{Authorization, Principal};
 use janua_storage::capability::oauth::Purpose as FlowPurpose;
 use janua_storage::capability::organizations::{ConnectionId, Organization, OrganizationId};
-use janua_storage::capability::scim::{DirectoryRequest, DirectoryRequests};
+use janua_storage::capability::scim::{ScimClientRequest, ScimClientRequests};
 use janua_storage::capability::single_sign_on::{
     CompleteSetup, Connection, CreateSetupLink, Domain, RevokeSetupLinks, SetupToken, TestLogin,
 };
@@ -49,7 +49,7 @@ pub struct Setup {
     /// Test logins, the latest one first.
     pub tests: Vec<TestLogin>,
     /// Requests of the directory, the latest one first.
-    pub requests: Vec<DirectoryRequest>,
+    pub requests: Vec<ScimClientRequest>,
 }
 
 impl Context {
@@ -125,7 +125,7 @@ impl TenantRef {
         let organization = view.get::<Organization>(id)?.ok_or(Rejection::InvalidToken)?;
         let mut tests = view.list::<TestLogin>((id, connection_id))?;
         tests.reverse();
-        let recorded = view.get::<DirectoryRequests>(id)?;
+        let recorded = view.get::<ScimClientRequests>(id)?;
         let requests = recorded.map(|recorded| recorded.requests).unwrap_or_default();
         Ok(Setup {
             organization,

@@ -43,7 +43,7 @@ impl Runtime {
         self.cluster(&Context::system(), &ResetClusterId { id: cluster }).await?;
         let removed = self.remove_incomplete_tenants().await?;
         let records = self.node().shards.of(TenantNumber::CLUSTER).read().await?;
-        let known = View::new(&records, TenantNumber::CLUSTER).directory()?;
+        let known = View::new(&records, TenantNumber::CLUSTER).tenant_registry()?;
         let mut report = ResetReport { cluster, removed, ..ResetReport::default() };
         for (_, number) in known {
             let tenant = self.tenant(number).await?.ok_or(Rejection::NotFound)?;
@@ -62,12 +62,12 @@ impl Runtime {
         Ok(token)
     }
 
-    /// Removes tenants that are only in the directory, or only in their shard. They exist because
+    /// Removes tenants that are only in the tenant registry, or only in their shard. They exist because
     /// the backup did not read all shards at the same moment.
     async fn remove_incomplete_tenants(&self) -> Result<usize, RequestError> {
         let records = self.node().shards.of(TenantNumber::CLUSTER).read().await?;
         let view = View::new(&records, TenantNumber::CLUSTER);
-        let (known, unsettled) = (view.directory()?, view.list::<IncompleteTenant>(())?);
+        let (known, unsettled) = (view.tenant_registry()?, view.list::<IncompleteTenant>(())?);
         let mut removed = 0;
         for (id, number) in &known {
             if !self.is_in_its_shard(*number).await? {

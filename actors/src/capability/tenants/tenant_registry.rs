@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use janua_storage::capability::api_keys::ApiKeyKind;
 use janua_storage::capability::tenants::{
-    Create, DirectoryEntry, Erase, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve,
-    Tenant, Unpublish,
+    Create, Erase, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, Tenant,
+    TenantRegistryEntry, Unpublish,
 };
 use janua_storage::command::{Command, EncodedCommand, Rejection};
 use janua_storage::ids::{TenantId, TenantNumber};
@@ -228,9 +228,9 @@ impl Runtime {
     ) -> Result<Page<(Tenant, Settings)>, RequestError> {
         let records = self.node().shards.of(TenantNumber::CLUSTER).read().await?;
         let view = View::new(&records, TenantNumber::CLUSTER);
-        let page = view.page((), request, |_: &DirectoryEntry| ControlFlow::Continue(true))?;
+        let page = view.page((), request, |_: &TenantRegistryEntry| ControlFlow::Continue(true))?;
         let mut items = Vec::with_capacity(page.items.len());
-        for DirectoryEntry(number) in page.items {
+        for TenantRegistryEntry(number) in page.items {
             let Some(tenant) = recorded(self.node(), number).await? else { continue };
             let settings = self.node().defaults.with(&tenant.settings)?;
             items.push((tenant, settings));

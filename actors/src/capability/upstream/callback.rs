@@ -8,7 +8,7 @@
 
 use janua_services::upstream::{CodeExchange, Provider};
 use janua_storage::capability::oauth::{
-    Account, Claim, Flow, FlowOutcome, Link, NextStep, OfferLink, Purpose, Release,
+    Account, Claim, Flow, FlowOutcome, LinkIdentity, NextStep, OfferLink, Purpose, Release,
 };
 use janua_storage::capability::single_sign_on::RecordTestLogin;
 use janua_storage::command::Rejection;
@@ -127,9 +127,11 @@ impl TenantRef {
                     let login = self.provider_login(account, NextStep::LogIn(new)).await?;
                     Ok(login.with_secrets(secrets))
                 }
-                Purpose::Link { user, session } => Ok(PreparedCommand::new(&Link { account })?
-                    .in_session(user, session)
-                    .forward_if_not_leader()),
+                Purpose::Link { user, session } => {
+                    Ok(PreparedCommand::new(&LinkIdentity { account })?
+                        .in_session(user, session)
+                        .forward_if_not_leader())
+                }
                 Purpose::Test => Err(Rejection::InvalidToken.into()),
             }
         });
@@ -197,7 +199,7 @@ impl TenantRef {
                     self.provider_login(account, next).await?
                 }
                 Purpose::Link { user, session } if known => {
-                    PreparedCommand::new(&Link { account })?
+                    PreparedCommand::new(&LinkIdentity { account })?
                         .in_session(user, session)
                         .forward_if_not_leader()
                 }

@@ -13,10 +13,11 @@ mod signature;
 use std::time::Duration;
 
 use dashmap::DashMap;
-use janua_storage::capability::limits::{Bucket, Counter, Level, Limit};
+use janua_storage::capability::limits::{ActionLimit, Bucket, Counter, Level};
 use janua_storage::capability::webhooks::{Webhook, WebhookId};
 use janua_storage::command::Rejection;
 use janua_storage::effect::Effect;
+use janua_storage::rate::Rate;
 use janua_storage::record::Record;
 use janua_storage::timestamp::Timestamp;
 use parking_lot::RwLock;
@@ -35,7 +36,7 @@ const MANY_COUNTERS: usize = 10_000;
 #[derive(Debug, Clone)]
 pub struct DeliveryOptions {
     /// Limit for the requests to one webhook.
-    pub limit: Limit,
+    pub limit: ActionLimit,
     /// Times of the further attempts after a failed one, since the first attempt.
     pub retries: Vec<Duration>,
     /// Maximum number of webhooks of an organization.
@@ -46,10 +47,9 @@ impl Default for DeliveryOptions {
     fn default() -> Self {
         let minutes = [1, 5, 30, 2 * 60, 8 * 60, 24 * 60];
         Self {
-            limit: Limit {
+            limit: ActionLimit {
                 bucket: Bucket::WebhookDelivery,
-                count: 100,
-                window: Duration::from_secs(60),
+                rate: Rate::new(100, Duration::from_secs(60)),
             },
             retries: minutes.map(|minutes| Duration::from_secs(minutes * 60)).into(),
             per_organization: 20,

@@ -87,7 +87,7 @@ impl Client for DirectoryClient {
     }
 
     fn principal(&self) -> Principal {
-        Principal::Directory { token: self.0.token }
+        Principal::ScimClient { token: self.0.token }
     }
 
     fn organization(&self) -> Option<OrganizationId> {

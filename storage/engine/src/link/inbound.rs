@@ -12,7 +12,7 @@ use openraft::raft::VoteRequest;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
 
-use super::wire::{self, Answer, Incoming, Outgoing, Read, Reader, Request};
+use super::wire::{self, Incoming, Outgoing, Read, Reader, Request, Response};
 use super::{Link, Stream};
 use crate::heartbeat_scheduler::has_idle_leader;
 use crate::raft::Types;
@@ -85,7 +85,7 @@ async fn answer(link: &Link, shard: Option<Arc<Shard>>, id: u64, request: Reques
     link.answer(id, answer)
 }
 
-async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Answer, String> {
+async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Response, String> {
     let running = shard.running().ok_or("the shard does not run")?;
     let raft = &running.raft;
     match request {
@@ -97,7 +97,7 @@ async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Answer, 
                 // reject itself.
                 shard.liveness.record_message(shard.liveness.now());
             }
-            Ok(Answer::Append(answer))
+            Ok(Response::Append(answer))
         }
         Request::Vote(request) => {
             may_vote_for(shard, &request)?;
@@ -106,7 +106,7 @@ async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Answer, 
             if answer.vote_granted {
                 shard.liveness.record_message(shard.liveness.now());
             }
-            Ok(Answer::Vote(answer))
+            Ok(Response::Vote(answer))
         }
         Request::PreVote(request) => {
             may_vote_for(shard, &request)?;
@@ -114,13 +114,13 @@ async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Answer, 
             if has_idle_leader(shard, &running, link) {
                 return Err("the shard has a leader".into());
             }
-            raft.pre_vote(request).await.map(Answer::Vote).map_err(text)
+            raft.pre_vote(request).await.map(Response::Vote).map_err(text)
         }
         Request::Transfer(request) => {
             if shard.core.log.lacks_earlier_entries() {
                 return Err("it cannot lead: it lacks entries of its removed replica".into());
             }
-            raft.handle_transfer_leader(request).await.map(Answer::Transfer).map_err(text)
+            raft.handle_transfer_leader(request).await.map(Response::Transfer).map_err(text)
         }
     }
 }

@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::identity::Channel;
-use super::wire::{self, Answer, Incoming, Outgoing, Read, Reader, Request};
+use super::wire::{self, Incoming, Outgoing, Read, Reader, Request, Response};
 use super::{Link, Refusal, Rejected, authority_of};
 
 /// Maximum number of requests that wait to be written to one peer.
@@ -59,7 +59,7 @@ pub enum PeerError {
 struct PendingRequest {
     shard: ShardId,
     request: Request,
-    answer: oneshot::Sender<Result<Answer, PeerError>>,
+    answer: oneshot::Sender<Result<Response, PeerError>>,
 }
 
 /// Connection to one node.
@@ -75,7 +75,7 @@ pub struct Peer {
 }
 
 /// Pending requests in the order in which they were sent. They also fail in this order.
-type Pending = Mutex<BTreeMap<u64, oneshot::Sender<Result<Answer, PeerError>>>>;
+type Pending = Mutex<BTreeMap<u64, oneshot::Sender<Result<Response, PeerError>>>>;
 
 impl Peer {
     /// Connects to a node, and reconnects whenever the connection ends.
@@ -143,7 +143,7 @@ impl Peer {
         &self,
         shard: ShardId,
         request: Request,
-    ) -> Result<oneshot::Receiver<Result<Answer, PeerError>>, PeerError> {
+    ) -> Result<oneshot::Receiver<Result<Response, PeerError>>, PeerError> {
         if !self.is_up() {
             return Err(PeerError::Unreached(self.node));
         }
@@ -156,9 +156,9 @@ impl Peer {
     /// Waits for the answer to a request.
     pub async fn answer(
         &self,
-        answered: oneshot::Receiver<Result<Answer, PeerError>>,
+        answered: oneshot::Receiver<Result<Response, PeerError>>,
         deadline: Duration,
-    ) -> Result<Answer, PeerError> {
+    ) -> Result<Response, PeerError> {
         match timeout(deadline, answered).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(_)) => Err(PeerError::Unreached(self.node)),
@@ -356,7 +356,7 @@ impl Connector {
             let message: Read<Incoming> = reader.next().await?;
             last_message.update();
             let (id, answer) = match message {
-                Read::Understood(Incoming::Answer { id, answer, writes }) => {
+                Read::Understood(Incoming::Response { id, answer, writes }) => {
                     self.link.seen.record_writes(node, run, writes);
                     (id, answer)
                 }

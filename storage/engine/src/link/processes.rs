@@ -16,7 +16,7 @@ use parking_lot::RwLock;
 
 use super::Link;
 use super::refusal::Refusal;
-use super::wire::{Answer, Hello, Incoming, KnownPeer};
+use super::wire::{Hello, Incoming, KnownPeer, Response};
 use crate::log::progress::Progress;
 
 /// Maximum number of nodes in a hello.
@@ -109,8 +109,8 @@ impl Link {
 
     /// Returns the answer to a request. Its receiver learns how many writes it relies on: a node that
     /// returns without them is rejected, even if it was killed right after the answer.
-    pub(super) fn answer(&self, id: u64, answer: Result<Answer, String>) -> Incoming {
-        Incoming::Answer { id, answer, writes: self.durable_writes() }
+    pub(super) fn answer(&self, id: u64, answer: Result<Response, String>) -> Incoming {
+        Incoming::Response { id, answer, writes: self.durable_writes() }
     }
 
     /// Restores the log writes of the other nodes from this node's log, and keeps them there.

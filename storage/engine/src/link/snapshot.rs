@@ -26,7 +26,7 @@ const PIECE_DEADLINE: Duration = Duration::from_secs(10);
 /// Time limit for the receiver to install the snapshot.
 const INSTALL_DEADLINE: Duration = Duration::from_secs(600);
 
-type Response = Result<SnapshotResponse<Types>, String>;
+type TransferResult = Result<SnapshotResponse<Types>, String>;
 
 /// Sends a snapshot, and returns the receiver's response after the installation.
 pub async fn send(
@@ -67,7 +67,7 @@ async fn send_by(
         at += piece.len() as u64;
     }
     within(PIECE_DEADLINE, stream.flush()).await?;
-    let response: Response =
+    let response: TransferResult =
         within(INSTALL_DEADLINE, wire::read(&mut stream, wire::LARGEST_SMALL)).await?;
     response.map_err(io::Error::other)
 }
@@ -82,7 +82,7 @@ pub async fn receive(link: &Arc<Link>, from: u64, mut stream: Stream) -> io::Res
         within(PIECE_DEADLINE, wire::read(&mut stream, wire::LARGEST_SMALL)).await?;
     let shard = link.shard(head.shard).ok_or(io::ErrorKind::NotFound)?;
     let received = shard.core.snapshots.receive(shard.id(), from)?;
-    let response: Response = match take(&shard, &mut stream, &head, &received).await {
+    let response: TransferResult = match take(&shard, &mut stream, &head, &received).await {
         Ok(response) => Ok(response),
         Err(problem) => {
             tracing::warn!(

@@ -263,7 +263,7 @@ async fn an_unknown_request_of_a_newer_node_does_not_end_the_connection() {
     for id in [7, 8] {
         let received: wire::Incoming =
             timeout(WAIT_LIMIT, wire::read(&mut stream, wire::LARGEST)).await.unwrap().unwrap();
-        let wire::Incoming::Answer { id: of, answer, .. } = received else {
+        let wire::Incoming::Response { id: of, answer, .. } = received else {
             panic!("a pong too early")
         };
         assert_eq!(of, id);

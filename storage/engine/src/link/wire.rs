@@ -102,11 +102,11 @@ pub enum Outgoing {
 #[derive(Serialize, Deserialize)]
 pub enum Incoming {
     /// Answer to a request.
-    Answer {
+    Response {
         /// Id of the request.
         id: u64,
         /// Result of the request.
-        answer: Result<Answer, String>,
+        answer: Result<Response, String>,
         /// Number of the sender's durable log writes, which include those of this answer.
         writes: u64,
     },
@@ -132,7 +132,7 @@ pub enum Request {
 
 /// Raft response. Append-only.
 #[derive(Serialize, Deserialize)]
-pub enum Answer {
+pub enum Response {
     /// Response to entries.
     Append(AppendEntriesResponse<Types>),
     /// Response to a vote or a pre-vote.

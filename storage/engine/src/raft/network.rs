@@ -21,7 +21,7 @@ use openraft::{BasicNode, OptionalSend};
 use tokio::sync::oneshot;
 
 use super::{LogId, Types};
-use crate::link::wire::{Answer, Request};
+use crate::link::wire::{Request, Response};
 use crate::link::{Link, Peer, PeerError, snapshot};
 use crate::snapshot::SnapshotFile;
 
@@ -63,7 +63,7 @@ impl RaftNetworkFactory<Types> for Network {
 }
 
 type Failure = RPCError<Types>;
-type Answered = oneshot::Receiver<Result<Answer, PeerError>>;
+type Answered = oneshot::Receiver<Result<Response, PeerError>>;
 
 fn unreachable(problem: impl ToString) -> Failure {
     Unreachable::from_string(problem).into()
@@ -74,7 +74,7 @@ impl PeerClient {
         self.way.as_ref().ok_or_else(|| unreachable("this node has no links"))
     }
 
-    async fn call(&self, request: Request, deadline: Duration) -> Result<Answer, Failure> {
+    async fn call(&self, request: Request, deadline: Duration) -> Result<Response, Failure> {
         let (_, peer) = self.way()?;
         let answered = peer.send(self.shard, request).map_err(unreachable)?;
         peer.answer(answered, deadline).await.map_err(unreachable)
@@ -86,7 +86,7 @@ impl PeerClient {
         option: &RPCOption,
     ) -> Result<VoteResponse<Types>, Failure> {
         match self.call(request, option.hard_ttl()).await? {
-            Answer::Vote(answer) => Ok(answer),
+            Response::Vote(answer) => Ok(answer),
             _ => Err(unreachable("unexpected type of response")),
         }
     }
@@ -193,7 +193,7 @@ async fn sent(
         Err(lost) => Err(lost),
     };
     let answer = match answer {
-        Ok(Answer::Append(answer)) => Ok(answer),
+        Ok(Response::Append(answer)) => Ok(answer),
         Ok(_) => Err(unreachable("unexpected type of response")),
         Err(lost) => Err(unreachable(lost)),
     };
@@ -209,7 +209,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, Failure> {
         match self.call(Request::Append(request), APPEND_DEADLINE).await? {
-            Answer::Append(answer) => Ok(answer),
+            Response::Append(answer) => Ok(answer),
             _ => Err(unreachable("unexpected type of response")),
         }
     }
@@ -303,7 +303,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, Failure> {
         match self.call(Request::Transfer(request), option.hard_ttl()).await? {
-            Answer::Transfer(answer) => Ok(answer),
+            Response::Transfer(answer) => Ok(answer),
             _ => Err(unreachable("unexpected type of response")),
         }
     }

@@ -75,7 +75,7 @@ impl Writer {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_audit_during_writes_is_consistent() {
+async fn an_online_verification_during_writes_is_consistent() {
     let dir = tempfile::tempdir().expect("a folder");
     let disk: Arc<dyn Disk> = Arc::new(MemoryDisk::default());
     let components = Components { logic: Arc::new(Churn), ..components(&disk) };
@@ -84,10 +84,10 @@ async fn an_audit_during_writes_is_consistent() {
     write(&shards, 0..2_000).await;
     let writer = Writer::start(shard(&shards));
     let tree = shard(&shards).core.tree().expect("a tree");
-    let audits = tokio::task::spawn_blocking(move || {
+    let verifications = tokio::task::spawn_blocking(move || {
         for _ in 0..10 {
             let mut next = tree.next_index();
-            let audited = tree.audit(|| {
+            let verified = tree.verify_online(|| {
                 // There is a write between any two steps.
                 while tree.next_index() == next {
                     std::thread::yield_now();
@@ -95,10 +95,10 @@ async fn an_audit_during_writes_is_consistent() {
                 next = tree.next_index();
                 ControlFlow::Continue(())
             });
-            audited.expect("a sound tree");
+            verified.expect("a sound tree");
         }
     });
-    audits.await.expect("a task");
+    verifications.await.expect("a task");
     writer.stop().await;
     shards.close().await;
 }

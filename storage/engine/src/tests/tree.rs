@@ -66,7 +66,7 @@ fn pending_writes_override_the_database() {
         assert_eq!(texts(&tree, "b/", None), whole[..3]);
         assert_eq!(texts(&tree, "b/", Some("b/1")), whole[1..3]);
         assert_eq!(texts(&tree, "a/", None), [""; 0]);
-        tree.audit(|| ControlFlow::Continue(())).expect("its records add up");
+        tree.verify_online(|| ControlFlow::Continue(())).expect("its records add up");
         // The second iteration reads from sled.
         tree.flush().expect("it is written");
     }
@@ -101,7 +101,7 @@ fn sled_gets_whole_runs_with_the_position_after_them() {
         commit(&tree, index, &[(&keys[0], Some("x")), (&keys[1], Some("x")), ("hot", Some("x"))]);
         if index % 100 == 0 {
             let found = tree.reopen();
-            found.audit(|| ControlFlow::Continue(())).expect("its records add up");
+            found.verify_online(|| ControlFlow::Continue(())).expect("its records add up");
             let position = found.meta().last_applied;
             let runs = position.map_or(0, |last| last.index as usize + 1);
             assert_eq!(texts(&found, "a/", None).len(), runs);
@@ -248,18 +248,18 @@ fn holds_what_was_written(seed: u64) {
                 assert_eq!(found, course.after(runs));
             }
             3 => {
-                let audited = tree.audit(|| {
+                let verified = tree.verify_online(|| {
                     course.goes_on(&tree);
                     ControlFlow::Continue(())
                 });
-                audited.expect("its records add up");
+                verified.expect("its records add up");
             }
             4..12 => course.is_read_from(&tree),
             _ => course.goes_on(&tree),
         }
     }
     assert_eq!(everything(&tree), course.now);
-    tree.audit(|| ControlFlow::Continue(())).expect("its records add up");
+    tree.verify_online(|| ControlFlow::Continue(())).expect("its records add up");
 }
 
 #[test]

@@ -9,12 +9,12 @@
 //! Invariant: a tree is marked as damaged or retired before any of its data is removed. A read is
 //! valid only if the mark is absent afterwards.
 
-mod audit;
 mod block;
 mod cache;
 mod cleaner;
 pub mod digest;
 mod kinds;
+mod online_verification;
 mod pending;
 pub mod store;
 mod stored;
@@ -31,11 +31,11 @@ use serde::{Deserialize, Serialize};
 use sled::IVec;
 use tokio::sync::Notify;
 
-use self::audit::Audit;
 use self::block::Block;
 use self::cache::{RecordCache, TreeCache};
 use self::cleaner::Cleaner;
 use self::digest::Digest;
+use self::online_verification::OnlineVerification;
 use self::pending::Pending;
 use self::store::guarded;
 use self::stored::ChangedBlocks;
@@ -86,7 +86,7 @@ struct Progress {
     ahead: bool,
     blocks: ChangedBlocks,
     walk: Option<Walk>,
-    audit: Option<Audit>,
+    verification: Option<OnlineVerification>,
 }
 
 /// One generation of a shard's tree.
@@ -205,7 +205,10 @@ impl Tree {
             self.write_down(&mut progress)?;
         }
         let mut digest = progress.meta.digest;
-        let mut audited = progress.audit.as_ref().map_or_else(Digest::default, |audit| audit.sum);
+        let mut verified = progress
+            .verification
+            .as_ref()
+            .map_or_else(Digest::default, |verification| verification.sum);
         let mut run = Vec::with_capacity(writes.len());
         for (key, value) in writes {
             if key.as_slice() <= META {
@@ -226,8 +229,8 @@ impl Tree {
                 walk.save(key, before);
             }
             let now = value.as_ref().map(|value| digest::hash(key, value));
-            if let Some(audit) = &progress.audit {
-                audit.follow(&mut audited, key, before_hash, now);
+            if let Some(verification) = &progress.verification {
+                verification.follow(&mut verified, key, before_hash, now);
             }
             now.into_iter().for_each(|hash| digest.add(hash));
             run.push((shared_key, value.as_deref().map(IVec::from)));
@@ -241,8 +244,8 @@ impl Tree {
             meta.membership = membership;
         }
         progress.ahead = true;
-        if let Some(audit) = &mut progress.audit {
-            audit.sum = audited;
+        if let Some(verification) = &mut progress.verification {
+            verification.sum = verified;
         }
         if self.pending.is_overfull(progress.blocks.bytes()) {
             self.write_down(&mut progress)?;

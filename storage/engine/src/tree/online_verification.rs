@@ -13,13 +13,13 @@ use super::{META, Tree};
 const CHUNK: usize = 256;
 
 /// State of a running verification.
-pub struct Audit {
+pub struct OnlineVerification {
     cursor: Vec<u8>,
     /// Sum of the records up to the cursor.
     pub(super) sum: Digest,
 }
 
-impl Audit {
+impl OnlineVerification {
     /// Updates the sum for a changed record.
     pub(super) fn follow(
         &self,
@@ -38,39 +38,42 @@ impl Audit {
 impl Tree {
     /// Reads every record and compares the sum; a mismatch is damage. `pause` is called between two
     /// steps, and can end the verification.
-    pub fn audit(&self, mut pause: impl FnMut() -> ControlFlow<()>) -> Result<(), StorageError> {
-        let audit = Audit { cursor: META.to_vec(), sum: Digest::default() };
-        self.progress.lock().audit = Some(audit);
-        let audited = loop {
-            match self.audit_chunk() {
+    pub fn verify_online(
+        &self,
+        mut pause: impl FnMut() -> ControlFlow<()>,
+    ) -> Result<(), StorageError> {
+        let verification = OnlineVerification { cursor: META.to_vec(), sum: Digest::default() };
+        self.progress.lock().verification = Some(verification);
+        let verified = loop {
+            match self.verify_chunk() {
                 Ok(true) if pause().is_continue() => {}
                 Ok(_) => break Ok(()),
                 Err(error) => break Err(error),
             }
         };
-        self.progress.lock().audit = None;
-        audited
+        self.progress.lock().verification = None;
+        verified
     }
 
     /// Adds the next records, and compares the sum after the last one. Returns `true` if there are
     /// more.
-    fn audit_chunk(&self) -> Result<bool, StorageError> {
+    fn verify_chunk(&self) -> Result<bool, StorageError> {
         let mut progress = self.progress.lock();
         let progress = &mut *progress;
-        let Some(audit) = &mut progress.audit else { return Ok(false) };
-        let start = audit.cursor.clone();
+        let Some(verification) = &mut progress.verification else { return Ok(false) };
+        let start = verification.cursor.clone();
         let mut count = 0;
         self.visit(Bound::Excluded(&start), b"", &mut |key, value| {
-            audit.sum.add(digest::hash(key, value));
-            audit.cursor.clear();
-            audit.cursor.extend_from_slice(key);
+            verification.sum.add(digest::hash(key, value));
+            verification.cursor.clear();
+            verification.cursor.extend_from_slice(key);
             count += 1;
             if count < CHUNK { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         if count == CHUNK {
             return Ok(true);
         }
-        if audit.sum != progress.meta.digest {
+        if verification.sum != progress.meta.digest {
             return Err(self.report_damage("its records do not match its digest"));
         }
         Ok(false)

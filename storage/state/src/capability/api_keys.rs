@@ -12,7 +12,7 @@ use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
 use crate::ids::{ApiKeyId, UserId};
-use crate::page::{Page, PageRequest};
+use crate::pagination::{Page, PageRequest};
 use crate::permission::Permissions;
 use crate::rate::Rate;
 use crate::record::Record;

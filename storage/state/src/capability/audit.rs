@@ -31,7 +31,7 @@ pub use tree::Proof;
 use self::canonical::Form;
 use self::index::{AddressEntry, ListBounds, ListEntry};
 use self::retention::Retention;
-use self::tree::Node;
+use self::tree::MerkleNode;
 use super::{Capability, RecordType};
 use crate::effect::Topic;
 use crate::error::StorageError;
@@ -52,7 +52,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<ListEntry>(),
         RecordType::of::<ListBounds>(),
         RecordType::of::<AddressEntry>(),
-        RecordType::of::<Node>(),
+        RecordType::of::<MerkleNode>(),
         RecordType::of::<Checkpoint>(),
         RecordType::of::<Retention>(),
         RecordType::of::<Epoch>(),

@@ -4,12 +4,12 @@
 //! Invariant: the number of a node is never reused. A node that returns without its data receives a
 //! new number, because it has lost its votes.
 
-mod terms;
+mod settings;
 
 use serde::{Deserialize, Serialize};
 
-pub use terms::{Agree, REPLICAS, Replicate, agreed, replicas};
-use terms::{AgreedVersion, ReplicaCount};
+pub use settings::{AgreeOnVersion, REPLICAS, SetReplicas, agreed, replicas};
+use settings::{AgreedVersion, ReplicaCount};
 
 use super::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection, Reply};
@@ -29,8 +29,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Announce>(),
         CommandType::of::<Drain>(),
         CommandType::of::<Remove>(),
-        CommandType::of::<Agree>(),
-        CommandType::of::<Replicate>(),
+        CommandType::of::<AgreeOnVersion>(),
+        CommandType::of::<SetReplicas>(),
         CommandType::of::<SetTime>(),
     ],
     records: &[

@@ -10,7 +10,7 @@ pub use change::{EarlierEmail, RequestChange};
 pub(crate) use ownership::{claim, remove_access, verify};
 
 use super::{Capability, CommandType, TokenType};
-use crate::capability::limits::Limit;
+use crate::capability::limits::ActionLimit;
 use crate::capability::users::{EmailOwner, RegisteredUser, Registration, Status, User};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
@@ -69,7 +69,7 @@ pub struct Register {
     /// accounts.
     pub notice: OutgoingMessage,
     /// Limit of these mails for one address.
-    pub limit: Limit,
+    pub limit: ActionLimit,
 }
 
 /// Sends the user who acts another mail that verifies their address.
@@ -80,7 +80,7 @@ pub struct Send {
     /// The mail.
     pub mail: TokenMail,
     /// Limit of these mails for one address.
-    pub limit: Limit,
+    pub limit: ActionLimit,
 }
 
 /// Sends a mail that verifies an address, for a client without a session. The reply does not depend on whether the
@@ -92,7 +92,7 @@ pub struct Request {
     /// The mail.
     pub mail: TokenMail,
     /// Limit of these mails for one address.
-    pub limit: Limit,
+    pub limit: ActionLimit,
 }
 
 /// Verifies an address by a mailed token. The token may also complete or undo a change of the

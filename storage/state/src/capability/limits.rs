@@ -4,8 +4,7 @@
 //! Decision: the algorithm (GCRA) is implemented here in a few lines. `apply` must not read a
 //! clock, and the library that the rest of the program uses reads one.
 
-use std::time::Duration;
-
+use janua_base::rate::Rate;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, RecordType};
@@ -62,15 +61,13 @@ impl Bucket {
     }
 }
 
-/// A burst of `count`, refilled evenly over `window`.
+/// The rate of one kind of action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Limit {
+pub struct ActionLimit {
     /// The kind of counted action.
     pub bucket: Bucket,
-    /// Maximum number of requests; 0 for no limit.
-    pub count: u32,
-    /// Time in which the full burst is available again.
-    pub window: Duration,
+    /// The permitted rate.
+    pub rate: Rate,
 }
 
 /// The count of one address.
@@ -110,7 +107,7 @@ impl Counter {
     }
 }
 
-impl Limit {
+impl ActionLimit {
     /// Counts a request for `address` and returns the state of the limit, or rejects the request.
     pub(crate) fn take(
         &self,
@@ -147,7 +144,7 @@ impl Limit {
         now: Timestamp,
     ) -> Result<Option<Level>, StorageError> {
         let counter = view.get::<Counter>((self.bucket as u8, owner))?;
-        Ok(counter.filter(|_| self.count > 0).map(|counter| self.level(counter, now)))
+        Ok(counter.filter(|_| self.rate.count() > 0).map(|counter| self.level(counter, now)))
     }
 
     /// Counts an action whose counter is in the memory of the shard's leader.
@@ -156,7 +153,7 @@ impl Limit {
         counter: &mut Counter,
         now: Timestamp,
     ) -> Result<Option<Level>, Rejection> {
-        if self.count == 0 {
+        if self.rate.count() == 0 {
             return Ok(None);
         }
         match self.after_one_more(counter.full_at, now) {
@@ -173,9 +170,9 @@ impl Limit {
 
     /// The level without remaining quota, if the next action is permitted at `until`.
     fn exhausted(&self, until: Timestamp) -> Level {
-        let spent = self.interval() * u64::from(self.count.saturating_sub(1));
+        let spent = self.interval() * u64::from(self.rate.count().saturating_sub(1));
         let full_at = Timestamp(until.0 + spent.div_ceil(1000));
-        Level { bucket: self.bucket, limit: self.count, remaining: 0, full_at }
+        Level { bucket: self.bucket, limit: self.rate.count(), remaining: 0, full_at }
     }
 
     /// Adds one action and returns the time at which the full burst is available again. If the
@@ -185,7 +182,7 @@ impl Limit {
     /// therefore have no effect.
     fn after_one_more(&self, full_at: u64, now: Timestamp) -> Result<u64, Timestamp> {
         let now = now.0.saturating_mul(1000);
-        let burst = self.interval() * u64::from(self.count);
+        let burst = self.interval() * u64::from(self.rate.count());
         let next = Some(full_at).filter(|at| (now..=now + burst).contains(at)).unwrap_or(now);
         let next = next + self.interval();
         if next - now <= burst { Ok(next) } else { Err(Timestamp((next - burst).div_ceil(1000))) }
@@ -194,19 +191,26 @@ impl Limit {
     fn level(&self, counter: Counter, now: Timestamp) -> Level {
         let owed = counter.full_at.saturating_sub(now.0.saturating_mul(1000));
         let used = u32::try_from(owed.div_ceil(self.interval())).unwrap_or(u32::MAX);
-        let remaining = self.count.saturating_sub(used);
-        Level { bucket: self.bucket, limit: self.count, remaining, full_at: counter.full_at() }
+        let remaining = self.rate.count().saturating_sub(used);
+        Level {
+            bucket: self.bucket,
+            limit: self.rate.count(),
+            remaining,
+            full_at: counter.full_at(),
+        }
     }
 
     /// Time in which the quota recovers by one action, in microseconds.
     fn interval(&self) -> u64 {
-        let window = u64::try_from(self.window.as_micros()).unwrap_or(u64::MAX);
-        (window / u64::from(self.count.max(1))).max(1)
+        let window = u64::try_from(self.rate.per().as_micros()).unwrap_or(u64::MAX);
+        (window / u64::from(self.rate.count().max(1))).max(1)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     const NOW: Timestamp = Timestamp(1_736_937_000_000);
@@ -214,7 +218,7 @@ mod tests {
 
     #[test]
     fn a_burst_then_a_steady_refill() {
-        let limit = Limit { bucket: Bucket::PasswordReset, count: 3, window: HOUR };
+        let limit = ActionLimit { bucket: Bucket::PasswordReset, rate: Rate::new(3, HOUR) };
         let mut full_at = 0;
         for left in [2, 1, 0] {
             full_at = limit.after_one_more(full_at, NOW).expect("within the burst");
@@ -234,7 +238,7 @@ mod tests {
 
     #[test]
     fn a_count_from_before_the_time_was_set_back_takes_nothing_away() {
-        let limit = Limit { bucket: Bucket::PasswordReset, count: 3, window: HOUR };
+        let limit = ActionLimit { bucket: Bucket::PasswordReset, rate: Rate::new(3, HOUR) };
         let ahead = limit.after_one_more(0, NOW.after(HOUR * 24)).expect("within the burst");
         let full_at = limit.after_one_more(ahead, NOW).expect("within the burst");
         assert_eq!(limit.level(Counter { full_at }, NOW).remaining, 2);
@@ -242,7 +246,7 @@ mod tests {
 
     #[test]
     fn a_rate_of_many_loses_nothing_to_rounding() {
-        let limit = Limit { bucket: Bucket::MagicLink, count: 1_000_000, window: HOUR };
+        let limit = ActionLimit { bucket: Bucket::MagicLink, rate: Rate::new(1_000_000, HOUR) };
         let mut full_at = 0;
         for _ in 0..1000 {
             full_at = limit.after_one_more(full_at, NOW).expect("within the burst");

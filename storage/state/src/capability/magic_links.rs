@@ -4,9 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, TokenType};
 use crate::capability::email_verification;
-use crate::capability::limits::Limit;
-use crate::capability::oauth::{CompletedLogin, FlowOutcome, NextStep};
+use crate::capability::limits::ActionLimit;
 use crate::capability::sessions::Method;
+use crate::capability::upstream::{CompletedLogin, FlowOutcome, NextStep};
 use crate::capability::users::{NewUser, Status};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::ids::UserId;
@@ -71,7 +71,7 @@ pub struct Send {
     /// The mail.
     pub mail: TokenMail,
     /// Limit of these mails for one address.
-    pub limit: Limit,
+    pub limit: ActionLimit,
 }
 
 /// Logs in by a link.

@@ -11,7 +11,6 @@ mod hooks;
 pub mod limits;
 pub mod magic_links;
 pub mod mfa;
-pub mod oauth;
 pub mod organizations;
 pub mod passkeys;
 pub mod password_reset;
@@ -26,6 +25,7 @@ pub mod tenants;
 #[cfg(test)]
 pub mod test_commands;
 mod types;
+pub mod upstream;
 pub mod users;
 pub mod webhooks;
 
@@ -54,7 +54,7 @@ static CORE: &[&Capability] = &[
     &password_reset::CAPABILITY,
     &passwords::CAPABILITY,
     &passkeys::CAPABILITY,
-    &oauth::CAPABILITY,
+    &upstream::CAPABILITY,
     &sessions::CAPABILITY,
     &mfa::CAPABILITY,
     &phones::CAPABILITY,
@@ -94,3 +94,6 @@ impl Capability {
         hooks: Hooks::NONE,
     };
 }
+
+// Former paths.
+pub use self::upstream as oauth;

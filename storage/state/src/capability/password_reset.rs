@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, TokenType};
 use crate::capability::email_verification;
-use crate::capability::limits::Limit;
+use crate::capability::limits::ActionLimit;
 use crate::capability::passwords;
 use crate::capability::sessions::{self, EndReason};
 use crate::capability::users::{Status, User};
@@ -66,7 +66,7 @@ pub struct Request {
     /// The mail.
     pub mail: TokenMail,
     /// Limit of these mails for one address.
-    pub limit: Limit,
+    pub limit: ActionLimit,
 }
 
 /// Sets a new password by a mailed token, and ends all sessions.

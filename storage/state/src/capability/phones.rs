@@ -1,7 +1,6 @@
 //! Phone numbers, and the codes that verify them.
 
-use std::time::Duration;
-
+use janua_base::rate::Rate;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, Hooks, RecordType, users};
@@ -26,9 +25,6 @@ pub const CAPABILITY: Capability = Capability {
 /// The number of wrong codes after which a new code is required.
 const MOST_GUESSES: u32 = 5;
 
-/// Value of the number of wrong codes after the code was used.
-const USED: u32 = u32::MAX;
-
 /// A user may cause this many times as many messages as one number may receive.
 const NUMBERS_OF_USER: u32 = 2;
 
@@ -39,10 +35,22 @@ pub struct PhoneCode {
     pub number: String,
     /// HMAC of the code with the tenant's key. A plain digest of six digits could be reversed.
     pub code: [u8; 32],
-    /// The number of wrong codes so far.
-    pub guesses: u32,
+    /// Use of the code so far.
+    pub state: CodeState,
     /// Expiry of the code.
     pub expires: Timestamp,
+}
+
+/// Use of a code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CodeState {
+    /// The code has not been entered yet.
+    Pending {
+        /// The number of wrong codes so far.
+        guesses: u32,
+    },
+    /// The code has verified the number.
+    Used,
 }
 
 impl Record for PhoneCode {
@@ -74,15 +82,6 @@ impl Record for SentCodes {
     }
 }
 
-/// Limit of the codes that are sent to one number.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Allowance {
-    /// The number of codes; 0 for no limit.
-    pub most: u32,
-    /// The period, in milliseconds.
-    pub window_ms: u64,
-}
-
 /// Sends a code to the number of the user who acts. It replaces an earlier one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SendCode {
@@ -90,8 +89,8 @@ pub struct SendCode {
     pub number: String,
     /// HMAC of the code.
     pub code: [u8; 32],
-    /// Limit of the number.
-    pub allowance: Allowance,
+    /// Limit of the codes for the number, in a sliding window.
+    pub rate: Rate,
     /// The text message with the code, which expires with it.
     pub message: OutgoingMessage,
 }
@@ -137,38 +136,31 @@ impl Command for SendCode {
         if profile.phone_number.as_deref() != Some(&*self.number) {
             return Err(Rejection::Stale.into());
         }
-        let Allowance { most, window_ms } = self.allowance;
-        count(context, &self.number, self.allowance)?;
-        let of_user = Allowance { most: most.saturating_mul(NUMBERS_OF_USER), window_ms };
-        count(context, &profile.id.to_string(), of_user)?;
+        count(context, &self.number, self.rate)?;
+        count(context, &profile.id.to_string(), self.rate.times(NUMBERS_OF_USER))?;
         let expires = Timestamp(context.now.0.saturating_add(self.message.ttl_ms));
-        let code = PhoneCode { number: self.number, code: self.code, guesses: 0, expires };
+        let state = CodeState::Pending { guesses: 0 };
+        let code = PhoneCode { number: self.number, code: self.code, state, expires };
         context.put::<PhoneCode>(profile.id, &code)?;
         self.message.send_to(context, Subject::User(profile.id))
     }
 }
 
 /// Counts a code that is sent to a number, or for a user.
-fn count(
-    context: &mut ApplyContext<'_, '_>,
-    name: &str,
-    allowance: Allowance,
-) -> Result<(), ApplyError> {
-    let Allowance { most, window_ms } = allowance;
-    if most == 0 {
+fn count(context: &mut ApplyContext<'_, '_>, name: &str, rate: Rate) -> Result<(), ApplyError> {
+    let (max, window) = (rate.count() as usize, rate.per());
+    if max == 0 {
         return Ok(());
     }
     let mut sent = context.get::<SentCodes>(name)?.unwrap_or_default();
-    let end = |sent: Timestamp| Timestamp(sent.0.saturating_add(window_ms));
-    let window = Duration::from_millis(window_ms);
     sent.at.retain(|at| context.now.distance(*at) < window);
-    if sent.at.len() >= most as usize {
-        let oldest = sent.at[sent.at.len() - most as usize];
-        let retry_after = end(oldest).since(context.now);
+    if sent.at.len() >= max {
+        let oldest = sent.at[sent.at.len() - max];
+        let retry_after = oldest.after(window).since(context.now);
         return Err(Rejection::LimitReached { retry_after, level: None }.into());
     }
     sent.at.push(context.now);
-    sent.expires = end(context.now);
+    sent.expires = context.now.after(window);
     Ok(context.put::<SentCodes>(name, &sent)?)
 }
 
@@ -181,18 +173,22 @@ impl Command for Confirm {
         let id = user.profile.id;
         let mut code = context.get::<PhoneCode>(id)?.ok_or(Rejection::InvalidToken)?;
         let is_of_number = user.profile.phone_number.as_deref() == Some(&*code.number);
-        if code.expires > context.now && code.guesses == USED && code.code == self.code {
-            return Err(Rejection::TokenUsed.into());
-        }
-        if code.expires <= context.now || code.guesses >= MOST_GUESSES || !is_of_number {
+        let guesses = match code.state {
+            CodeState::Pending { guesses } => guesses,
+            CodeState::Used if code.expires > context.now && code.code == self.code => {
+                return Err(Rejection::TokenUsed.into());
+            }
+            CodeState::Used => return Err(Rejection::InvalidToken.into()),
+        };
+        if code.expires <= context.now || guesses >= MOST_GUESSES || !is_of_number {
             return Err(Rejection::InvalidToken.into());
         }
         if code.code != self.code {
-            code.guesses += 1;
+            code.state = CodeState::Pending { guesses: guesses + 1 };
             context.put::<PhoneCode>(id, &code)?;
             return Err(ApplyError::FailedAttempt(Rejection::InvalidToken));
         }
-        code.guesses = USED;
+        code.state = CodeState::Used;
         context.put::<PhoneCode>(id, &code)?;
         if !user.profile.phone_verified {
             user.profile.phone_verified = true;

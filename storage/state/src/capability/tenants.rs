@@ -1,16 +1,16 @@
-//! Tenants, their settings and signing keys, and the directory of the cluster.
+//! Tenants, their settings and signing keys, and the tenant registry of the cluster.
 
-mod directory;
 mod reset;
+mod tenant_registry;
 
 use serde::{Deserialize, Serialize};
 
-pub use directory::{
-    BackupRecipient, DirectoryEntry, IncompleteTenant, Publish, RemoveIncomplete, Reserve,
-    SetRecoveryKey, Unpublish,
-};
-use directory::{LastTenantNumber, SlugOwner};
 pub use reset::{Cause, Erase, RESTORED, ResetClusterId, ResetOperator, ResetTenantKeys};
+pub use tenant_registry::{
+    BackupRecipient, IncompleteTenant, Publish, RemoveIncomplete, Reserve, SetRecoveryKey,
+    TenantRegistryEntry, Unpublish,
+};
+use tenant_registry::{LastTenantNumber, SlugOwner};
 
 use super::{Capability, CommandType, RecordType, audit};
 use crate::capability::api_keys::ApiKey;
@@ -51,7 +51,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<SigningKey>(),
         RecordType::of::<Cluster>(),
         RecordType::of::<BootstrapKey>(),
-        RecordType::of::<DirectoryEntry>(),
+        RecordType::of::<TenantRegistryEntry>(),
         RecordType::of::<SlugOwner>(),
         RecordType::of::<LastTenantNumber>(),
         RecordType::of::<IncompleteTenant>(),
@@ -298,7 +298,7 @@ impl Command for CreateCluster {
         }
         context.put::<Cluster>((), &self.cluster)?;
         for (id, number) in &self.tenants {
-            context.put::<DirectoryEntry>(id.as_str(), &DirectoryEntry(*number))?;
+            context.put::<TenantRegistryEntry>(id.as_str(), &TenantRegistryEntry(*number))?;
         }
         for (hash, number) in &self.keys {
             context.put::<BootstrapKey>(*hash, &BootstrapKey(*number))?;

@@ -17,7 +17,7 @@ use crate::capability::{self, audit};
 use crate::command::{ApplyError, EncodedCommand, Outcome, Proposal};
 use crate::error::StorageError;
 use crate::event::Origin;
-use crate::idempotency::{self, Answer};
+use crate::idempotency::{self, CommandResult};
 use crate::record::Record;
 use crate::timestamp::Timestamp;
 use crate::transaction::Transaction;
@@ -45,12 +45,12 @@ pub fn apply(
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
     }
-    let answer = match run(&mut context, &authorization, &origin, &command) {
-        Ok(reply) => Answer::Reply(reply),
-        Err(ApplyError::FailedAttempt(rejection)) => Answer::FailedAttempt(rejection),
+    let result = match run(&mut context, &authorization, &origin, &command) {
+        Ok(reply) => CommandResult::Reply(reply),
+        Err(ApplyError::FailedAttempt(rejection)) => CommandResult::FailedAttempt(rejection),
         Err(ApplyError::Rejected(rejection)) => {
             context.discard();
-            Answer::Rejected(rejection)
+            CommandResult::Rejected(rejection)
         }
         Err(ApplyError::Storage(error)) => {
             context.discard();
@@ -60,9 +60,9 @@ pub fn apply(
     let events = context.take_events();
     audit::append(&mut context, &origin, &seed, events)?;
     context.tenant = tenant;
-    idempotency::record(&mut context, &idempotency_keys, secrets, &answer)?;
+    idempotency::record(&mut context, &idempotency_keys, secrets, &result)?;
     context.accept();
-    Ok(Outcome::new(answer.into_result()))
+    Ok(Outcome::new(result.into_result()))
 }
 
 fn run(

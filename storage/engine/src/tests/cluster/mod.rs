@@ -17,7 +17,7 @@ use tempfile::TempDir;
 use tokio::time::sleep;
 
 use super::*;
-use crate::link::wire::{Answer, Request};
+use crate::link::wire::{Request, Response};
 use crate::link::{PeerError, ProcessInfo};
 use crate::raft::machine::Machine;
 use crate::raft::{LogId, Types, Vote};

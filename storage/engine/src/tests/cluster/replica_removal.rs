@@ -65,7 +65,7 @@ async fn a_leader_does_not_remove_itself() {
 }
 
 /// Asks node 3 for a pre-vote, through another node.
-async fn would_vote(candidate: &Linked, last: Option<LogId>) -> Result<Answer, PeerError> {
+async fn would_vote(candidate: &Linked, last: Option<LogId>) -> Result<Response, PeerError> {
     request_vote(candidate, last, Request::PreVote).await
 }
 
@@ -73,7 +73,7 @@ async fn request_vote(
     candidate: &Linked,
     last: Option<LogId>,
     how: impl FnOnce(VoteRequest<Types>) -> Request,
-) -> Result<Answer, PeerError> {
+) -> Result<Response, PeerError> {
     let peer = candidate.shards.link().expect("links").peer(3);
     assert!(peer.up_within(WAIT_LIMIT).await);
     let request = VoteRequest::new(Vote::new(99, candidate.shards.node_id()), last);
@@ -87,7 +87,7 @@ async fn a_restarted_node_does_not_vote() {
     let started = shard(&third.shards);
     has_caught_up(shard(&first.shards), &[2, 3]).await;
     let last = shard(&first.shards).core.log.last();
-    let says_so = |answer: Result<Answer, PeerError>| {
+    let says_so = |answer: Result<Response, PeerError>| {
         answer.err().is_some_and(|problem| problem.to_string().contains("has just started"))
     };
     let refused = async {

@@ -11,7 +11,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 
 use super::history::History;
 use super::logic::{MARKS, mark};
-use super::machine::{Directory, Machine, Node};
+use super::machine::{Machine, RunningNode, RunningNodes};
 use crate::Shard;
 use crate::raft::LogId;
 
@@ -26,8 +26,8 @@ pub struct Checker {
 
 impl Checker {
     /// Checks all running nodes: each term has one leader, and trees at the same index are equal.
-    pub fn look(&mut self, directory: &Directory) {
-        for (id, node) in directory.lock().iter() {
+    pub fn look(&mut self, running_nodes: &RunningNodes) {
+        for (id, node) in running_nodes.lock().iter() {
             self.look_at_leadership(*id, node.shard());
             self.look_at_tree(*id, node.shard());
         }
@@ -70,9 +70,9 @@ pub fn look_at_shard(machine: &Machine) {
 }
 
 /// Checks whether these nodes have equal state and no pending work.
-pub fn have_converged(nodes: &[Node]) -> bool {
+pub fn have_converged(nodes: &[RunningNode]) -> bool {
     let ends: BTreeSet<_> = nodes.iter().map(|node| end(node.shard())).collect();
-    let runs = |node: &Node| node.shard().running().is_some() && node.health().is_ready();
+    let runs = |node: &RunningNode| node.shard().running().is_some() && node.health().is_ready();
     ends.len() == 1 && nodes.iter().all(runs)
 }
 
@@ -83,8 +83,8 @@ fn end(shard: &Shard) -> (Option<u64>, Option<u64>, u128) {
 }
 
 /// Checks the final state of these nodes, which are all voters.
-pub fn check_end(nodes: &[Node], history: &History) {
-    let shards: Vec<&Arc<Shard>> = nodes.iter().map(Node::shard).collect();
+pub fn check_end(nodes: &[RunningNode], history: &History) {
+    let shards: Vec<&Arc<Shard>> = nodes.iter().map(RunningNode::shard).collect();
     same_voters(&shards);
     same_logs(&shards);
     for shard in &shards {

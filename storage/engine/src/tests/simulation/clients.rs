@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::history::{Event, History};
 use super::logic::{Write, register};
-use super::machine::{Directory, Node};
+use super::machine::{RunningNode, RunningNodes};
 use crate::tests::Dice;
 use crate::{Shard, Unavailable};
 
@@ -29,7 +29,7 @@ const RESIGNED: u64 = 20;
 const REST: u64 = 80;
 
 /// Sends a request to a node, and waits for the answer up to a limit.
-pub async fn run_on<T, F>(node: Node, work: impl FnOnce(Arc<Shard>) -> F) -> Option<T>
+pub async fn run_on<T, F>(node: RunningNode, work: impl FnOnce(Arc<Shard>) -> F) -> Option<T>
 where
     T: Send + 'static,
     F: Future<Output = T> + Send + 'static,
@@ -48,7 +48,7 @@ where
 #[derive(Clone)]
 pub struct Shared {
     /// Running nodes.
-    pub directory: Directory,
+    pub running_nodes: RunningNodes,
     /// Recorded events.
     pub history: History,
     /// Signals the clients to stop.
@@ -166,8 +166,8 @@ impl Client {
     }
 
     /// Returns the known leader, or a random node in one of `stray` cases.
-    fn choose(&mut self, stray: u64) -> Option<Node> {
-        let nodes = self.shared.directory.lock();
+    fn choose(&mut self, stray: u64) -> Option<RunningNode> {
+        let nodes = self.shared.running_nodes.lock();
         let strays = self.dice.roll(stray) == 0;
         let leader = self.leader.filter(|_| !strays).and_then(|leader| nodes.get(&leader).cloned());
         leader.or_else(|| {

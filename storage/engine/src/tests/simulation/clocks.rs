@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use janua_base::timestamp::Timestamp;
 
 use super::logic::shard_time;
-use super::machine::{self, Directory};
+use super::machine::{self, RunningNodes};
 use super::world::World;
 
 /// Maximum length of a jump in minutes: four weeks.
@@ -37,22 +37,22 @@ impl World {
 }
 
 /// Checks that the shard time is never ahead of the true time.
-pub fn look(directory: &Directory, now: u64) {
-    for (id, node) in directory.lock().iter() {
+pub fn look(running_nodes: &RunningNodes, now: u64) {
+    for (id, node) in running_nodes.lock().iter() {
         let ahead = time_of(node).0.saturating_sub(machine::time(now).0);
         assert!(ahead <= AHEAD, "the time of the shard is {ahead} ms ahead on node {id}");
     }
 }
 
 /// Checks that the shard time is right after a write under right clocks.
-pub fn check(nodes: &[machine::Node], now: u64) {
+pub fn check(nodes: &[machine::RunningNode], now: u64) {
     for node in nodes {
         let behind = machine::time(now).0.saturating_sub(time_of(node).0);
         assert!(behind <= BEHIND, "the time of the shard is {behind} ms behind");
     }
 }
 
-fn time_of(node: &machine::Node) -> Timestamp {
+fn time_of(node: &machine::RunningNode) -> Timestamp {
     let time = node.shard().core.tree().and_then(|tree| shard_time(&*tree));
     time.unwrap_or_default()
 }

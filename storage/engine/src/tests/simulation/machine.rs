@@ -40,7 +40,7 @@ pub fn time(now: u64) -> Timestamp {
 
 /// Running node.
 #[derive(Clone)]
-pub struct Node {
+pub struct RunningNode {
     /// Runtime of its tasks.
     pub handle: Handle,
     /// Shards of the node.
@@ -49,7 +49,7 @@ pub struct Node {
     pub clock: Arc<NodeClock>,
 }
 
-impl Node {
+impl RunningNode {
     /// Returns the shard that the simulation tests.
     pub fn shard(&self) -> &Arc<Shard> {
         self.shards.shard(SHARD)
@@ -69,9 +69,9 @@ impl Node {
 }
 
 /// Running nodes by id, for clients.
-pub type Directory = Arc<Mutex<BTreeMap<u64, Node>>>;
+pub type RunningNodes = Arc<Mutex<BTreeMap<u64, RunningNode>>>;
 
-/// Id of a copied node in the directory, less the id of the original.
+/// Id of a copied node in the running_nodes, less the id of the original.
 pub const COPY: u64 = 1_000;
 
 /// Environment that all machines share.
@@ -80,7 +80,7 @@ pub struct Environment {
     /// Network between the machines.
     pub network: Network,
     /// Running nodes.
-    pub directory: Directory,
+    pub running_nodes: RunningNodes,
     /// Address of each node, as known by the operator.
     pub addresses: Arc<Mutex<BTreeMap<u64, u64>>>,
     /// Milliseconds since the start.
@@ -92,7 +92,7 @@ impl Environment {
     pub fn new(seed: u64) -> Self {
         Self {
             network: Network::new(seed),
-            directory: Directory::default(),
+            running_nodes: RunningNodes::default(),
             addresses: Arc::default(),
             time: Arc::default(),
         }
@@ -168,7 +168,7 @@ impl Machine {
         }
     }
 
-    /// Id of its node in the directory.
+    /// Id of its node in the running_nodes.
     fn key(&self) -> u64 {
         let is_original = self.environment.addresses.lock().get(&self.node) == Some(&self.address);
         self.node + if is_original { 0 } else { COPY }
@@ -176,7 +176,7 @@ impl Machine {
 
     /// Returns the number of durable log writes of its node, if it runs.
     pub fn writes(&self) -> Option<u64> {
-        let nodes = self.environment.directory.lock();
+        let nodes = self.environment.running_nodes.lock();
         nodes.get(&self.key()).map(|node| node.shards.log.progress().writes())
     }
 
@@ -212,7 +212,7 @@ impl Machine {
 
     /// Reason why its shard has stopped for good, if it has.
     pub fn why_its_shard_has_stopped(&self) -> Option<String> {
-        let nodes = self.environment.directory.lock();
+        let nodes = self.environment.running_nodes.lock();
         match &*nodes.get(&self.key())?.shard().phase.lock() {
             Phase::Stopped(reason) => Some(reason.clone()),
             _ => None,
@@ -307,8 +307,8 @@ impl Machine {
             Some(Ok(shards)) => {
                 let handle = running.runtime.handle().clone();
                 let (shards, clock) = (shards.clone(), running.clock.clone());
-                let node = Node { handle, shards, clock };
-                self.environment.directory.lock().insert(key, node);
+                let node = RunningNode { handle, shards, clock };
+                self.environment.running_nodes.lock().insert(key, node);
             }
             // The disk reports the error, and the machine will be repaired.
             Some(Err(error)) => {
@@ -323,7 +323,7 @@ impl Machine {
     pub fn switch_off(&mut self) {
         let Some(running) = self.running.take() else { return };
         self.disk.cut_power_after(0);
-        let node = self.environment.directory.lock().remove(&self.key());
+        let node = self.environment.running_nodes.lock().remove(&self.key());
         self.host.work(|| {
             drop(node);
             drop(running);
@@ -343,7 +343,7 @@ impl Machine {
         }
         // Writes of the program during its end do not reach the disk.
         self.disk.cut_power_after(0);
-        let node = self.environment.directory.lock().remove(&self.key());
+        let node = self.environment.running_nodes.lock().remove(&self.key());
         self.host.work(|| {
             drop(node);
             drop(running.opened);

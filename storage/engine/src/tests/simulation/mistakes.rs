@@ -8,7 +8,7 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 
 use super::faults::Faults;
-use super::machine::{Machine, Node};
+use super::machine::{Machine, RunningNode};
 use super::operator::{self, Order};
 use super::trace;
 use super::world::World;
@@ -60,20 +60,21 @@ impl World {
     }
 
     fn settle(&mut self, faults: &Faults) {
-        let (directory, voters) = (self.environment.directory.clone(), faults.voters.clone());
+        let (running_nodes, voters) =
+            (self.environment.running_nodes.clone(), faults.voters.clone());
         let done = Arc::new(Notify::new());
         drop(self.orders.send(Order::Report(done.clone())));
         self.finish("the members are right", async move {
             done.notified().await;
-            operator::settle(&directory, &voters).await;
+            operator::settle(&running_nodes, &voters).await;
         });
     }
 
     /// Checks whether all machines run, and each node is connected with all others. Otherwise a copy of a
     /// node could take its place.
     fn is_connected(&self) -> bool {
-        let nodes = self.environment.directory.lock();
-        let reaches_all = |node: &Node| {
+        let nodes = self.environment.running_nodes.lock();
+        let reaches_all = |node: &RunningNode| {
             let link = node.shards.link().expect("links");
             nodes.keys().all(|other| link.is_up(*other))
         };
@@ -152,7 +153,7 @@ impl World {
         addresses.insert(new, address);
         drop(addresses);
         self.machine(victim).boot(now);
-        for node in self.environment.directory.lock().values() {
+        for node in self.environment.running_nodes.lock().values() {
             let link = node.shards.link().expect("links");
             link.learn(new, &format!("simulated:{address}"));
             link.peer(new);
@@ -160,7 +161,7 @@ impl World {
         faults.voters.remove(&old);
         faults.voters.insert(new);
         self.settle(faults);
-        for node in self.environment.directory.lock().values() {
+        for node in self.environment.running_nodes.lock().values() {
             node.shards.link().expect("links").forget(old);
         }
     }

@@ -10,7 +10,7 @@ use tokio::sync::{Notify, mpsc};
 use tokio::time::sleep;
 
 use super::clients::run_on;
-use super::machine::{COPY, Directory, Node};
+use super::machine::{COPY, RunningNode, RunningNodes};
 use crate::{Members, Shard, Unavailable};
 
 /// Polling interval.
@@ -32,13 +32,13 @@ pub enum Order {
 }
 
 /// Executes orders, as far as possible.
-pub async fn carry_out(directory: Directory, mut orders: mpsc::UnboundedReceiver<Order>) {
+pub async fn carry_out(running_nodes: RunningNodes, mut orders: mpsc::UnboundedReceiver<Order>) {
     while let Some(order) = orders.recv().await {
         match order {
-            Order::Vote(voters) => drop(vote(&directory, &voters).await),
+            Order::Vote(voters) => drop(vote(&running_nodes, &voters).await),
             Order::Report(done) => done.notify_one(),
             Order::Lead(node) => {
-                if let Some(leader) = leader(&directory) {
+                if let Some(leader) = leader(&running_nodes) {
                     run_on(leader, |shard| async move { shard.transfer_leadership(node).await })
                         .await;
                 }
@@ -48,15 +48,15 @@ pub async fn carry_out(directory: Directory, mut orders: mpsc::UnboundedReceiver
 }
 
 /// Deletes replicas without a leader, if the leader of the group confirms their removal.
-pub async fn delete_removed_replicas(directory: Directory) {
+pub async fn delete_removed_replicas(running_nodes: RunningNodes) {
     loop {
         sleep(GLANCE * 10).await;
-        let ids: Vec<u64> = directory.lock().keys().copied().collect();
+        let ids: Vec<u64> = running_nodes.lock().keys().copied().collect();
         for id in ids {
             // A node that is held for long could not end.
-            let node = directory.lock().get(&id).cloned();
-            let Some(node) = node.filter(Node::is_orphaned) else { continue };
-            let others = directory.clone();
+            let node = running_nodes.lock().get(&id).cloned();
+            let Some(node) = node.filter(RunningNode::is_orphaned) else { continue };
+            let others = running_nodes.clone();
             let confirmed = async move {
                 let Some(leader) = leader(&others) else { return false };
                 let id = id % COPY;
@@ -70,30 +70,30 @@ pub async fn delete_removed_replicas(directory: Directory) {
     }
 }
 
-fn leader(directory: &Directory) -> Option<Node> {
-    let nodes = directory.lock();
-    let leads = |node: &&Node| node.shard().is_leader();
-    let term = |node: &&Node| node.shard().leadership().borrow().term;
+fn leader(running_nodes: &RunningNodes) -> Option<RunningNode> {
+    let nodes = running_nodes.lock();
+    let leads = |node: &&RunningNode| node.shard().is_leader();
+    let term = |node: &&RunningNode| node.shard().leadership().borrow().term;
     nodes.values().filter(leads).max_by_key(term).cloned()
 }
 
 /// Returns the leader and the members that it reports.
-fn members(directory: &Directory) -> Option<(Node, Members)> {
-    let leader = leader(directory)?;
+fn members(running_nodes: &RunningNodes) -> Option<(RunningNode, Members)> {
+    let leader = leader(running_nodes)?;
     let members = leader.shard().members()?;
     Some((leader, members))
 }
 
 /// Makes these nodes the only members, and retries until it succeeds.
-pub async fn settle(directory: &Directory, voters: &BTreeSet<u64>) {
+pub async fn settle(running_nodes: &RunningNodes, voters: &BTreeSet<u64>) {
     loop {
         let is_settled = |members: &Members| {
             members.voters == *voters && members.learners.is_empty() && members.changing.is_none()
         };
-        let members = members(directory).map(|(_, members)| members);
+        let members = members(running_nodes).map(|(_, members)| members);
         match members {
             Some(members) if is_settled(&members) => return,
-            Some(_) => drop(vote(directory, voters).await),
+            Some(_) => drop(vote(running_nodes, voters).await),
             None => {}
         }
         sleep(GLANCE).await;
@@ -101,8 +101,8 @@ pub async fn settle(directory: &Directory, voters: &BTreeSet<u64>) {
 }
 
 /// Makes these nodes the only members; returns `None` if a step fails.
-async fn vote(directory: &Directory, voters: &BTreeSet<u64>) -> Option<()> {
-    let (leader, now) = members(directory)?;
+async fn vote(running_nodes: &RunningNodes, voters: &BTreeSet<u64>) -> Option<()> {
+    let (leader, now) = members(running_nodes)?;
     let itself = leader.shards.node_id();
     if let Some(heir) = now.voters.first().filter(|_| !now.voters.contains(&itself)).copied() {
         // A leader cannot remove itself.
@@ -112,28 +112,29 @@ async fn vote(directory: &Directory, voters: &BTreeSet<u64>) -> Option<()> {
     drop(leader);
     let known: BTreeSet<u64> = now.voters.union(&now.learners).copied().collect();
     for node in voters.difference(&known).copied() {
-        change(directory, move |shard| async move { shard.add_learner(node).await }).await?;
+        change(running_nodes, move |shard| async move { shard.add_learner(node).await }).await?;
     }
     for _ in 0..GLANCES {
-        let (_, now) = members(directory)?;
+        let (_, now) = members(running_nodes)?;
         if voters.iter().all(|node| now.lag(*node) <= CLOSE) {
             break;
         }
         sleep(GLANCE).await;
     }
     let wanted = voters.clone();
-    change(directory, move |shard| async move { shard.set_voters(wanted).await }).await?;
-    let (_, now) = members(directory)?;
+    change(running_nodes, move |shard| async move { shard.set_voters(wanted).await }).await?;
+    let (_, now) = members(running_nodes)?;
     let gone: BTreeSet<u64> = now.learners.difference(voters).copied().collect();
     if !gone.is_empty() {
-        change(directory, move |shard| async move { shard.remove_learners(gone).await }).await?;
+        change(running_nodes, move |shard| async move { shard.remove_learners(gone).await })
+            .await?;
     }
     Some(())
 }
 
-async fn change<F>(directory: &Directory, work: impl FnOnce(Arc<Shard>) -> F) -> Option<()>
+async fn change<F>(running_nodes: &RunningNodes, work: impl FnOnce(Arc<Shard>) -> F) -> Option<()>
 where
     F: Future<Output = Result<(), Unavailable>> + Send + 'static,
 {
-    run_on(leader(directory)?, work).await?.ok()
+    run_on(leader(running_nodes)?, work).await?.ok()
 }

@@ -6,7 +6,7 @@ use futures::FutureExt;
 use janua_base::timestamp::Timestamp;
 
 use super::logic::filler;
-use super::machine::{Environment, Machine, Node};
+use super::machine::{Environment, Machine, RunningNode};
 use crate::Shard;
 
 /// Single machine and its time.
@@ -41,8 +41,8 @@ impl Alone {
         }
     }
 
-    fn node(&self) -> Option<Node> {
-        self.environment.directory.lock().get(&1).cloned()
+    fn node(&self) -> Option<RunningNode> {
+        self.environment.running_nodes.lock().get(&1).cloned()
     }
 }
 

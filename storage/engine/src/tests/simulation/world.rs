@@ -16,7 +16,7 @@ use super::checks::{self, Checker};
 use super::clients::{CLIENTS, Client, Shared};
 use super::faults::Faults;
 use super::history::History;
-use super::machine::{Environment, Machine, Node};
+use super::machine::{Environment, Machine, RunningNode};
 use super::network::Network;
 use super::operator::{self, Order};
 use super::{clocks, trace, young};
@@ -83,7 +83,8 @@ impl World {
         let count = if dice.roll(2) == 0 { 3 } else { 5 };
         let environment = Environment::new(seed);
         environment.addresses.lock().extend((1..=count).map(|id| (id, id)));
-        let (network, directory) = (environment.network.clone(), environment.directory.clone());
+        let (network, running_nodes) =
+            (environment.network.clone(), environment.running_nodes.clone());
         let machines =
             (1..=count).map(|id| Machine::new(id, &environment, (seed << 32) + (id << 16)));
         let mut machines: Vec<Machine> = machines.collect();
@@ -91,10 +92,10 @@ impl World {
         let outside = Builder::new_current_thread().enable_time().start_paused(true).build();
         let outside = outside.expect("a runtime");
         let (orders, ordered) = mpsc::unbounded_channel();
-        outside.spawn(operator::carry_out(directory.clone(), ordered));
-        outside.spawn(operator::delete_removed_replicas(directory.clone()));
+        outside.spawn(operator::carry_out(running_nodes.clone(), ordered));
+        outside.spawn(operator::delete_removed_replicas(running_nodes.clone()));
         let shared = Shared {
-            directory,
+            running_nodes,
             history: History::default(),
             over: Arc::new(AtomicBool::new(false)),
             questions: Arc::default(),
@@ -118,13 +119,13 @@ impl World {
     /// Creates the cluster, runs clients during faults and a mistake of the operator, repairs the
     /// faults, and verifies the result.
     pub fn run(mut self) -> Report {
-        let large = young::write_large_entries(self.environment.directory.clone());
+        let large = young::write_large_entries(self.environment.running_nodes.clone());
         self.finish("the founder has large entries", large);
         let founders: BTreeSet<u64> = [1, 2, 3].into();
-        let (directory, mut client) = (self.environment.directory.clone(), self.client());
+        let (running_nodes, mut client) = (self.environment.running_nodes.clone(), self.client());
         let voters = founders.clone();
         self.finish("the cluster is founded", async move {
-            operator::settle(&directory, &voters).await;
+            operator::settle(&running_nodes, &voters).await;
             client.prepare().await;
         });
         let clients: Vec<JoinHandle<()>> = (0..CLIENTS)
@@ -147,13 +148,13 @@ impl World {
         trace::print("- all is made good again");
         faults.end(&mut self);
         self.shared.over.store(true, Ordering::Relaxed);
-        let (directory, mut client) = (self.environment.directory.clone(), self.client());
+        let (running_nodes, mut client) = (self.environment.running_nodes.clone(), self.client());
         let voters = faults.voters.clone();
         self.finish("all is well again", async move {
             for client in clients {
                 client.await.expect("a client");
             }
-            operator::settle(&directory, &voters).await;
+            operator::settle(&running_nodes, &voters).await;
             client.write_all().await;
             client.read_all().await;
         });
@@ -182,7 +183,7 @@ impl World {
 
     /// Returns a node that considers itself the leader.
     pub fn leader(&self) -> Option<u64> {
-        let nodes = self.environment.directory.lock();
+        let nodes = self.environment.running_nodes.lock();
         nodes.iter().find(|(_, node)| node.shard().is_leader()).map(|(id, _)| *id)
     }
 
@@ -190,8 +191,8 @@ impl World {
         Client::new(&self.shared, Dice(self.dice.roll(u64::MAX)))
     }
 
-    fn nodes(&self, ids: &BTreeSet<u64>) -> Vec<Node> {
-        let nodes = self.environment.directory.lock();
+    fn nodes(&self, ids: &BTreeSet<u64>) -> Vec<RunningNode> {
+        let nodes = self.environment.running_nodes.lock();
         ids.iter().filter_map(|id| nodes.get(id).cloned()).collect()
     }
 
@@ -234,16 +235,16 @@ impl World {
         self.copy.iter_mut().for_each(|copy| copy.run(self.now));
         self.outside.block_on(sleep_a_moment());
         if self.now.is_multiple_of(LOOK) {
-            self.checker.look(&self.environment.directory);
-            clocks::look(&self.environment.directory, self.now);
+            self.checker.look(&self.environment.running_nodes);
+            clocks::look(&self.environment.running_nodes, self.now);
             self.machines.iter().for_each(checks::look_at_shard);
         }
     }
 
     /// Describes the state of all nodes, for debugging.
     fn standing(&self) -> String {
-        let nodes = self.environment.directory.lock();
-        let line = |(id, node): (&u64, &Node)| {
+        let nodes = self.environment.running_nodes.lock();
+        let line = |(id, node): (&u64, &RunningNode)| {
             let shard = node.shard();
             let last = shard.core.log.last();
             format!("\n{id}: {:?} {:?} {last:?}", *shard.leadership().borrow(), node.health())

@@ -8,7 +8,7 @@ use crate::capability::organizations::OrganizationId;
 use crate::error::StorageError;
 use crate::event::{Event, EventType};
 use crate::ids::{EventId, UserId};
-use crate::page::{Cursor, Page, PageRequest};
+use crate::pagination::{Cursor, Page, PageRequest};
 use crate::timestamp::Timestamp;
 use crate::view::View;
 

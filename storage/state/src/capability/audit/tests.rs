@@ -8,7 +8,7 @@ use crate::capability::sessions::{LOGGED_IN, LOGGED_OUT};
 use crate::capability::users;
 use crate::event::EventType;
 use crate::ids::{TenantId, UserId};
-use crate::page::{Page, PageRequest};
+use crate::pagination::{Page, PageRequest};
 use crate::record;
 use crate::seal::Key;
 use crate::transaction::Transaction;

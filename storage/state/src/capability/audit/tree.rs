@@ -17,9 +17,9 @@ pub(super) const BLOCK: u64 = 16;
 
 /// Root of a complete subtree. The key contains the number of its leaves and its position among subtrees of this size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Node([u8; 32]);
+pub struct MerkleNode([u8; 32]);
 
-impl Record for Node {
+impl Record for MerkleNode {
     const KIND: u8 = 85;
     type Key<'a> = (u64, u64);
 }
@@ -43,7 +43,7 @@ pub(super) fn add_nodes(
     let mut size = BLOCK;
     while sequence.is_multiple_of(size) {
         let root = context.view().subtree(sequence - size, sequence)?;
-        context.put::<Node>((size, sequence / size - 1), &Node(root))?;
+        context.put::<MerkleNode>((size, sequence / size - 1), &MerkleNode(root))?;
         size *= 2;
     }
     Ok(())
@@ -99,7 +99,7 @@ impl View<'_> {
         }
         if size >= BLOCK
             && size.is_power_of_two()
-            && let Some(Node(root)) = self.get::<Node>((size, start / size))?
+            && let Some(MerkleNode(root)) = self.get::<MerkleNode>((size, start / size))?
         {
             return Ok(root);
         }

@@ -17,14 +17,14 @@ pub const REPLICAS: [u8; 3] = [1, 3, 5];
 
 /// The nodes agree on a version of commands and records.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Agree {
+pub struct AgreeOnVersion {
     /// The version that every node supports.
     pub version: u16,
 }
 
 /// The configured number of replicas of each shard.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Replicate {
+pub struct SetReplicas {
     /// One of [`REPLICAS`].
     pub replicas: u8,
     /// True if the value replaces an earlier one. If false, it is only accepted as the first one.
@@ -61,7 +61,7 @@ pub fn replicas(records: &dyn Records) -> Result<Option<u8>, StorageError> {
     Ok(count.map(|ReplicaCount(count)| count))
 }
 
-impl Command for Agree {
+impl Command for AgreeOnVersion {
     const NAME: &'static str = "cluster.agree";
     type Reply = ();
 
@@ -81,7 +81,7 @@ impl Command for Agree {
     }
 }
 
-impl Command for Replicate {
+impl Command for SetReplicas {
     const NAME: &'static str = "cluster.replicate";
     type Reply = ();
 

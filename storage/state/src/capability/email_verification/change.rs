@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{VERIFIED, Verification, ownership};
-use crate::capability::limits::Limit;
+use crate::capability::limits::ActionLimit;
 use crate::capability::organizations::{self, search};
 use crate::capability::users::{self, EmailOwner, PendingEmail, Profile, User};
 use crate::command::{ApplyError, Command, Rejection};
@@ -46,7 +46,7 @@ pub struct RequestChange {
     /// Notifies the owner of an existing account with this address.
     pub notice: OutgoingMessage,
     /// Limit of these mails for one address.
-    pub limit: Limit,
+    pub limit: ActionLimit,
 }
 
 impl Command for RequestChange {

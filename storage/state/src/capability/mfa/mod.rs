@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 pub use disown::Disown;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes};
 pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
-pub use verification::{Answer, GUESSES, Proof, StepUp};
 pub(crate) use verification::{FailedCodes, unlock};
+pub use verification::{GUESSES, Proof, StepUp, VerifySecondFactor};
 
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::access::{self, Authentication};
@@ -38,7 +38,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Enable>(),
         CommandType::of::<Disable>(),
         CommandType::of::<RenewBackupCodes>(),
-        CommandType::of::<Answer>(),
+        CommandType::of::<VerifySecondFactor>(),
         CommandType::of::<StepUp>(),
         CommandType::of::<Disown>(),
     ],

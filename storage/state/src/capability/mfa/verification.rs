@@ -61,7 +61,7 @@ pub enum Proof {
 
 /// Completes a login with a second factor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answer {
+pub struct VerifySecondFactor {
     /// Hash of the temporary token.
     pub temp_token: SecretHash,
     /// The user for whom the factor was verified.
@@ -99,7 +99,7 @@ pub(super) fn find_first_factor(
     Ok((found, first, user))
 }
 
-impl Command for Answer {
+impl Command for VerifySecondFactor {
     const NAME: &'static str = "mfa.answer";
     type Reply = StartedSession;
 

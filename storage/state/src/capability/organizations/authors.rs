@@ -60,7 +60,7 @@ pub(crate) fn current(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, 
         Principal::User { user, .. } => Ok(Some(user)),
         Principal::SetupLink(token) => Ok(setup_link(context, token)?.author),
         Principal::ApiKey { .. } | Principal::Operator | Principal::System => Ok(None),
-        Principal::Anonymous | Principal::Directory { .. } => {
+        Principal::Anonymous | Principal::ScimClient { .. } => {
             Err(Rejection::InsufficientPermissions.into())
         }
     }

@@ -4,11 +4,12 @@
 
 use std::time::Duration;
 
+use janua_base::rate::Rate;
 use serde::{Deserialize, Serialize};
 
 use super::OrganizationId;
 use crate::authorization::Principal;
-use crate::capability::limits::{Bucket, Level, Limit};
+use crate::capability::limits::{ActionLimit, Bucket, Level};
 use crate::command::ApplyError;
 use crate::error::StorageError;
 use crate::state_machine::ApplyContext;
@@ -19,14 +20,17 @@ use crate::view::View;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InvitationLimits {
     /// Limit of all mails of a sender. Servers are exempt.
-    pub total: Limit,
+    pub total: ActionLimit,
     /// Limit of the mails of a sender to one address.
-    pub per_recipient: Limit,
+    pub per_recipient: ActionLimit,
 }
 
 impl Default for InvitationLimits {
     fn default() -> Self {
-        let an_hour = |bucket, count| Limit { bucket, count, window: Duration::from_secs(3600) };
+        let an_hour = |bucket, count| ActionLimit {
+            bucket,
+            rate: Rate::new(count, Duration::from_secs(3600)),
+        };
         Self {
             total: an_hour(Bucket::SentInvitations, 200),
             per_recipient: an_hour(Bucket::Invitation, 5),

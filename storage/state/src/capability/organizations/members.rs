@@ -16,7 +16,7 @@ use super::{
 };
 use crate::capability::roles::{Role, RoleId, SystemRole};
 use crate::capability::users::{Profile, User};
-use crate::capability::{oauth, sessions};
+use crate::capability::{sessions, upstream};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::error::StorageError;
 use crate::event::PendingEvent;
@@ -214,7 +214,7 @@ impl Member {
         let removed = event(MEMBER_REMOVED, self.user, self.organization);
         context.record(PendingEvent { has_origin, ..removed });
         if let Some(user) = context.get::<User>(self.user)? {
-            oauth::unlink_former_organizations(context, &user.profile)?;
+            upstream::unlink_former_organizations(context, &user.profile)?;
             sessions::end_restricted(context, user, self.organization)?;
         }
         Ok(())

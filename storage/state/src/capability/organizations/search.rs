@@ -10,7 +10,7 @@ use crate::capability::roles::RoleId;
 use crate::capability::users::{Profile, User};
 use crate::error::StorageError;
 use crate::ids::UserId;
-use crate::page::{Page, PageBuilder, PageRequest};
+use crate::pagination::{Page, PageBuilder, PageRequest};
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;

@@ -146,7 +146,7 @@ fn held(
 ) -> Result<Grants, StorageError> {
     let user = match context.principal {
         Principal::User { user, .. } => user,
-        Principal::Directory { token } => return ScimToken::grants(context, token),
+        Principal::ScimClient { token } => return ScimToken::grants(context, token),
         principal => return Ok(Grants::direct(principal.permissions(context)?)),
     };
     match context.get::<Member>((organization, user))? {

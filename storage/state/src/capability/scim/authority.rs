@@ -40,7 +40,7 @@ pub(super) fn owns_domain(
 /// The author of the suspensions that the principal causes.
 pub(super) fn suspender(context: &ApplyContext<'_, '_>, scope: Scope) -> SuspendedBy {
     match scope {
-        Scope::Organization(id) if !context.principal.is_server() => SuspendedBy::Directory(id),
+        Scope::Organization(id) if !context.principal.is_server() => SuspendedBy::ScimClient(id),
         _ => SuspendedBy::Server,
     }
 }
@@ -82,7 +82,7 @@ pub(super) fn require_scope(
     scope: &Permission,
 ) -> Result<(), ApplyError> {
     match context.principal {
-        Principal::Directory { token } if !find_token(context, token)?.scopes.covers(scope) => {
+        Principal::ScimClient { token } if !find_token(context, token)?.scopes.covers(scope) => {
             Err(Rejection::MissingPermission(scope.clone()).into())
         }
         principal => principal.require_scope(context, scope),
@@ -93,7 +93,7 @@ pub(super) fn require_scope(
 fn author(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyError> {
     match context.principal {
         Principal::User { user, .. } => Ok(Some(user)),
-        Principal::Directory { token } => Ok(find_token(context, token)?.author),
+        Principal::ScimClient { token } => Ok(find_token(context, token)?.author),
         principal if principal.is_server() => Ok(None),
         _ => Err(Rejection::InsufficientPermissions.into()),
     }

@@ -24,11 +24,11 @@ pub use group_members::{
 };
 pub use groups::{GroupData, GroupId, ScimGroup};
 pub use index::{IndexEntry, IndexedAttribute, IndexedValues};
-pub use requests::{DirectoryRequest, DirectoryRequests, RecordRequest};
+pub use requests::{RecordRequest, ScimClientRequest, ScimClientRequests};
 pub use tokens::{CurrentScimToken, IssueToken, IssuedToken, RevokeToken, ScimToken};
 pub(crate) use tokens::{revoke_tokens, withdraw_token};
 pub(crate) use users::remove_user;
-pub use users::{DirectoryUser, ScimUser, UserData};
+pub use users::{ScimAccount, ScimUser, UserData};
 pub use write::{Change, ResourceIds, Write};
 
 use super::{Capability, CommandType, Hooks, RecordType};
@@ -62,7 +62,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<GroupUpdate>(),
         RecordType::of::<PendingMembers>(),
         RecordType::of::<FormerGroups>(),
-        RecordType::of::<DirectoryRequests>(),
+        RecordType::of::<ScimClientRequests>(),
     ],
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED, TOKEN_REVOKED],
     hooks: Hooks {

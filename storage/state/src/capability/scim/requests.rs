@@ -17,7 +17,7 @@ const KEPT_MS: u64 = 7 * 24 * 3_600_000;
 
 /// A request of a directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DirectoryRequest {
+pub struct ScimClientRequest {
     /// Time of the response.
     pub time: Timestamp,
     /// Method and path.
@@ -30,13 +30,13 @@ pub struct DirectoryRequest {
 
 /// The latest requests of the directory of an organization, the last one at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DirectoryRequests {
+pub struct ScimClientRequests {
     /// The requests.
-    pub requests: Vec<DirectoryRequest>,
+    pub requests: Vec<ScimClientRequest>,
     expires: Timestamp,
 }
 
-impl Record for DirectoryRequests {
+impl Record for ScimClientRequests {
     const KIND: u8 = 107;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;
@@ -68,12 +68,13 @@ impl Command for RecordRequest {
         if context.list::<SetupLink>(organization)?.is_empty() {
             return Ok(());
         }
-        let earlier = context.get::<DirectoryRequests>(organization)?;
+        let earlier = context.get::<ScimClientRequests>(organization)?;
         let mut requests = earlier.map(|earlier| earlier.requests).unwrap_or_default();
         requests.drain(..(requests.len() + 1).saturating_sub(KEPT));
-        requests.push(DirectoryRequest { time: context.now, request, status, reason });
+        requests.push(ScimClientRequest { time: context.now, request, status, reason });
         let expires = Timestamp(context.now.0.saturating_add(KEPT_MS));
-        context.put::<DirectoryRequests>(organization, &DirectoryRequests { requests, expires })?;
+        context
+            .put::<ScimClientRequests>(organization, &ScimClientRequests { requests, expires })?;
         Ok(())
     }
 }

@@ -69,7 +69,7 @@ impl std::fmt::Debug for UserData {
 
 /// A user as a directory sees them.
 #[derive(Debug, Clone)]
-pub struct DirectoryUser {
+pub struct ScimAccount {
     /// The account.
     pub account: User,
     /// The membership, in the scope of an organization.
@@ -78,7 +78,7 @@ pub struct DirectoryUser {
     pub record: Option<ScimUser>,
 }
 
-impl DirectoryUser {
+impl ScimAccount {
     /// True if the user may act.
     pub fn is_active(&self) -> bool {
         let is_suspended = self.member.as_ref().is_some_and(|member| member.is_suspended);
@@ -97,7 +97,7 @@ impl View<'_> {
         &self,
         scope: Scope,
         user: UserId,
-    ) -> Result<Option<DirectoryUser>, StorageError> {
+    ) -> Result<Option<ScimAccount>, StorageError> {
         let member = match scope {
             Scope::Organization(organization) => {
                 let member = self.get::<Member>((organization, user))?;
@@ -110,7 +110,7 @@ impl View<'_> {
         };
         let Some(account) = self.get::<User>(user)? else { return Ok(None) };
         let record = self.get::<ScimUser>((scope, user))?;
-        Ok(Some(DirectoryUser { account, member, record }))
+        Ok(Some(ScimAccount { account, member, record }))
     }
 
     /// A user of a scope, with the account as the organization may see it.
@@ -118,11 +118,11 @@ impl View<'_> {
         &self,
         scope: Scope,
         user: UserId,
-    ) -> Result<Option<DirectoryUser>, StorageError> {
+    ) -> Result<Option<ScimAccount>, StorageError> {
         let Some(user) = self.scim_user(scope, user)? else { return Ok(None) };
         match &user.member {
             Some(member) if self.is_hidden(member)? => {
-                Ok(self.account_of(member)?.map(|account| DirectoryUser { account, ..user }))
+                Ok(self.account_of(member)?.map(|account| ScimAccount { account, ..user }))
             }
             _ => Ok(Some(user)),
         }
@@ -176,7 +176,7 @@ pub(super) fn update(
     expected: u32,
     mut data: UserData,
 ) -> Result<(), ApplyError> {
-    let DirectoryUser { account, member, record } = find(context, scope, user, expected)?;
+    let ScimAccount { account, member, record } = find(context, scope, user, expected)?;
     if let Some(member) = &member {
         authority::require_removable(context, member)?;
     }
@@ -219,7 +219,7 @@ fn find(
     scope: Scope,
     user: UserId,
     expected: u32,
-) -> Result<DirectoryUser, ApplyError> {
+) -> Result<ScimAccount, ApplyError> {
     let present = context.view().scim_user(scope, user)?.ok_or(Rejection::NotFound)?;
     if present.version() == expected { Ok(present) } else { Err(Rejection::Stale.into()) }
 }
@@ -232,7 +232,7 @@ pub(super) fn delete(
     user: UserId,
     expected: u32,
 ) -> Result<(), ApplyError> {
-    let DirectoryUser { account, member, .. } = find(context, scope, user, expected)?;
+    let ScimAccount { account, member, .. } = find(context, scope, user, expected)?;
     let is_managed = authority::reaches_account(context, scope, &account.profile.email)?;
     let is_elsewhere = member.is_some() && context.view().organizations_of(user)?.len() > 1;
     let deletes_account =

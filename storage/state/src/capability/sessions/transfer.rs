@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::end;
 use super::{EndReason, NewSession, Session, StartedSession};
-use crate::capability::oauth::CODE_TTL_MS;
+use crate::capability::upstream::CODE_TTL_MS;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;

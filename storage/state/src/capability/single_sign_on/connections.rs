@@ -1,6 +1,6 @@
 //! Connections of organizations to their OpenID providers.
 //!
-//! Decision: a connection is a provider like any other one (`capability/oauth`). Its id is the name of the provider.
+//! Decision: a connection is a provider like any other one (`capability/upstream`). Its id is the name of the provider.
 
 use serde::{Deserialize, Serialize};
 

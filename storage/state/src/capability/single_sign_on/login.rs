@@ -1,9 +1,9 @@
 //! Rules for logins with a connection: the addresses that it may prove, and the membership that a login creates.
 
 use super::Connection;
-use crate::capability::oauth::Account;
 use crate::capability::organizations::{self, Member};
 use crate::capability::roles::{self, RoleId, SystemRole};
+use crate::capability::upstream::Account;
 use crate::capability::users::Profile;
 use crate::command::{ApplyError, Rejection};
 use crate::error::StorageError;

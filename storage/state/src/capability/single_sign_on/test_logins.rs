@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::Connection;
-use crate::capability::oauth::{Account, FlowOutcome};
 use crate::capability::organizations::{ConnectionId, OrganizationId};
 use crate::capability::roles::RoleId;
+use crate::capability::upstream::{Account, FlowOutcome};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::error::StorageError;
 use crate::record::Record;

@@ -1,6 +1,6 @@
-//! The directory of tenants, in shard 0. The creation and the deletion of a tenant change two
+//! The tenant registry, in shard 0. The creation and the deletion of a tenant change two
 //! shards in steps that can be repeated. First, the name is reserved here. Then the tenant is
-//! created or erased in its own shard. Finally, the directory is updated. Unfinished operations are
+//! created or erased in its own shard. Finally, the tenant registry is updated. Unfinished operations are
 //! recorded here, so that any node can complete them.
 
 use std::ops::ControlFlow;
@@ -20,9 +20,9 @@ use crate::view::View;
 
 /// Number of a tenant, by its id.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct DirectoryEntry(pub TenantNumber);
+pub struct TenantRegistryEntry(pub TenantNumber);
 
-impl Record for DirectoryEntry {
+impl Record for TenantRegistryEntry {
     const KIND: u8 = 4;
     type Key<'a> = &'a str;
 }
@@ -92,7 +92,7 @@ pub struct Publish {
     pub number: TenantNumber,
 }
 
-/// Removes a tenant from the directory. The records in its shard are erased afterwards.
+/// Removes a tenant from the tenant registry. The records in its shard are erased afterwards.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unpublish {
     /// The public id.
@@ -130,10 +130,10 @@ impl Command for Reserve {
     /// Invariant: id and slug are reserved from here until their tenant is removed, so that no two
     /// tenants have the same.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
-        require_directory(context)?;
+        require_tenant_registry(context)?;
         let is_taken = context.contains::<SlugOwner>(&self.slug)?
-            || context.contains::<DirectoryEntry>(&self.slug)?
-            || context.contains::<DirectoryEntry>(self.id.as_str())?
+            || context.contains::<TenantRegistryEntry>(&self.slug)?
+            || context.contains::<TenantRegistryEntry>(self.id.as_str())?
             || context.contains::<SlugOwner>(self.id.as_str())?
             || self.is_incomplete(context)?;
         if is_taken {
@@ -164,9 +164,9 @@ impl Command for Publish {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        require_directory(context)?;
-        match context.get::<DirectoryEntry>(self.id.as_str())? {
-            Some(DirectoryEntry(known)) if known == self.number => return Ok(()),
+        require_tenant_registry(context)?;
+        match context.get::<TenantRegistryEntry>(self.id.as_str())? {
+            Some(TenantRegistryEntry(known)) if known == self.number => return Ok(()),
             Some(_) => return Err(Rejection::SlugTaken.into()),
             None => {}
         }
@@ -174,7 +174,7 @@ impl Command for Publish {
         if unsettled.id != self.id || unsettled.leaving {
             return Err(Rejection::NotFound.into());
         }
-        context.put::<DirectoryEntry>(self.id.as_str(), &DirectoryEntry(self.number))?;
+        context.put::<TenantRegistryEntry>(self.id.as_str(), &TenantRegistryEntry(self.number))?;
         context.delete::<IncompleteTenant>(self.number);
         context.tenant_changed();
         Ok(())
@@ -186,10 +186,11 @@ impl Command for Unpublish {
     type Reply = TenantNumber;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
-        require_directory(context)?;
-        let entry = context.get::<DirectoryEntry>(self.id.as_str())?.ok_or(Rejection::NotFound)?;
-        let DirectoryEntry(number) = entry;
-        context.delete::<DirectoryEntry>(self.id.as_str());
+        require_tenant_registry(context)?;
+        let entry =
+            context.get::<TenantRegistryEntry>(self.id.as_str())?.ok_or(Rejection::NotFound)?;
+        let TenantRegistryEntry(number) = entry;
+        context.delete::<TenantRegistryEntry>(self.id.as_str());
         let Self { id, slug } = self;
         let unsettled = IncompleteTenant { id, number, slug, since: context.now, leaving: true };
         context.put::<IncompleteTenant>(number, &unsettled)?;
@@ -203,7 +204,7 @@ impl Command for RemoveIncomplete {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        require_directory(context)?;
+        require_tenant_registry(context)?;
         let Some(unsettled) = context.get::<IncompleteTenant>(self.number)? else { return Ok(()) };
         let owner = context.get::<SlugOwner>(&unsettled.slug)?;
         if owner.is_some_and(|SlugOwner(number)| number == self.number) {
@@ -219,7 +220,7 @@ impl Command for SetRecoveryKey {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        require_directory(context)?;
+        require_tenant_registry(context)?;
         match context.get::<BackupRecipient>(())? {
             Some(present) if !self.replace && present.public == self.recipient.public => {}
             Some(_) if !self.replace => return Err(Rejection::AlreadyExists.into()),
@@ -229,15 +230,15 @@ impl Command for SetRecoveryKey {
     }
 }
 
-fn require_directory(context: &ApplyContext<'_, '_>) -> Result<(), Rejection> {
+fn require_tenant_registry(context: &ApplyContext<'_, '_>) -> Result<(), Rejection> {
     if context.tenant == TenantNumber::CLUSTER { Ok(()) } else { Err(Rejection::NotFound) }
 }
 
 /// Queries in the records of the cluster.
 impl View<'_> {
     /// All tenants.
-    pub fn directory(&self) -> Result<Vec<(TenantId, TenantNumber)>, StorageError> {
-        let prefix = record::range::<DirectoryEntry>(self.tenant, ());
+    pub fn tenant_registry(&self) -> Result<Vec<(TenantId, TenantNumber)>, StorageError> {
+        let prefix = record::range::<TenantRegistryEntry>(self.tenant, ());
         let mut found = Vec::new();
         self.records.scan(&prefix, None, &mut |key, value| {
             let id = std::str::from_utf8(&key[prefix.len()..]).ok();
@@ -245,8 +246,9 @@ impl View<'_> {
             ControlFlow::Continue(())
         })?;
         let entries = found.into_iter().map(|(id, entry)| {
-            let unnamed = || StorageError::Damaged("a tenant in the directory has no id".into());
-            let DirectoryEntry(number) = entry?;
+            let unnamed =
+                || StorageError::Damaged("a tenant in the tenant registry has no id".into());
+            let TenantRegistryEntry(number) = entry?;
             Ok((id.ok_or_else(unnamed)?, number))
         });
         entries.collect()
@@ -254,7 +256,7 @@ impl View<'_> {
 
     /// The number of the tenant with this id.
     pub fn tenant_number(&self, id: &TenantId) -> Result<Option<TenantNumber>, StorageError> {
-        Ok(self.get(id.as_str())?.map(|DirectoryEntry(number)| number))
+        Ok(self.get(id.as_str())?.map(|TenantRegistryEntry(number)| number))
     }
 
     /// The tenant of an API key from the configuration.
@@ -264,8 +266,8 @@ impl View<'_> {
 
     /// The numbers of all tenants.
     pub fn tenant_numbers(&self) -> Result<Vec<TenantNumber>, StorageError> {
-        let entries = self.list::<DirectoryEntry>(())?;
-        Ok(entries.into_iter().map(|DirectoryEntry(number)| number).collect())
+        let entries = self.list::<TenantRegistryEntry>(())?;
+        Ok(entries.into_iter().map(|TenantRegistryEntry(number)| number).collect())
     }
 
     /// The numbers of all tenants with records in the shard.

@@ -16,7 +16,7 @@ use crate::subject_index::Subject;
 
 /// Links an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Link {
+pub struct LinkIdentity {
     /// The account.
     pub account: Account,
 }
@@ -65,7 +65,7 @@ pub struct LinkedIdentity {
     pub identity: Identity,
 }
 
-impl Command for Link {
+impl Command for LinkIdentity {
     const NAME: &'static str = "oauth.link";
     type Reply = FlowOutcome;
 

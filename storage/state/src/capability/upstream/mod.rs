@@ -11,7 +11,7 @@ pub use continuation::{CODE_TTL_MS, CompletedLogin, FlowOutcome, LoginCode, Next
 pub use flow::{Begin, Claim, Flow, Purpose, Release};
 pub use identity::{Identity, Unlink};
 pub(crate) use identity::{IdentityOwner, unlink_former_organizations};
-pub use link::{CompleteLink, Link, LinkedIdentity, OfferLink, PendingLink};
+pub use link::{CompleteLink, LinkIdentity, LinkedIdentity, OfferLink, PendingLink};
 pub use login::CompleteProviderLogin;
 
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
@@ -29,7 +29,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Release>(),
         CommandType::of::<CompleteProviderLogin>(),
         CommandType::of::<RedeemCode>(),
-        CommandType::of::<Link>(),
+        CommandType::of::<LinkIdentity>(),
         CommandType::of::<OfferLink>(),
         CommandType::of::<CompleteLink>(),
         CommandType::of::<Unlink>(),

@@ -10,7 +10,7 @@ use crate::capability::organizations::{self, search, suspensions};
 use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::{self, Lockout};
 use crate::capability::sessions::{self, EndReason};
-use crate::capability::{email_verification, mfa, oauth, phones};
+use crate::capability::{email_verification, mfa, phones, upstream};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::error::StorageError;
 use crate::event::PendingEvent;
@@ -250,7 +250,7 @@ pub(crate) fn change_email(
     user.profile.email_verified = false;
     user.profile.pending_email = None;
     user.owner_proven = false;
-    Ok(oauth::unlink_former_organizations(context, &user.profile)?)
+    Ok(upstream::unlink_former_organizations(context, &user.profile)?)
 }
 
 fn set(name: &'static str, field: &mut bool, value: Option<bool>, changed: &mut Vec<&'static str>) {

@@ -18,7 +18,7 @@ pub enum SuspendedBy {
     /// A server of the tenant.
     Server,
     /// The directory of the organization that managed the user.
-    Directory(OrganizationId),
+    ScimClient(OrganizationId),
 }
 
 /// Suspends an account. The caller saves the user.

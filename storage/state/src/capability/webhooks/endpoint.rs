@@ -14,7 +14,7 @@ use crate::event::{Event, PendingEvent};
 use crate::event_type::EventType;
 use crate::ids::UserId;
 use crate::notice::Item;
-use crate::page::{Page, PageRequest};
+use crate::pagination::{Page, PageRequest};
 use crate::record::{self, Record};
 use crate::seal::Sealed;
 use crate::state_machine::ApplyContext;

@@ -1,7 +1,9 @@
 //! The data version that the nodes agree on, and the nodes that may take part.
 
 use super::*;
-use crate::capability::cluster::{self, Agree, Announce, Join, Node, Remove, Replicate, Version};
+use crate::capability::cluster::{
+    self, AgreeOnVersion, Announce, Join, Node, Remove, SetReplicas, Version,
+};
 
 impl World {
     fn decide<C: Command>(&mut self, command: C) -> Result<C::Reply, Rejection> {
@@ -31,11 +33,11 @@ impl World {
     }
 
     fn agree(&mut self, version: u16) -> Result<(), Rejection> {
-        self.decide(Agree { version })
+        self.decide(AgreeOnVersion { version })
     }
 
     fn replicate(&mut self, replicas: u8, overwrites: bool) -> Result<(), Rejection> {
-        self.decide(Replicate { replicas, overwrites })
+        self.decide(SetReplicas { replicas, overwrites })
     }
 
     fn agreed(&self) -> u16 {

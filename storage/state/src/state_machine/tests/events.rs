@@ -8,7 +8,7 @@ use crate::capability::audit::{EventFilter, index};
 use crate::capability::sessions::LOGIN_FAILED;
 use crate::capability::users::{Changes, DeleteOwnAccount, Erasure, Update};
 use crate::error::StorageError;
-use crate::page::PageRequest;
+use crate::pagination::PageRequest;
 use crate::records::Visit;
 
 /// Records that count how many of them are read.

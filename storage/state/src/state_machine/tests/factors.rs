@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::capability::mfa::{
-    Answer, Disable, Enable, Enroll, Factors, FailedCodes, GUESSES, Proof, StepUp,
+    Disable, Enable, Enroll, Factors, FailedCodes, GUESSES, Proof, StepUp, VerifySecondFactor,
 };
 use crate::capability::passkeys::{
     self, AllowedUser, Assertion, Begin, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose,
@@ -68,7 +68,7 @@ impl World {
         proof: Proof,
     ) -> Result<StartedSession, Rejection> {
         let new = new_session(session);
-        self.propose(Answer { temp_token, user: user(1), proof, policy: POLICY, new })
+        self.propose(VerifySecondFactor { temp_token, user: user(1), proof, policy: POLICY, new })
     }
 
     fn begin_ceremony(&mut self, challenge: SecretHash, purpose: CeremonyPurpose) {

@@ -1,16 +1,20 @@
 //! Requests and accounts that several tests use.
 
+use std::time::Duration;
+
+use janua_base::rate::Rate;
+
 use super::*;
 use crate::capability::email_verification::{Confirm, Verification};
-use crate::capability::limits::{Bucket, Limit};
+use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::mfa::{Enable, Enroll, FirstFactor};
-use crate::capability::oauth::{
-    self, Account, CompleteLink, CompleteProviderLogin, Flow, NextStep, OfferLink, Purpose,
-};
 use crate::capability::passkeys::{self, AllowedUser, Ceremony, CeremonyPurpose, Passkey};
 use crate::capability::passwords::SetPassword;
-use crate::capability::phones::{Allowance, SendCode};
+use crate::capability::phones::SendCode;
 use crate::capability::sessions::{Method, Transfer};
+use crate::capability::upstream::{
+    self, Account, CompleteLink, CompleteProviderLogin, Flow, NextStep, OfferLink, Purpose,
+};
 use crate::capability::users::{Changes, Update, UpdateAccount};
 use crate::capability::{magic_links, password_reset};
 use crate::ids::{CredentialId, MessageId};
@@ -61,8 +65,8 @@ pub(super) fn text_message(number: u8) -> OutgoingMessage {
     OutgoingMessage { id, channel: Channel::Sms, content, ttl_ms: 600_000 }
 }
 
-fn limit(bucket: Bucket) -> Limit {
-    Limit { bucket, count: 0, window: HOUR }
+fn limit(bucket: Bucket) -> ActionLimit {
+    ActionLimit { bucket, rate: Rate::OFF }
 }
 
 pub(super) fn request_reset(number: u8, channel: Channel) -> Request {
@@ -113,7 +117,7 @@ fn all(number: u8) -> Vec<Request> {
         request_reset(number, Channel::Stored),
         send_link(number),
         request(acting(number), &transfer),
-        request(acting(number), &oauth::Begin { state: secret(number, 5), flow }),
+        request(acting(number), &upstream::Begin { state: secret(number, 5), flow }),
         request(acting(number), &offer),
         challenge(number, CeremonyPurpose::Register { user, session }, REGISTRATION_CHALLENGE),
         challenge(number, CeremonyPurpose::LogIn(AllowedUser::User(user)), 8),
@@ -249,7 +253,7 @@ impl World {
         let send = SendCode {
             number: "+4912345".into(),
             code: [1; 32],
-            allowance: Allowance { most: 5, window_ms: 3_600_000 },
+            rate: Rate::new(5, Duration::from_secs(3600)),
             message: text_message(1),
         };
         world.must(request(acting(1), &send));

@@ -4,7 +4,7 @@ use super::fixtures::{account, notice, secret, update_account};
 use super::mails::{confirm_as, register};
 use super::*;
 use crate::capability::email_verification::Confirmation;
-use crate::capability::oauth::{Account, CompleteProviderLogin, FlowOutcome, NextStep};
+use crate::capability::upstream::{Account, CompleteProviderLogin, FlowOutcome, NextStep};
 
 impl World {
     fn register_hidden(&mut self) {

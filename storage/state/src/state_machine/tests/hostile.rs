@@ -11,11 +11,12 @@ mod stranger;
 
 use std::collections::BTreeSet;
 
+use janua_base::rate::Rate;
+
 use super::fixtures::{account, mail, notice, secret};
 use super::*;
-use crate::capability::limits::{Bucket, Limit};
+use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::magic_links::{self, MagicLinkId};
-use crate::capability::oauth::{Account, CompleteProviderLogin, FlowOutcome, NextStep};
 use crate::capability::organizations::{
     self, ConnectionId, Invitation, InvitationId, InvitationLimits, Invite, Organization,
     OrganizationId, Settings,
@@ -23,6 +24,7 @@ use crate::capability::organizations::{
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::scim::{IndexedValues, IssueToken, UserData};
 use crate::capability::single_sign_on::{AddDomain, Connection, CreateConnection};
+use crate::capability::upstream::{Account, CompleteProviderLogin, FlowOutcome, NextStep};
 use crate::permission::Permissions;
 
 /// The number of steps of a sequence.
@@ -40,7 +42,7 @@ const HOSTILE_IP: &str = "203.0.113.66";
 const HOSTILE_PASSWORD: &str = "$argon2id$hostile";
 const HOSTILE_ADDRESSES: [&str; 2] = ["first@evil.example", "second@evil.example"];
 const SECRET_NAME: &str = "Secret";
-const NO_LIMIT: Limit = Limit { bucket: Bucket::MagicLink, count: 0, window: HOUR };
+const NO_LIMIT: ActionLimit = ActionLimit { bucket: Bucket::MagicLink, rate: Rate::OFF };
 
 /// An action with its name. It returns `None` if it was rejected or impossible.
 type Action = (&'static str, fn(&mut Model) -> Option<()>);

@@ -1,9 +1,11 @@
 //! The outbox, and the tokens in mails: used once, for one address, before their expiry.
 
+use janua_base::rate::Rate;
+
 use super::*;
 use crate::capability::email_verification::Confirmation;
-use crate::capability::limits::{Bucket, Counter, Level, Limit};
-use crate::capability::oauth::{FlowOutcome, NextStep};
+use crate::capability::limits::{ActionLimit, Bucket, Counter, Level};
+use crate::capability::upstream::{FlowOutcome, NextStep};
 use crate::capability::users::DeleteOwnAccount;
 use crate::capability::{email_verification, magic_links, password_reset};
 use crate::ids::MessageId;
@@ -27,8 +29,8 @@ pub(super) fn mail(number: u16) -> TokenMail {
     TokenMail { token: secret(number), mail: outgoing(number, Channel::Mail) }
 }
 
-pub(super) fn limit(bucket: Bucket, count: u32) -> Limit {
-    Limit { bucket, count, window: HOUR }
+pub(super) fn limit(bucket: Bucket, count: u32) -> ActionLimit {
+    ActionLimit { bucket, rate: Rate::new(count, HOUR) }
 }
 
 /// A registration of the first address, with the mails of this number and the next one.

@@ -23,7 +23,7 @@ use crate::capability::users::{
     Changes as ProfileChanges, DeleteOwnAccount, Update as UpdateProfile,
 };
 use crate::outbox::Channel;
-use crate::page::PageRequest;
+use crate::pagination::PageRequest;
 use crate::permission::{Permission, Permissions};
 
 const OWNER: RoleId = RoleId::System(SystemRole::Owner);

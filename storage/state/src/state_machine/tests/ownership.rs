@@ -10,12 +10,12 @@ use super::*;
 use crate::capability::email_verification::{Confirm, RequestChange};
 use crate::capability::limits::Bucket;
 use crate::capability::magic_links::{MagicLink, MagicLinkId, Redeem};
-use crate::capability::mfa::{Answer, Disown, Proof};
-use crate::capability::oauth::{FlowOutcome, Identity, IdentityOwner, Link, NextStep};
+use crate::capability::mfa::{Disown, Proof, VerifySecondFactor};
 use crate::capability::passkeys::{CredentialOwner, Passkey};
 use crate::capability::password_reset::{Complete, Reset};
 use crate::capability::phones::PhoneCode;
 use crate::capability::sessions::Session;
+use crate::capability::upstream::{FlowOutcome, Identity, IdentityOwner, LinkIdentity, NextStep};
 use crate::capability::users::{EndSessions, Import, ImportedUser, NewUser};
 use crate::outbox::{Channel, Message};
 
@@ -102,7 +102,7 @@ impl World {
     }
 
     fn answer_app(&mut self, token: u8, time_step: u64) -> Result<StartedSession, Rejection> {
-        self.propose(Answer {
+        self.propose(VerifySecondFactor {
             temp_token: secret(1, token),
             user: user(1),
             proof: Proof::Totp { generation: 1, time_step: Some(time_step) },
@@ -195,7 +195,7 @@ fn nothing_that_a_stranger_has_begun_is_completed_after_the_owner_has_signed_in(
 fn a_link_that_is_opened_in_the_account_proves_its_owner_who_loses_nothing_later() {
     let by_session: fn(&mut World) = |world| world.must(confirm(Some(user(1))));
     let by_provider: fn(&mut World) =
-        |world| world.must(request(acting(1), &Link { account: account_of_owner() }));
+        |world| world.must(request(acting(1), &LinkIdentity { account: account_of_owner() }));
     for prove in [by_session, by_provider] {
         for by in [AddressProof::MagicLink, AddressProof::Reset] {
             let mut world = World::unverified();

@@ -2,9 +2,11 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use janua_base::rate::Rate;
+
 use super::fixtures::text_message;
 use super::*;
-use crate::capability::phones::{Allowance, SendCode};
+use crate::capability::phones::SendCode;
 use crate::capability::users::{Changes, DeleteOwnAccount, Update};
 use crate::error::StorageError;
 use crate::ids::MessageId;
@@ -50,7 +52,7 @@ impl World {
         let send = SendCode {
             number: phone,
             code: [1; 32],
-            allowance: Allowance { most: 5, window_ms: 3_600_000 },
+            rate: Rate::new(5, Duration::from_secs(3600)),
             message: text_message(number),
         };
         assert_eq!(self.propose_as(acting(number), send), Ok(()));

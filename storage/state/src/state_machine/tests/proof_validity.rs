@@ -5,12 +5,12 @@ use super::fixtures::{
     passkey, register_passkey, reset, secret, set_password, update_account,
 };
 use super::*;
-use crate::capability::oauth::{FlowOutcome, RedeemCode, Unlink};
 use crate::capability::passkeys::Remove;
 use crate::capability::phones::{PhoneCode, SentCodes};
 use crate::capability::sessions::{
     EndedSession, Revoke, RevokeOthers, Session, SessionTransfer, Transfer,
 };
+use crate::capability::upstream::{FlowOutcome, RedeemCode, Unlink};
 use crate::capability::users::{Action, Changes, DeleteOwnAccount, EndSessions, Manage, Update};
 use crate::outbox::Channel;
 use crate::pkce::{Challenge, Proof};

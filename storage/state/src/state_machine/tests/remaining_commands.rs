@@ -1,14 +1,16 @@
 //! Commands that no other test runs. `World` checks that each change of a tenant's state has an event.
 
+use janua_base::rate::Rate;
+
 use super::fixtures::{mail, passkey, secret};
 use super::*;
-use crate::capability::limits::{Bucket, Limit};
+use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::mfa::RenewBackupCodes;
-use crate::capability::oauth::{Claim, Release};
 use crate::capability::passkeys::RecordInvalidSignature;
 use crate::capability::tenants::{
     Algorithm, Cause, Configure, ResetTenantKeys, RotateSigningKey, SigningKey, Tenant,
 };
+use crate::capability::upstream::{Claim, Release};
 use crate::capability::users::{Activity, RecordActivity};
 use crate::capability::{email_verification, passkeys, phones, tenants, users};
 use crate::ids::TenantId;
@@ -16,7 +18,7 @@ use crate::outbox::Channel;
 
 #[test]
 fn changes_of_accounts_have_events() {
-    let limit = || Limit { bucket: Bucket::EmailVerification, count: 0, window: HOUR };
+    let limit = || ActionLimit { bucket: Bucket::EmailVerification, rate: Rate::OFF };
     let mut world = World::unverified();
     let (state, claim) = (secret(1, 5), [1; 16]);
     let (anonymous, email, mail) =

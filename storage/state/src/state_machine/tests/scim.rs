@@ -88,7 +88,7 @@ impl World {
     }
 
     fn provision(&mut self, changes: Vec<Change>) -> Result<ResourceIds, Rejection> {
-        self.propose_in(Principal::Directory { token: TOKEN }, 1, Write { changes })
+        self.propose_in(Principal::ScimClient { token: TOKEN }, 1, Write { changes })
     }
 
     fn provision_user(&mut self, number: u8) {
@@ -247,14 +247,14 @@ fn a_token_is_valid_until_it_is_replaced_or_revoked() {
     let issue = IssueToken { token: next, grace_ms: HOUR.as_millis() as u64 };
     world.propose_in(acting(1), 1, issue).expect("a token");
     let works = |world: &mut World, token| {
-        world.propose_in(Principal::Directory { token }, 1, Write { changes: Vec::new() }).is_ok()
+        world.propose_in(Principal::ScimClient { token }, 1, Write { changes: Vec::new() }).is_ok()
     };
     assert!(works(&mut world, TOKEN) && works(&mut world, next));
     world.pass(HOUR);
     assert!(!works(&mut world, TOKEN) && works(&mut world, next));
     world.found(2);
     let other =
-        world.propose_in(Principal::Directory { token: next }, 2, Write { changes: vec![] });
+        world.propose_in(Principal::ScimClient { token: next }, 2, Write { changes: vec![] });
     assert_eq!(other, Err(Rejection::InvalidToken));
     world.propose_in(acting(1), 1, RevokeToken).expect("a revocation");
     assert!(!works(&mut world, next));

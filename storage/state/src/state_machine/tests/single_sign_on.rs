@@ -7,9 +7,6 @@ mod setup_links;
 
 use super::fixtures::{account, notice};
 use super::*;
-use crate::capability::oauth::{
-    Account, CompleteProviderLogin, FlowOutcome, Identity, NextStep, RedeemCode,
-};
 use crate::capability::organizations::{
     self, ConnectionId, Member, Organization, OrganizationId, Settings, SettingsChanges, Update,
 };
@@ -19,6 +16,9 @@ use crate::capability::sessions;
 use crate::capability::single_sign_on::{
     AddDomain, Connection, ConnectionChanges, CreateConnection, DeleteConnection, Domain,
     RemoveDomain, UpdateConnection, VerifyDomain,
+};
+use crate::capability::upstream::{
+    Account, CompleteProviderLogin, FlowOutcome, Identity, NextStep, RedeemCode,
 };
 use crate::permission::Permission;
 use crate::pkce::Proof;

@@ -36,7 +36,7 @@ impl World {
     }
 
     fn known(&self) -> Vec<String> {
-        let known = View::new(&self.records, CLUSTER).directory().expect("a directory");
+        let known = View::new(&self.records, CLUSTER).tenant_registry().expect("a directory");
         known.into_iter().map(|(id, _)| id.to_string()).collect()
     }
 }

@@ -1,10 +1,10 @@
 //! Actions of the honest user and of the honest organization.
 
 use super::*;
-use crate::capability::oauth::Link;
 use crate::capability::organizations::{AcceptInvitation, Leave};
 use crate::capability::scim::{Change, Write};
 use crate::capability::sessions::SelectOrganization;
+use crate::capability::upstream::LinkIdentity;
 use crate::capability::users::{Changes, Update};
 
 pub(super) const ACTIONS: &[Action] = &[
@@ -62,7 +62,7 @@ fn accept_invitation(model: &mut Model) -> Option<()> {
 
 fn link(model: &mut Model) -> Option<()> {
     let account = provider_account(model.hostile_organization()?, "alice", model.address);
-    model.send(model.own_session()?, Link { account }).map(drop)
+    model.send(model.own_session()?, LinkIdentity { account }).map(drop)
 }
 
 /// Joins the stranger's organization and links its connection. Single steps reach this state too seldom.
@@ -72,7 +72,10 @@ fn become_linked_guest(model: &mut Model) -> Option<()> {
     let token = *model.honest.mails.last()?;
     if model.send(session, AcceptInvitation { token }).is_some() {
         model.consented.insert(org(EVIL));
-        model.send(session, Link { account: provider_account(EVIL, "alice", model.address) });
+        model.send(
+            session,
+            LinkIdentity { account: provider_account(EVIL, "alice", model.address) },
+        );
     }
     Some(())
 }
@@ -107,7 +110,7 @@ fn invite(model: &mut Model) -> Option<()> {
 fn provision(model: &mut Model) -> Option<()> {
     let (id, data) = (user(model.step), resource(model.address));
     let changes = vec![Change::CreateUser { id, data, may_register: true }];
-    model.act(Principal::Directory { token: scim_token(CORP) }, CORP, Write { changes }).map(drop)
+    model.act(Principal::ScimClient { token: scim_token(CORP) }, CORP, Write { changes }).map(drop)
 }
 
 fn pass_time(model: &mut Model) -> Option<()> {

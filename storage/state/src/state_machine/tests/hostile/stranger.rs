@@ -2,12 +2,12 @@
 
 use super::*;
 use crate::capability::email_verification::{Confirm, RequestChange};
-use crate::capability::oauth::Link;
 use crate::capability::organizations::{
     AcceptInvitation, Changes, RemoveMember, SettingsChanges, Transfer, Update,
 };
 use crate::capability::scim::{Change, ScimUser, Scope, Write};
 use crate::capability::single_sign_on::RemoveDomain;
+use crate::capability::upstream::LinkIdentity;
 
 pub(super) const ACTIONS: &[Action] = &[
     ("stranger registers an address", register),
@@ -74,7 +74,7 @@ impl Model {
         let id = self.any_user().map_or(user(0), |user| user.profile.id);
         let record = self.world.get::<ScimUser>((Scope::Organization(org(number)), id));
         let changes = vec![change(id, record.map_or(0, |record| record.version))];
-        self.act(Principal::Directory { token }, number, Write { changes }).map(drop)
+        self.act(Principal::ScimClient { token }, number, Write { changes }).map(drop)
     }
 }
 
@@ -130,7 +130,7 @@ fn log_in_as_user(model: &mut Model) -> Option<()> {
 
 fn link(model: &mut Model) -> Option<()> {
     let (by, account) = (model.any_session()?, model.any_provider_account()?);
-    model.send(by, Link { account }).map(drop)
+    model.send(by, LinkIdentity { account }).map(drop)
 }
 
 fn request_address(model: &mut Model) -> Option<()> {

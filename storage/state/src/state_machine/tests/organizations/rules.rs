@@ -3,11 +3,11 @@
 use std::net::IpAddr;
 
 use super::*;
-use crate::capability::oauth::RedeemCode;
 use crate::capability::organizations::access::{self, SessionRequest};
 use crate::capability::organizations::{ConnectionId, SettingsChanges, select};
 use crate::capability::sessions::{Expire, Method, SelectOrganization, Session, SessionTransfer};
 use crate::capability::single_sign_on::{AddDomain, Connection};
+use crate::capability::upstream::RedeemCode;
 use crate::pkce::Proof;
 
 pub(super) fn configure(world: &mut World, change: impl FnOnce(&mut SettingsChanges)) {

@@ -55,7 +55,7 @@ impl World {
     /// The reader of a user's address signs in by a mail.
     fn prove_address(&mut self, number: u8) {
         use crate::capability::magic_links::{MagicLink, MagicLinkId, Redeem};
-        use crate::capability::oauth::NextStep;
+        use crate::capability::upstream::NextStep;
         let User { profile, .. } = self.user(number);
         let (token, generation) = (secret(number, 99), self.user(number).generation());
         let id = MagicLinkId::new(1, 1);

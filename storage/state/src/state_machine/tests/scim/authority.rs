@@ -8,7 +8,7 @@ use crate::capability::users::{Action, Manage};
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
 const MEMBER: RoleId = RoleId::System(SystemRole::Member);
 const OWNER: RoleId = RoleId::System(SystemRole::Owner);
-const DIRECTORY: Principal = Principal::Directory { token: TOKEN };
+const SCIM_CLIENT: Principal = Principal::ScimClient { token: TOKEN };
 const STOLEN: &str = "$argon2id$stolen";
 
 fn takeover(address: u8) -> UserData {
@@ -89,12 +89,15 @@ fn a_directory_reaches_no_address_outside_its_verified_domains() {
     for number in [2, 3, 4] {
         let email = Some(format!("guest{number}@elsewhere.example"));
         let data = UserData { email, is_active: Some(false), ..data(number) };
-        assert_eq!(world.write_as(DIRECTORY, creation(9, data)), Err(Rejection::UnverifiedDomain));
+        assert_eq!(
+            world.write_as(SCIM_CLIENT, creation(9, data)),
+            Err(Rejection::UnverifiedDomain)
+        );
     }
     assert_eq!(world.records, records);
     world.provision_user(6);
     let moved = UserData { email: Some("ceo@elsewhere.example".into()), ..data(6) };
-    assert_eq!(world.update_as(DIRECTORY, 6, moved), Err(Rejection::UnverifiedDomain));
+    assert_eq!(world.update_as(SCIM_CLIENT, 6, moved), Err(Rejection::UnverifiedDomain));
 }
 
 #[test]
@@ -113,18 +116,18 @@ fn a_closed_registration_permits_adoption_and_no_creation() {
     world.register(2).expect("a user");
     let closed =
         |number| Change::CreateUser { id: user(9), data: data(number), may_register: false };
-    assert_eq!(world.write_as(DIRECTORY, closed(3)), Err(Rejection::RegistrationClosed));
-    assert_eq!(world.write_as(DIRECTORY, closed(2)), Ok(()));
+    assert_eq!(world.write_as(SCIM_CLIENT, closed(3)), Err(Rejection::RegistrationClosed));
+    assert_eq!(world.write_as(SCIM_CLIENT, closed(2)), Ok(()));
 }
 
 #[test]
 fn a_directory_changes_only_the_attributes_and_the_membership_of_a_guest() {
     let mut world = World::with_guest();
     let account = world.user(2);
-    assert_eq!(world.update_as(DIRECTORY, 2, takeover(9)), Ok(()));
-    assert_eq!(world.update_as(DIRECTORY, 2, activity(2, false)), Ok(()));
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, takeover(9)), Ok(()));
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, activity(2, false)), Ok(()));
     assert!(world.membership(2).expect("a member").is_suspended);
-    assert_eq!(world.delete_as(DIRECTORY, 2), Ok(()));
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), Ok(()));
     assert!(world.membership(2).is_none());
     assert_eq!(world.user(2), account);
     assert!(world.has_session(2));
@@ -134,12 +137,12 @@ fn a_directory_changes_only_the_attributes_and_the_membership_of_a_guest() {
 fn a_directory_changes_the_account_of_a_managed_member_until_the_domain_is_removed() {
     let mut world = World::with_directory();
     world.provision_user(2);
-    assert_eq!(world.update_as(DIRECTORY, 2, takeover(9)), Ok(()));
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, takeover(9)), Ok(()));
     assert!(world.has_stolen_password(2));
     assert_eq!(world.user(2).profile.email, email(9));
     world.provision_user(3);
     world.propose_in(acting(1), 1, RemoveDomain { domain: "example.com".into() }).expect("an end");
-    assert_eq!(world.update_as(DIRECTORY, 3, takeover(8)), Ok(()));
+    assert_eq!(world.update_as(SCIM_CLIENT, 3, takeover(8)), Ok(()));
     assert!(!world.has_stolen_password(3));
 }
 
@@ -148,7 +151,7 @@ fn a_deleted_member_with_another_organization_keeps_the_account_and_loses_all_se
     let mut world = World::with_directory();
     world.found(2);
     world.add_to(1, 2, MEMBER);
-    assert_eq!(world.delete_as(DIRECTORY, 2), Ok(()));
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), Ok(()));
     assert!(world.membership(2).is_none() && !world.has_session(2) && !world.is_suspended(2));
 }
 
@@ -215,25 +218,25 @@ fn a_provisioned_managed_member_cannot_leave() {
 #[test]
 fn a_directory_changes_only_members_whom_its_author_could_remove() {
     let mut world = World::with_token_of(ADMIN, &[]);
-    assert_eq!(world.update_as(DIRECTORY, 1, activity(1, false)), Err(Rejection::OwnerRequired));
-    assert_eq!(world.update_as(DIRECTORY, 2, activity(2, false)), Ok(()));
+    assert_eq!(world.update_as(SCIM_CLIENT, 1, activity(1, false)), Err(Rejection::OwnerRequired));
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, activity(2, false)), Ok(()));
     let permissions = Some([Permission::new("organizations:delete")].into_iter().collect());
     let promote = SetRole { user: user(2), role: None, permissions };
     world.propose_in(acting(1), 1, promote).expect("a member");
-    assert_eq!(world.update_as(DIRECTORY, 2, activity(2, true)), missing("organizations:delete"));
-    assert_eq!(world.delete_as(DIRECTORY, 2), missing("organizations:delete"));
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, activity(2, true)), missing("organizations:delete"));
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), missing("organizations:delete"));
 
     let mut world = World::with_token_of(MEMBER, &["scim:read", "scim:write"]);
-    assert_eq!(world.update_as(DIRECTORY, 2, activity(2, false)), missing("members:write"));
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, activity(2, false)), missing("members:write"));
     world.register(3).expect("a user");
     let inactive = UserData { is_active: Some(false), ..data(3) };
-    assert_eq!(world.write_as(DIRECTORY, creation(9, inactive)), missing("members:write"));
+    assert_eq!(world.write_as(SCIM_CLIENT, creation(9, inactive)), missing("members:write"));
 }
 
 #[test]
 fn only_the_token_of_an_owner_changes_a_password_or_an_address() {
     let mut world = World::with_token_of(ADMIN, &[]);
-    for principal in [DIRECTORY, acting(5)] {
+    for principal in [SCIM_CLIENT, acting(5)] {
         assert_eq!(world.update_as(principal, 2, takeover(9)), Ok(()));
         let profile = world.user(2).profile;
         assert_eq!((profile.email, profile.first_name), (email(2), Some("Eve".into())));
@@ -247,9 +250,9 @@ fn the_token_of_an_owner_deactivates_the_last_owner_and_deletes_none() {
     world.provision_user(2);
     let promote = SetRole { user: user(2), role: Some(OWNER), permissions: None };
     world.propose_in(acting(1), 1, promote).expect("an owner");
-    assert_eq!(world.delete_as(DIRECTORY, 2), Err(Rejection::OwnerNotDeletable));
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), Err(Rejection::OwnerNotDeletable));
     world.propose_in(acting(1), 1, RemoveMember { user: user(2) }).expect("a removal");
-    assert_eq!(world.update_as(DIRECTORY, 1, activity(1, false)), Ok(()));
+    assert_eq!(world.update_as(SCIM_CLIENT, 1, activity(1, false)), Ok(()));
     assert!(world.is_suspended(1));
 }
 
@@ -262,9 +265,9 @@ fn a_deactivation_applies_although_other_values_are_dropped() {
         let mut world = World::with_directory();
         world.provision_user(2);
         world.provision_user(3);
-        assert!(world.update_as(DIRECTORY, 2, data.clone()).is_err());
+        assert!(world.update_as(SCIM_CLIENT, 2, data.clone()).is_err());
         assert_eq!(
-            world.update_as(DIRECTORY, 2, UserData { is_active: Some(false), ..data }),
+            world.update_as(SCIM_CLIENT, 2, UserData { is_active: Some(false), ..data }),
             Ok(())
         );
         assert!(world.is_suspended(2));
@@ -278,7 +281,7 @@ fn the_scopes_of_a_key_cover_the_effects_of_its_requests_and_of_its_tokens() {
     world.provision_user(2);
     let key = world.secret_key(&["scim:write"]);
     world.propose_in(key, 1, IssueToken { token: TOKEN, grace_ms: 0 }).expect("a token");
-    for principal in [key, DIRECTORY] {
+    for principal in [key, SCIM_CLIENT] {
         assert_eq!(world.update_as(principal, 1, takeover(1)), missing("users:write"));
         assert_eq!(world.update_as(principal, 2, data(9)), missing("users:write"));
         assert_eq!(world.write_as(principal, creation(8, takeover(8))), missing("users:write"));
@@ -305,9 +308,9 @@ fn a_directory_does_not_free_the_address_of_an_account_that_a_server_has_suspend
     let mut world = World::with_directory();
     world.provision_user(2);
     world.propose(Manage { user: user(2), action: Action::Suspend }).expect("a suspension");
-    assert_eq!(world.update_as(DIRECTORY, 2, data(9)), Err(Rejection::AccountSuspended));
-    assert_eq!(world.delete_as(DIRECTORY, 2), Ok(()));
-    assert_eq!(world.write_as(DIRECTORY, creation(8, data(2))), Ok(()));
+    assert_eq!(world.update_as(SCIM_CLIENT, 2, data(9)), Err(Rejection::AccountSuspended));
+    assert_eq!(world.delete_as(SCIM_CLIENT, 2), Ok(()));
+    assert_eq!(world.write_as(SCIM_CLIENT, creation(8, data(2))), Ok(()));
     assert!(world.is_suspended(2) && world.get::<User>(user(8)).is_none());
 }
 
@@ -315,7 +318,7 @@ fn a_directory_does_not_free_the_address_of_an_account_that_a_server_has_suspend
 fn a_password_from_the_token_of_an_administrator_does_not_count_as_that_of_the_person() {
     for (role, is_proven) in [(ADMIN, false), (OWNER, true)] {
         let mut world = World::with_token_of(role, &[]);
-        assert_eq!(world.write_as(DIRECTORY, creation(8, takeover(8))), Ok(()));
+        assert_eq!(world.write_as(SCIM_CLIENT, creation(8, takeover(8))), Ok(()));
         assert_eq!(world.user(8).owner_proven, is_proven);
     }
 }

@@ -2,10 +2,10 @@
 
 use super::super::fixtures::{enable, enroll};
 use super::*;
-use crate::capability::mfa::{self, Answer};
-use crate::capability::oauth::Link;
+use crate::capability::mfa::{self, VerifySecondFactor};
 use crate::capability::organizations::{AddMember, Leave, RemoveMember};
 use crate::capability::sessions::{LogOut, RevokeOthers, SelectOrganization, Session};
+use crate::capability::upstream::LinkIdentity;
 use crate::capability::users::DeleteOwnAccount;
 use crate::permission::Permissions;
 
@@ -31,7 +31,7 @@ impl World {
         world.register(1).expect("a session");
         world.add_guest(1);
         world.add_guest(2);
-        world.propose_as(acting(1), Link { account: guest() }).expect("a link");
+        world.propose_as(acting(1), LinkIdentity { account: guest() }).expect("a link");
         world
     }
 
@@ -50,7 +50,8 @@ impl World {
 fn only_an_active_member_links_a_connection() {
     let mut world = World::with_connections();
     world.register(1).expect("a session");
-    let link = |world: &mut World| world.propose_as(acting(1), Link { account: guest() }).err();
+    let link =
+        |world: &mut World| world.propose_as(acting(1), LinkIdentity { account: guest() }).err();
     assert_eq!(link(&mut world), Some(Rejection::MembershipRequired));
     world.add_guest(1);
     assert_eq!(world.enter(5, guest()).err(), Some(Rejection::AddressNotManaged), "no link yet");
@@ -114,7 +115,9 @@ fn wrong_codes_after_the_login_of_a_provider_do_not_lock_the_second_factor_elsew
     let answer = |world: &mut World, number, time_step| {
         let proof = mfa::Proof::Totp { generation: 1, time_step };
         let (temp_token, new) = (temporary(number), new_session(number));
-        world.propose(Answer { temp_token, user: user(1), proof, policy: POLICY, new }).map(drop)
+        world
+            .propose(VerifySecondFactor { temp_token, user: user(1), proof, policy: POLICY, new })
+            .map(drop)
     };
     let next = NextStep::LogIn(new_login(5, temporary(5)));
     let login = CompleteProviderLogin { account: guest(), ..fixtures::provider_login(next) };

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::capability::organizations::InvitationLimits;
-use crate::capability::scim::{DirectoryRequests, RecordRequest};
+use crate::capability::scim::{RecordRequest, ScimClientRequests};
 use crate::capability::single_sign_on::{
     CompleteSetup, CreateSetupLink, RecordTestLogin, RevokeSetupLinks, TestLogin, TestResult,
 };
@@ -15,7 +15,7 @@ impl World {
     }
 
     fn statuses(&self) -> Vec<u16> {
-        let recorded = self.get::<DirectoryRequests>(organization(1));
+        let recorded = self.get::<ScimClientRequests>(organization(1));
         let requests = recorded.map(|recorded| recorded.requests).unwrap_or_default();
         requests.iter().map(|request| request.status).collect()
     }

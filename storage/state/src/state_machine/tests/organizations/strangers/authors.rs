@@ -1,5 +1,7 @@
 //! Invitations, setup links and SCIM tokens end with the authority of their author.
 
+use janua_base::rate::Rate;
+
 use super::*;
 use crate::capability::organizations::withdrawal::Withdrawal;
 use crate::capability::scim::RevokeToken;
@@ -29,7 +31,7 @@ fn expect_invalid(world: &mut World, name: &str) {
     assert_eq!(accepted.err(), invalid, "{name}");
     assert_eq!(world.act(Principal::SetupLink(LINK), CompleteSetup).err(), invalid, "{name}");
     assert_eq!(
-        world.act(Principal::Directory { token: SCIM }, RevokeToken).err(),
+        world.act(Principal::ScimClient { token: SCIM }, RevokeToken).err(),
         invalid,
         "{name}"
     );
@@ -150,7 +152,7 @@ fn many_invitations_are_invalid_at_once_and_removed_in_steps() {
         for token in 1..=3 {
             let mut invite = invite(number, MEMBER, token);
             invite.invitation.id = InvitationId::new(number.into(), token.into());
-            invite.limit.total.count = 0;
+            invite.limit.total.rate = Rate::OFF;
             world.act(acting(2), invite).expect("an invitation");
         }
     }

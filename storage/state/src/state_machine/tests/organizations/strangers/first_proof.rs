@@ -1,7 +1,9 @@
 //! The first proof of an address ends the things that a stranger has attached to its account.
 
+use janua_base::rate::Rate;
+
 use super::*;
-use crate::capability::limits::{Bucket, Limit};
+use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::organizations::{ConnectionId, FrozenAccount, select};
 use crate::capability::sessions::SelectOrganization;
 use crate::capability::single_sign_on::{Connection, CreateConnection};
@@ -171,7 +173,7 @@ fn earlier_memberships_count_for_no_limit() {
 
 /// User 1 changes the address to that of user 5. The undo link has the secret 61.
 fn change_address(world: &mut World) {
-    let limit = Limit { bucket: Bucket::EmailVerification, count: 0, window: HOUR };
+    let limit = ActionLimit { bucket: Bucket::EmailVerification, rate: Rate::OFF };
     let (email, notice) = (email(5), notice());
     let change = email_verification::RequestChange {
         email,
