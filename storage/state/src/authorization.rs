@@ -136,12 +136,12 @@ impl Authorization {
     }
 
     /// Runs a check of `apply` on the present records.
-    pub(crate) fn check_with(
+    pub fn check_with<T, E>(
         &self,
         view: &View<'_>,
         now: Timestamp,
-        check: impl FnOnce(&mut ApplyContext<'_, '_>) -> Result<(), ApplyError>,
-    ) -> Result<(), ApplyError> {
+        check: impl FnOnce(&mut ApplyContext<'_, '_>) -> Result<T, E>,
+    ) -> Result<T, E> {
         let mut transaction = Transaction::new(view.records);
         check(&mut ApplyContext::new(&mut transaction, view.tenant, now, self))
     }

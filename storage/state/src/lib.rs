@@ -19,8 +19,10 @@ pub mod state_machine;
 pub mod subject_index;
 pub mod view;
 
-#[cfg(test)]
-mod golden;
+#[cfg(any(test, feature = "testing"))]
+pub mod golden;
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
 
 // Former paths.
 use janua_base::{

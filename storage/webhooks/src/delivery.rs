@@ -2,14 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::history::require_history;
-use super::{DeliveryId, Webhook, WebhookId};
-use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
-use crate::ids::EventId;
-use crate::record::{self, Record};
-use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
+use crate::history::require_history;
+use crate::{DeliveryId, Webhook, WebhookId};
+use janua_base::error::StorageError;
+use janua_base::ids::EventId;
+use janua_base::timestamp::Timestamp;
+use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::record::{self, Record};
+use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
 
 /// The number of successful deliveries in the log of a webhook.
 pub const LOGGED: usize = 50;
@@ -73,6 +74,22 @@ pub struct Delivery {
     pub state: DeliveryState,
     /// Time since which later events wait behind it; `None` if they never do.
     pub holds_since: Option<Timestamp>,
+}
+
+impl Delivery {
+    /// The deliveries that have failed, oldest first.
+    pub fn failed(view: &View<'_>, webhook: WebhookId) -> Result<Vec<Self>, StorageError> {
+        let failed = view.list::<FailedDelivery>(webhook)?;
+        Ok(failed.into_iter().map(|FailedDelivery(delivery)| delivery).collect())
+    }
+
+    /// The failed deliveries and the last successful ones, newest first.
+    pub fn recent(view: &View<'_>, webhook: WebhookId) -> Result<Vec<Self>, StorageError> {
+        let mut all = Self::failed(view, webhook)?;
+        all.extend(view.get::<DeliveryLog>(webhook)?.unwrap_or_default().0);
+        all.sort_by_key(|delivery| std::cmp::Reverse(delivery.id));
+        Ok(all)
+    }
 }
 
 /// State of a delivery. Append-only.
@@ -166,7 +183,7 @@ pub struct ReplayEvents {
 }
 
 /// Writes the results of deliveries, oldest first.
-pub(super) fn record_results(
+pub(crate) fn record_results(
     context: &mut ApplyContext<'_, '_>,
     webhook: WebhookId,
     deliveries: Vec<Delivery>,
@@ -203,7 +220,7 @@ fn limit_failed(
     if excess == 0 {
         return Ok(());
     }
-    let failed = context.view().failed_deliveries(webhook)?.into_iter();
+    let failed = Delivery::failed(&context.view(), webhook)?.into_iter();
     for dead in failed.filter(|delivery| delivery.state == DeliveryState::Dead).take(excess) {
         context.delete::<FailedDelivery>((webhook, dead.id));
     }
@@ -211,11 +228,11 @@ fn limit_failed(
 }
 
 /// Ends the retries of a webhook that no longer receives events. The deliveries remain listed.
-pub(super) fn give_up_all(
+pub(crate) fn give_up_all(
     context: &mut ApplyContext<'_, '_>,
     webhook: WebhookId,
 ) -> Result<(), StorageError> {
-    for mut delivery in context.view().failed_deliveries(webhook)? {
+    for mut delivery in Delivery::failed(&context.view(), webhook)? {
         if delivery.state != DeliveryState::Dead {
             delivery.state = DeliveryState::Dead;
             context.put::<FailedDelivery>((webhook, delivery.id), &FailedDelivery(delivery))?;
@@ -225,7 +242,7 @@ pub(super) fn give_up_all(
 }
 
 /// Ends the unfinished replay of a webhook.
-pub(super) fn end_replay(
+pub(crate) fn end_replay(
     context: &mut ApplyContext<'_, '_>,
     webhook: WebhookId,
 ) -> Result<(), StorageError> {
@@ -234,7 +251,7 @@ pub(super) fn end_replay(
 }
 
 /// Removes everything about the deliveries of a webhook.
-pub(super) fn remove_all(
+pub(crate) fn remove_all(
     context: &mut ApplyContext<'_, '_>,
     webhook: WebhookId,
 ) -> Result<(), StorageError> {
@@ -257,7 +274,7 @@ impl Command for Redeliver {
         if !webhook.is_active {
             return Err(Rejection::InvalidInput.into());
         }
-        let known = context.view().deliveries(webhook.id)?;
+        let known = Delivery::recent(&context.view(), webhook.id)?;
         let delivery =
             known.into_iter().find(|known| known.id == self.delivery && known.sequence > 0);
         let mut delivery = delivery.ok_or(Rejection::NotFound)?;

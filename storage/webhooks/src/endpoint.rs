@@ -1,25 +1,21 @@
 //! The endpoints themselves: create, change and delete them.
 
-use std::ops::ControlFlow;
-
 use serde::{Deserialize, Serialize};
 
-use super::delivery::{self, Cursor};
-use super::history::allows_history;
-use super::{CREATED, DELETED, DISABLED, Ordering, UPDATED, WebhookId};
-use crate::capability::organizations::{self, OrganizationId, Withdrawal};
-use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
-use crate::event::{Event, PendingEvent};
-use crate::event_type::EventType;
-use crate::ids::UserId;
-use crate::notice::Item;
-use crate::pagination::{Page, PageRequest};
-use crate::record::{self, Record};
-use crate::seal::Sealed;
-use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
-use crate::view::View;
+use crate::delivery::{self, Cursor};
+use crate::history::allows_history;
+use crate::{CREATED, DELETED, DISABLED, Ordering, UPDATED, WebhookId};
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::seal::Sealed;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::organizations::{self, OrganizationId, Withdrawal};
+use janua_state::command::{ApplyError, Command, Rejection, Reply};
+use janua_state::event::{Event, PendingEvent};
+use janua_state::event_type::EventType;
+use janua_state::notice::Item;
+use janua_state::record::{self, Record};
+use janua_state::state_machine::ApplyContext;
 
 /// A webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,7 +68,7 @@ impl Reply for Webhook {
 
 /// Index of webhooks by organization. The key of those of the tenant itself begins with zeros.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WebhookOwner(WebhookId);
+pub struct WebhookOwner(pub WebhookId);
 
 impl Record for WebhookOwner {
     const KIND: u8 = 91;
@@ -90,7 +86,7 @@ impl Record for WebhookOwner {
 }
 
 /// First part of the key of the index.
-fn owner_key(organization: Option<OrganizationId>) -> [u8; 16] {
+pub(crate) fn owner_key(organization: Option<OrganizationId>) -> [u8; 16] {
     organization.map_or([0; 16], |organization| *organization.as_bytes())
 }
 
@@ -173,7 +169,7 @@ impl Webhook {
     }
 
     /// Finds a webhook that the party that acts may manage.
-    pub(super) fn managed(
+    pub(crate) fn managed(
         context: &ApplyContext<'_, '_>,
         id: WebhookId,
     ) -> Result<Self, ApplyError> {
@@ -182,14 +178,14 @@ impl Webhook {
         Ok(found.ok_or(Rejection::NotFound)?)
     }
 
-    pub(super) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(crate) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>(self.id, self)?;
         context.records_changed::<Webhook>(self.organization);
         Ok(())
     }
 
     /// Records an event about the webhook.
-    pub(super) fn record(&self, context: &mut ApplyContext<'_, '_>, event_type: EventType) {
+    pub(crate) fn record(&self, context: &mut ApplyContext<'_, '_>, event_type: EventType) {
         let event = match self.organization {
             Some(organization) => organizations::event(event_type, None, organization),
             None => PendingEvent::new(event_type, None),
@@ -224,12 +220,12 @@ impl Webhook {
 }
 
 /// Disables the webhooks that a stranger may have created.
-pub(super) fn disable_authored(
+pub(crate) fn disable_authored(
     context: &mut ApplyContext<'_, '_>,
     withdrawal: &Withdrawal,
     disabled: &mut Vec<Item>,
 ) -> Result<bool, StorageError> {
-    let mut webhooks = context.view().webhooks_of(Some(withdrawal.organization()))?;
+    let mut webhooks = Webhook::of(&context.view(), Some(withdrawal.organization()))?;
     webhooks.retain(|webhook| webhook.is_active && withdrawal.concerns(webhook.author));
     for webhook in webhooks {
         if !context.has_room() {
@@ -344,40 +340,6 @@ impl Command for Delete {
         let webhook = Webhook::managed(context, self.id)?;
         webhook.record(context, DELETED);
         webhook.remove_records(context)
-    }
-}
-
-impl View<'_> {
-    /// The ids of the webhooks that receive events: those of an organization, or of the tenant itself.
-    pub fn active_webhooks(
-        &self,
-        organization: Option<OrganizationId>,
-    ) -> Result<Vec<WebhookId>, StorageError> {
-        let active = self.webhooks_of(organization)?.into_iter().filter(|one| one.is_active);
-        Ok(active.map(|webhook| webhook.id).collect())
-    }
-
-    /// The webhooks of an organization, or of the tenant itself.
-    pub(crate) fn webhooks_of(
-        &self,
-        organization: Option<OrganizationId>,
-    ) -> Result<Vec<Webhook>, StorageError> {
-        let ids = self.list::<WebhookOwner>(owner_key(organization))?.into_iter();
-        ids.filter_map(|WebhookOwner(id)| self.get::<Webhook>(id).transpose()).collect()
-    }
-
-    /// One page of the webhooks of an organization, or of all webhooks of the tenant, oldest first.
-    pub fn webhooks(
-        &self,
-        organization: Option<OrganizationId>,
-        request: &PageRequest,
-    ) -> Result<Page<Webhook>, StorageError> {
-        if organization.is_none() {
-            return self.page((), request, |_: &Webhook| ControlFlow::Continue(true));
-        }
-        let all = |_: &WebhookOwner| ControlFlow::Continue(true);
-        let owned = self.page(owner_key(organization), request, all)?;
-        owned.try_filter_map(|WebhookOwner(id)| self.get::<Webhook>(id))
     }
 }
 

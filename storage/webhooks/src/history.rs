@@ -1,21 +1,20 @@
 //! Access to past events through webhooks. A webhook receives the events from its start on; earlier ones belong to the
 //! audit log.
 
-use crate::authorization::Authorization;
-use crate::capability::organizations::Member;
-use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
-use crate::permission::Permission;
-use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
-use crate::transaction::Transaction;
-use crate::view::View;
+use janua_base::error::StorageError;
+use janua_base::timestamp::Timestamp;
+use janua_state::authorization::Authorization;
+use janua_state::capability::organizations::Member;
+use janua_state::command::{ApplyError, Rejection};
+use janua_state::permission::Permission;
+use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
 
 /// The permission to read past events.
 const READ_HISTORY: Permission = Permission::new("audit:read");
 
 /// True if the principal may read past events.
-pub(super) fn allows_history(context: &ApplyContext<'_, '_>) -> Result<bool, StorageError> {
+pub(crate) fn allows_history(context: &ApplyContext<'_, '_>) -> Result<bool, StorageError> {
     let (Ok((user, _)), Some(organization)) = (context.user_session(), context.organization_id())
     else {
         return Ok(context.principal.permissions(context)?.covers(&READ_HISTORY));
@@ -25,7 +24,7 @@ pub(super) fn allows_history(context: &ApplyContext<'_, '_>) -> Result<bool, Sto
 }
 
 /// Rejects a principal who may not read past events.
-pub(super) fn require_history(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+pub(crate) fn require_history(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
     if allows_history(context)? {
         Ok(())
     } else {
@@ -33,14 +32,11 @@ pub(super) fn require_history(context: &ApplyContext<'_, '_>) -> Result<(), Appl
     }
 }
 
-impl View<'_> {
-    /// True if the principal of a request may read past events.
-    pub fn allows_history(
-        &self,
-        authorization: &Authorization,
-        now: Timestamp,
-    ) -> Result<bool, StorageError> {
-        let mut transaction = Transaction::new(self.records);
-        allows_history(&ApplyContext::new(&mut transaction, self.tenant, now, authorization))
-    }
+/// True if the principal of a request may read past events.
+pub fn may_read_history(
+    view: &View<'_>,
+    authorization: &Authorization,
+    now: Timestamp,
+) -> Result<bool, StorageError> {
+    authorization.check_with(view, now, |context| allows_history(context))
 }

@@ -1,4 +1,4 @@
-//! Webhooks: endpoints of a tenant's servers that receive its events.
+//! Records and commands of webhooks: endpoints of a tenant's servers that receive its events.
 //!
 //! An endpoint has a cursor into the event log of its tenant. Nothing is queued: the actor of the endpoint reads the
 //! events after the cursor, sends them, and reports its progress. Only failed deliveries have records of their own.
@@ -6,7 +6,10 @@
 mod delivery;
 mod endpoint;
 mod history;
+mod lists;
 mod report;
+#[cfg(test)]
+mod tests;
 
 pub use delivery::{
     Attempt, AttemptResult, Cursor, Delivery, DeliveryLog, DeliveryState, FailedDelivery, LOGGED,
@@ -15,16 +18,15 @@ pub use delivery::{
 pub use endpoint::{
     Changes, Create, Delete, PreviousSecret, RotateSecret, Update, Webhook, matches,
 };
+pub use history::may_read_history;
 pub use report::{DeliveryReport, ReportDeliveries};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Capability, CommandType, Hooks, RecordType};
-use crate::error::StorageError;
-use crate::event_type::{DetailType, EventType};
-use crate::permission::entry;
-use crate::view::View;
 use endpoint::WebhookOwner;
+use janua_state::capability::{Capability, CommandType, Hooks, RecordType};
+use janua_state::event_type::{DetailType, EventType};
+use janua_state::permission::entry;
 
 /// Registration of the capability.
 pub static CAPABILITY: Capability = Capability {
@@ -95,20 +97,4 @@ pub enum Ordering {
     Window,
     /// They do not wait.
     None,
-}
-
-impl View<'_> {
-    /// The deliveries that have failed, oldest first.
-    pub fn failed_deliveries(&self, webhook: WebhookId) -> Result<Vec<Delivery>, StorageError> {
-        let failed = self.list::<FailedDelivery>(webhook)?;
-        Ok(failed.into_iter().map(|FailedDelivery(delivery)| delivery).collect())
-    }
-
-    /// The failed deliveries and the last successful ones, newest first.
-    pub fn deliveries(&self, webhook: WebhookId) -> Result<Vec<Delivery>, StorageError> {
-        let mut all = self.failed_deliveries(webhook)?;
-        all.extend(self.get::<DeliveryLog>(webhook)?.unwrap_or_default().0);
-        all.sort_by_key(|delivery| std::cmp::Reverse(delivery.id));
-        Ok(all)
-    }
 }

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::delivery::{self, Cursor, Delivery};
-use super::{DISABLED, Webhook, WebhookId};
-use crate::command::{ApplyError, Command};
-use crate::ids::TenantNumber;
-use crate::state_machine::ApplyContext;
+use crate::delivery::{self, Cursor, Delivery};
+use crate::{DISABLED, Webhook, WebhookId};
+use janua_base::ids::TenantNumber;
+use janua_state::command::{ApplyError, Command};
+use janua_state::state_machine::ApplyContext;
 
 /// Time without a successful delivery after which a webhook is switched off.
 const DEAD_AFTER: Duration = Duration::from_secs(5 * 24 * 3600);

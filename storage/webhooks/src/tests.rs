@@ -1,13 +1,23 @@
 //! Webhooks: their cursors, deliveries and limits.
 
-use super::*;
-use crate::capability::organizations::{self, Organization, OrganizationId};
-use crate::capability::webhooks::{
-    Attempt, AttemptResult, Changes, Create, Cursor, Delete, Delivery, DeliveryId, DeliveryLog,
-    DeliveryReport, DeliveryState, FailedDelivery, LOGGED, Ordering, Redeliver, Replay,
-    ReplayEvents, ReportDeliveries, RotateSecret, Update, Webhook, WebhookId,
+use janua_base::ids::{EventId, TenantNumber};
+use janua_base::timestamp::Timestamp;
+use janua_state::authorization::{Authorization, Principal};
+use janua_state::capability::organizations::{self, Leave, Organization, OrganizationId};
+use janua_state::capability::roles::{RoleId, SystemRole};
+use janua_state::command::{EncodedCommand, Rejection};
+use janua_state::golden;
+use janua_state::notice::Item;
+use janua_state::record::Record;
+use janua_state::testing::{
+    DAY, HOUR, START, TENANT, World, acting, decode_reply, new_organization, org, sealed,
 };
-use crate::ids::EventId;
+
+use crate::{
+    Attempt, AttemptResult, CAPABILITY, Changes, Create, Cursor, Delete, Delivery, DeliveryId,
+    DeliveryLog, DeliveryReport, DeliveryState, FailedDelivery, LOGGED, Ordering, Redeliver,
+    Replay, ReplayEvents, ReportDeliveries, RotateSecret, Update, Webhook, WebhookId,
+};
 
 const HOOK: WebhookId = WebhookId::from_bytes([7; 16]);
 
@@ -43,9 +53,21 @@ fn delivery(number: u8, at: Timestamp, state: DeliveryState) -> Delivery {
     }
 }
 
-impl World {
+fn new_world() -> World {
+    World::with_extension(&CAPABILITY, &[Cursor::KIND, FailedDelivery::KIND, DeliveryLog::KIND])
+}
+
+/// Steps and queries for the webhook `HOOK`.
+trait WithWebhook {
+    fn with_webhook() -> Self;
+    fn report(&mut self, cursor: Cursor, deliveries: Vec<Delivery>);
+    fn cursor(&self) -> Cursor;
+    fn webhook(&self) -> Webhook;
+}
+
+impl WithWebhook for World {
     fn with_webhook() -> Self {
-        let mut world = Self::new();
+        let mut world = new_world();
         world.propose(create(HOOK)).expect("a webhook");
         world
     }
@@ -72,7 +94,7 @@ fn at(position: u64) -> Cursor {
 
 #[test]
 fn a_cursor_starts_behind_the_last_event_and_never_goes_back() {
-    let mut world = World::new();
+    let mut world = new_world();
     world.register(1).expect("a session");
     world.propose(create(HOOK)).expect("a webhook");
     let start = world.cursor().position;
@@ -104,7 +126,7 @@ fn dead_deliveries_displace_none_that_is_retried() {
     let retrying = delivery(1, START, DeliveryState::Retrying { next: START.after(HOUR) });
     let dead = (1..=600).map(|ms| delivery(2, Timestamp(START.0 + ms), DeliveryState::Dead));
     world.report(at(2), std::iter::once(retrying.clone()).chain(dead).collect());
-    let failed = world.view().failed_deliveries(HOOK).expect("deliveries");
+    let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");
     assert_eq!((failed.len(), &failed[0]), (500, &retrying));
 }
 
@@ -121,7 +143,7 @@ fn a_webhook_is_switched_off_after_five_days_without_success() {
     let webhook = world.webhook();
     assert_eq!((webhook.is_active, webhook.disabled), (false, Some(world.now)));
     assert_eq!(world.events().last().map(String::as_str), Some("webhook.disabled"));
-    let failed = world.view().failed_deliveries(HOOK).expect("deliveries");
+    let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");
     assert_eq!(failed[0].state, DeliveryState::Dead);
 
     // It continues with the next event, not with those that it has missed.
@@ -138,7 +160,7 @@ fn a_delivery_that_fails_while_its_webhook_is_switched_off_is_not_retried() {
     world.propose(Update { id: HOOK, changes }).expect("a webhook");
     let retrying = delivery(1, START, DeliveryState::Retrying { next: START.after(HOUR) });
     world.report(at(1), vec![retrying]);
-    let failed = world.view().failed_deliveries(HOOK).expect("deliveries");
+    let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");
     assert_eq!(failed[0].state, DeliveryState::Dead);
 }
 
@@ -149,7 +171,7 @@ fn a_dead_delivery_can_be_sent_again_and_holds_nothing_up() {
     world.report(at(1), vec![dead.clone()]);
     let again = |delivery| Redeliver { webhook: HOOK, delivery };
     assert_eq!(world.propose(again(dead.id)), Ok(()));
-    let failed = world.view().failed_deliveries(HOOK).expect("deliveries");
+    let failed = Delivery::failed(&world.view(), HOOK).expect("deliveries");
     assert_eq!(failed[0].state, DeliveryState::Retrying { next: world.now });
     assert_eq!((failed[0].attempts, failed[0].holds_since), (0, None));
     let unknown = again(DeliveryId::new(1, 99));
@@ -175,19 +197,9 @@ fn a_replay_ends_with_its_last_event() {
 
 #[test]
 fn an_organization_manages_its_own_webhooks_only() {
-    let mut world = World::new();
+    let mut world = new_world();
     let organization = OrganizationId::from_bytes([3; 16]);
-    let acme = Organization {
-        id: organization,
-        name: "Acme".into(),
-        slug: "acme".into(),
-        domain: None,
-        logo: None,
-        plan: "free".into(),
-        subscription_status: "active".into(),
-        settings: organizations::Settings::default(),
-        created: START,
-    };
+    let acme = new_organization(organization, 3);
     let found = organizations::Create { organization: acme, has_derived_slug: false, owner: None };
     world.propose(found).expect("an organization");
     let own = WebhookId::from_bytes([8; 16]);
@@ -223,4 +235,45 @@ fn a_deleted_webhook_leaves_no_records() {
     assert_eq!(world.propose(Delete { id: HOOK }), Ok(()));
     assert_eq!((world.count::<Webhook>(), world.count::<Cursor>()), (0, 0));
     assert_eq!(world.count::<FailedDelivery>(), 0);
+}
+
+/// A stranger has registered address 1, and owns organization 1 with the accounts 1 and 2. These create webhooks.
+fn with_webhooks_of(authors: &[u8]) -> World {
+    let mut world = new_world();
+    world.found_organization(&[RoleId::System(SystemRole::Owner)]);
+    for &author in authors {
+        world.act(acting(author), create(WebhookId::new(1, author.into()))).expect("a webhook");
+    }
+    world
+}
+
+fn active(world: &World) -> Vec<bool> {
+    world.list::<Webhook>(()).into_iter().map(|webhook| webhook.is_active).collect()
+}
+
+#[test]
+fn the_first_proof_of_an_address_disables_the_webhooks_of_its_account() {
+    let mut world = with_webhooks_of(&[1, 2]);
+    world.origin.ip_address = Some("192.0.2.7".into());
+    world.prove_address(1);
+    assert_eq!(active(&world), [false, true]);
+    let event = world.all_events().into_iter().find(|event| event.name == "webhook.disabled");
+    let event = event.expect("an event");
+    assert_eq!((event.organization, event.ip_address), (Some(org(1)), None));
+    let mail = world.notices().pop().expect("a mail");
+    let line = format!("webhook {} disabled", WebhookId::new(1, 1));
+    assert!(matches!(&*mail.sections[0].items, [Item::Text { english, .. }] if *english == line));
+}
+
+#[test]
+fn the_first_proof_of_the_only_member_disables_the_webhooks_of_former_members() {
+    let mut world = with_webhooks_of(&[2]);
+    world.propose_as(acting(2), Leave { organization: org(1) }).expect("a removal");
+    world.prove_address(1);
+    assert_eq!(active(&world), [false]);
+}
+
+#[test]
+fn everything_that_was_ever_written_is_read_and_written_alike() {
+    golden::check(include_str!("../golden/v1.txt"), golden::formats([&CAPABILITY]));
 }

@@ -22,12 +22,9 @@ pub mod scim;
 pub mod sessions;
 pub mod single_sign_on;
 pub mod tenants;
-#[cfg(test)]
-pub mod test_commands;
 mod types;
 pub mod upstream;
 pub mod users;
-pub mod webhooks;
 
 pub use hooks::Hooks;
 pub use registry::{Registry, register, registry};
@@ -66,9 +63,8 @@ static CORE: &[&Capability] = &[
     &subject_index::CAPABILITY,
     &tenants::CAPABILITY,
     &users::CAPABILITY,
-    &webhooks::CAPABILITY,
     #[cfg(test)]
-    &test_commands::CAPABILITY,
+    &crate::testing::CAPABILITY,
 ];
 
 /// A capability's part of the state machine.

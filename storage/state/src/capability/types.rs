@@ -3,7 +3,7 @@
 use crate::codec;
 use crate::command::{ApplyError, Command, Reply};
 use crate::error::StorageError;
-#[cfg(test)]
+#[cfg(any(test, feature = "testing"))]
 use crate::golden;
 use crate::ids::UserId;
 use crate::one_time_token::TokenPayload;
@@ -20,7 +20,7 @@ pub struct CommandType {
     /// True if a restricted session may propose it outside its organization.
     pub(crate) allows_restricted_session: bool,
     apply: fn(&mut ApplyContext<'_, '_>, &[u8]) -> Result<EncodedReply, ApplyError>,
-    #[cfg(test)]
+    #[cfg(any(test, feature = "testing"))]
     pub(crate) format: golden::CommandFormat,
 }
 
@@ -40,7 +40,7 @@ impl CommandType {
             since: C::SINCE,
             allows_restricted_session: C::ALLOWS_RESTRICTED_SESSION,
             apply: apply::<C>,
-            #[cfg(test)]
+            #[cfg(any(test, feature = "testing"))]
             format: golden::CommandFormat::of::<C>(),
         }
     }
@@ -74,7 +74,7 @@ pub struct RecordType {
     pub of_organization: bool,
     expires: fn(&[u8]) -> Result<Option<Timestamp>, StorageError>,
     remove: RemoveRecord,
-    #[cfg(test)]
+    #[cfg(any(test, feature = "testing"))]
     pub(crate) format: golden::Format,
 }
 
@@ -90,7 +90,7 @@ impl RecordType {
             of_organization: R::OF_ORGANIZATION,
             expires: |value| Ok(record::decode::<R>(value)?.expires()),
             remove: |context, key, value| record::decode::<R>(value)?.remove(context, key),
-            #[cfg(test)]
+            #[cfg(any(test, feature = "testing"))]
             format: golden::Format::of_record::<R>(),
         }
     }
@@ -115,7 +115,7 @@ impl RecordType {
 pub struct TokenType {
     /// Name of the type in tokens.
     pub name: &'static str,
-    #[cfg(test)]
+    #[cfg(any(test, feature = "testing"))]
     pub(crate) format: golden::Format,
 }
 
@@ -124,7 +124,7 @@ impl TokenType {
     pub const fn of<P: TokenPayload>() -> Self {
         Self {
             name: P::NAME,
-            #[cfg(test)]
+            #[cfg(any(test, feature = "testing"))]
             format: golden::Format::of_value::<P>(),
         }
     }

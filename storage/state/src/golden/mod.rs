@@ -10,12 +10,13 @@ mod sampler;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::capability;
+use crate::capability::Capability;
 use crate::codec;
-use crate::command::{Command, Outcome, Proposal};
+use crate::command::Command;
 use crate::error::StorageError;
 use crate::record::{self, Record};
 
+#[cfg(test)]
 const GOLDEN: &str = include_str!("../../golden/v1.txt");
 
 /// The encoding of a type.
@@ -56,11 +57,12 @@ impl CommandFormat {
     }
 }
 
-fn all() -> Vec<(String, &'static Format)> {
-    const PROPOSAL: Format = Format::of_value::<Proposal>();
-    const OUTCOME: Format = Format::of_value::<Outcome>();
-    let mut all = vec![("proposal".into(), &PROPOSAL), ("outcome".into(), &OUTCOME)];
-    for capability in capability::registry().capabilities() {
+/// The formats that capabilities have registered, by their names in a golden file.
+pub fn formats(
+    capabilities: impl IntoIterator<Item = &'static Capability>,
+) -> Vec<(String, &'static Format)> {
+    let mut all = Vec::new();
+    for capability in capabilities {
         for command in capability.commands.iter().filter(|known| !known.name.starts_with("test.")) {
             all.push((format!("command:{}", command.name), &command.format.command));
             all.push((format!("reply:{}", command.name), &command.format.reply));
@@ -87,11 +89,11 @@ fn from_hex(text: &str) -> Vec<u8> {
     (0..text.len()).step_by(2).map(digits).collect()
 }
 
-#[test]
-fn everything_that_was_ever_written_is_read_and_written_alike() {
+/// Panics unless each line of a golden file is read and written alike, and each sample has a line.
+pub fn check(golden: &str, formats: Vec<(String, &Format)>) {
     let mut missing = Vec::new();
-    for (name, format) in all() {
-        let known: Vec<_> = GOLDEN
+    for (name, format) in formats {
+        let known: Vec<_> = golden
             .lines()
             .filter_map(|line| line.strip_prefix(&name)?.strip_prefix(' '))
             .map(from_hex)
@@ -105,4 +107,15 @@ fn everything_that_was_ever_written_is_read_and_written_alike() {
         missing.extend(new.map(|sample| format!("{name} {}", to_hex(sample))));
     }
     assert!(missing.is_empty(), "not in golden/v1.txt:\n{}", missing.join("\n"));
+}
+
+#[test]
+fn everything_that_was_ever_written_is_read_and_written_alike() {
+    use crate::command::{Outcome, Proposal};
+
+    const PROPOSAL: Format = Format::of_value::<Proposal>();
+    const OUTCOME: Format = Format::of_value::<Outcome>();
+    let mut all = vec![("proposal".into(), &PROPOSAL), ("outcome".into(), &OUTCOME)];
+    all.extend(formats(crate::capability::registry().capabilities()));
+    check(GOLDEN, all);
 }

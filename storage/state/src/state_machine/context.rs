@@ -26,11 +26,11 @@ use crate::view::View;
 pub struct ApplyContext<'c, 't> {
     transaction: &'c mut Transaction<'t>,
     /// The tenant whose records the command changes.
-    pub(crate) tenant: TenantNumber,
+    pub tenant: TenantNumber,
     /// Time of the shard.
-    pub(crate) now: Timestamp,
+    pub now: Timestamp,
     /// The party that acts.
-    pub(crate) principal: Principal,
+    pub principal: Principal,
     /// IP address of the client.
     pub(crate) address: Option<IpAddr>,
     /// The way of the mails that the command writes itself.
@@ -71,7 +71,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// The records of the tenant, with the changes of this command.
-    pub(crate) fn view(&self) -> View<'_> {
+    pub fn view(&self) -> View<'_> {
         View::new(self.transaction, self.tenant)
     }
 
@@ -81,26 +81,22 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// Reads a record.
-    pub(crate) fn get<R: Record>(&self, key: R::Key<'_>) -> Result<Option<R>, StorageError> {
+    pub fn get<R: Record>(&self, key: R::Key<'_>) -> Result<Option<R>, StorageError> {
         self.view().get(key)
     }
 
     /// True if there is a record with this key.
-    pub(crate) fn contains<R: Record>(&self, key: R::Key<'_>) -> Result<bool, StorageError> {
+    pub fn contains<R: Record>(&self, key: R::Key<'_>) -> Result<bool, StorageError> {
         Ok(self.transaction.get(&record::key::<R>(self.tenant, key))?.is_some())
     }
 
     /// Reads all records whose keys begin with these parts.
-    pub(crate) fn list<R: Record>(&self, parts: impl KeyPart) -> Result<Vec<R>, StorageError> {
+    pub fn list<R: Record>(&self, parts: impl KeyPart) -> Result<Vec<R>, StorageError> {
         self.view().list(parts)
     }
 
     /// The first complete keys that begin with this prefix.
-    pub(crate) fn first_keys(
-        &self,
-        prefix: &[u8],
-        most: usize,
-    ) -> Result<Vec<Vec<u8>>, StorageError> {
+    pub fn first_keys(&self, prefix: &[u8], most: usize) -> Result<Vec<Vec<u8>>, StorageError> {
         let mut found = Vec::new();
         if most > 0 {
             self.transaction.scan(prefix, None, &mut |key, _| {
@@ -112,7 +108,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// The user who acts, and their session.
-    pub(crate) fn user_session(&self) -> Result<(UserId, SessionId), Rejection> {
+    pub fn user_session(&self) -> Result<(UserId, SessionId), Rejection> {
         match self.principal {
             Principal::User { user, session } => Ok((user, session)),
             _ => Err(Rejection::AuthenticationRequired),
@@ -120,7 +116,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// The record of the current user's session.
-    pub(crate) fn session(&self) -> Result<Session, ApplyError> {
+    pub fn session(&self) -> Result<Session, ApplyError> {
         Ok(self.get::<Session>(self.user_session()?)?.ok_or(Rejection::SessionRevoked)?)
     }
 
@@ -130,28 +126,24 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// Id of the organization in which the party acts, if there is one.
-    pub(crate) fn organization_id(&self) -> Option<OrganizationId> {
+    pub fn organization_id(&self) -> Option<OrganizationId> {
         self.organization
     }
 
     /// The organization in which the party acts. The authorization of the proposal has checked that it may.
-    pub(crate) fn organization(&self) -> Result<Organization, ApplyError> {
+    pub fn organization(&self) -> Result<Organization, ApplyError> {
         let id = self.organization.ok_or(Rejection::OrganizationNotFound)?;
         Ok(self.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?)
     }
 
     /// The record of the user who acts.
-    pub(crate) fn user(&self) -> Result<User, ApplyError> {
+    pub fn user(&self) -> Result<User, ApplyError> {
         let (user, _) = self.user_session()?;
         Ok(self.get::<User>(user)?.ok_or(Rejection::NotFound)?)
     }
 
     /// Writes a record.
-    pub(crate) fn put<R: Record>(
-        &mut self,
-        key: R::Key<'_>,
-        record: &R,
-    ) -> Result<(), StorageError> {
+    pub fn put<R: Record>(&mut self, key: R::Key<'_>, record: &R) -> Result<(), StorageError> {
         let key = record::key::<R>(self.tenant, key);
         expiry::add_to_index(self.transaction, &key, record)?;
         self.transaction.put(key, record.encode()?);
@@ -159,12 +151,12 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// Removes a record, if there is one.
-    pub(crate) fn delete<R: Record>(&mut self, key: R::Key<'_>) {
+    pub fn delete<R: Record>(&mut self, key: R::Key<'_>) {
         self.delete_key(record::key::<R>(self.tenant, key));
     }
 
     /// Removes the record with this complete key, if there is one.
-    pub(crate) fn delete_key(&mut self, key: Vec<u8>) {
+    pub fn delete_key(&mut self, key: Vec<u8>) {
         self.transaction.delete(key);
     }
 
@@ -181,7 +173,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
     /// Writes an event together with the changes of the command.
     ///
     /// Invariant: an event names the party that has caused it, unless the event is about that party.
-    pub(crate) fn record(&mut self, event: PendingEvent) {
+    pub fn record(&mut self, event: PendingEvent) {
         let is_own =
             matches!(self.principal, Principal::User { user, .. } if event.user == Some(user));
         let actor = self.principal.name().filter(|_| !is_own);
@@ -201,7 +193,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// Sequence of the tenant's last event, with those of this command.
-    pub(crate) fn last_sequence(&self) -> Result<u64, StorageError> {
+    pub fn last_sequence(&self) -> Result<u64, StorageError> {
         let head = self.get::<audit::Head>(())?.unwrap_or_default();
         Ok(head.sequence + self.events.len() as u64)
     }

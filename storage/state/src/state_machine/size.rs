@@ -29,7 +29,7 @@ impl ApplyContext<'_, '_> {
     }
 
     /// True if the entry can take another part of a long work.
-    pub(crate) fn has_room(&self) -> bool {
+    pub fn has_room(&self) -> bool {
         self.cost() < STEP_COST
     }
 

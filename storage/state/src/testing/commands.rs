@@ -1,15 +1,40 @@
-//! Commands for tests only.
+//! Commands and hooks for tests only.
+
+use std::cell::RefCell;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Capability, CommandType};
 use crate::capability::users::{RegisteredUser, Registration};
+use crate::capability::{Capability, CommandType, Hooks};
 use crate::command::{ApplyError, Command};
 use crate::state_machine::ApplyContext;
 
-/// Registration of the commands.
-pub const CAPABILITY: Capability =
-    Capability { commands: &[CommandType::of::<Register>()], ..Capability::EMPTY };
+/// Registration of the commands and hooks.
+pub static CAPABILITY: Capability = Capability {
+    commands: &[CommandType::of::<Register>()],
+    hooks: Hooks {
+        erase_user: Some(|_, _| called("erase_user")),
+        revoke_access: Some(|_, _| called("revoke_access")),
+        end_session: Some(|_, _, reason| called(reason.as_str())),
+        end_membership: Some(|_, _| called("end_membership")),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
+};
+
+thread_local! {
+    static HOOK_CALLS: RefCell<Vec<&'static str>> = RefCell::default();
+}
+
+fn called<E>(hook: &'static str) -> Result<(), E> {
+    HOOK_CALLS.with_borrow_mut(|calls| calls.push(hook));
+    Ok(())
+}
+
+/// The hooks that have run on this thread since the last call. The end of a session appears as its reason.
+pub fn take_hook_calls() -> Vec<&'static str> {
+    HOOK_CALLS.take()
+}
 
 /// Registers a user without a mail.
 #[derive(Debug, Clone, Serialize, Deserialize)]

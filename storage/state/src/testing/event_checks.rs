@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::capability;
 use crate::event::{ACTOR, EventType};
 
 /// Records whose changes need no event, by their kind.
@@ -23,9 +22,6 @@ const BOOKKEEPING: &[(u8, &str)] = &[
     (68, "number of messages"),
     (69, "rate limit"),
     (72, "index of tokens"),
-    (92, "position of a webhook in the event log"),
-    (93, "failed delivery"),
-    (94, "last deliveries"),
     (113, "former address, for the erasure"),
     (122, "tokens and messages that a later step removes"),
     (130, "number of messages of an organization"),
@@ -50,7 +46,8 @@ const SILENT: &[(&str, &str)] = &[
 ];
 
 /// Fails if a command has changed the state of a tenant without an event, or has written an undeclared detail.
-pub(super) fn check_events(command: &str, before: &BTreeMap<Vec<u8>, Vec<u8>>, changes: &Changes) {
+pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
+    let before = &world.records;
     let mut changed = BTreeSet::new();
     let mut events = 0;
     for (key, value) in
@@ -70,7 +67,7 @@ pub(super) fn check_events(command: &str, before: &BTreeMap<Vec<u8>, Vec<u8>>, c
     let size = keys.filter(|(_, kind)| *kind == Event::KIND || !is_of_event(*kind)).count();
     assert!(size <= crate::state_machine::MAX_CHANGES, "{command} has {size} changes");
     let is_bookkeeping = |kind: &u8| BOOKKEEPING.iter().any(|(known, _)| known == kind);
-    changed.retain(|kind| !is_bookkeeping(kind));
+    changed.retain(|kind| !is_bookkeeping(kind) && !world.bookkeeping.contains(kind));
     let is_silent = command.starts_with("test.") || SILENT.iter().any(|(name, _)| *name == command);
     assert!(
         events > 0 || is_silent || changed.is_empty(),

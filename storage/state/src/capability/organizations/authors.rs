@@ -55,7 +55,7 @@ impl Record for AuthoredInvitation {
 
 /// The author of everything that the principal issues: the current user, or the author of the setup link. `None` for a
 /// server.
-pub(crate) fn current(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyError> {
+pub fn current(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyError> {
     match context.principal {
         Principal::User { user, .. } => Ok(Some(user)),
         Principal::SetupLink(token) => Ok(setup_link(context, token)?.author),

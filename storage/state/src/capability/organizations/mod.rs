@@ -1,7 +1,7 @@
 //! Organizations: the customers of a tenant's application, each with members, roles and rules.
 
 pub mod access;
-pub(crate) mod authors;
+pub mod authors;
 mod counts;
 mod departure;
 mod earlier_memberships;
@@ -252,7 +252,7 @@ pub(crate) fn find(
 }
 
 /// Creates an event about an organization.
-pub(crate) fn event(
+pub fn event(
     event_type: EventType,
     user: impl Into<Option<UserId>>,
     organization: OrganizationId,

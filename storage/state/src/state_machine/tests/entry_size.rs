@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::*;
 use crate::capability::magic_links::{MagicLink, MagicLinkId};
-use crate::capability::organizations::{self, Member, Organization, OrganizationId, Settings};
+use crate::capability::organizations::{self, Member, Organization, OrganizationId};
 use crate::capability::roles::{CustomRoleId, RoleId, SystemRole};
 use crate::capability::scim::{
     Change, ContinueGroup, GroupData, GroupId, GroupMember, Scope, UserGroup, Write,
@@ -63,17 +63,7 @@ impl World {
     }
 
     fn add_organization(&mut self, number: u128) {
-        let organization = Organization {
-            id: organization(number),
-            name: "Acme".into(),
-            slug: format!("acme-{number}"),
-            domain: None,
-            logo: None,
-            plan: "free".into(),
-            subscription_status: "active".into(),
-            settings: Settings::default(),
-            created: START,
-        };
+        let organization = new_organization(organization(number), number);
         let create =
             organizations::Create { organization, has_derived_slug: false, owner: Some(user(1)) };
         self.propose(create).expect("an organization");

@@ -1,7 +1,7 @@
 //! Everything that is pending for a user ends with the account: mails, tokens, codes, challenges, and their
 //! index entries.
 
-use super::fixtures::{MAGIC_LINK, mail};
+use super::fixtures::MAGIC_LINK;
 use super::*;
 use crate::capability::users::{Changes, Delete, DeleteOwnAccount, UpdateAccount};
 use crate::outbox::{Channel, Message, Remove};

@@ -18,7 +18,7 @@ use crate::capability::upstream::{
 use crate::capability::users::{Changes, Update, UpdateAccount};
 use crate::capability::{magic_links, password_reset};
 use crate::ids::{CredentialId, MessageId};
-use crate::outbox::{Channel, Length, OutgoingMessage, TokenMail};
+use crate::outbox::{Channel, Length, OutgoingMessage};
 
 /// Numbers of the tokens of `with_all_pending`.
 pub(super) const MAGIC_LINK: u8 = 3;
@@ -26,24 +26,6 @@ pub(super) const TRANSFER: u8 = 4;
 pub(super) const LINK_CODE: u8 = 6;
 pub(super) const REGISTRATION_CHALLENGE: u8 = 7;
 pub(super) const FIRST_FACTOR: u8 = 9;
-
-/// A token of the user with this number.
-pub(super) fn secret(user: u8, number: u8) -> SecretHash {
-    let mut hash = [0xee; 32];
-    hash[..2].copy_from_slice(&[user, number]);
-    SecretHash(hash)
-}
-
-pub(super) fn mail(user: u8, number: u8, channel: Channel) -> TokenMail {
-    let id = MessageId::new(u64::from(user), (u128::from(user) << 8) + u128::from(number));
-    let mail = OutgoingMessage { id, channel, content: sealed(b"mail"), ttl_ms: 3_600_000 };
-    TokenMail { token: secret(user, number), mail }
-}
-
-/// Reports to the owner of an address that earlier access was removed.
-pub(super) fn notice() -> OutgoingMessage {
-    OutgoingMessage { id: MessageId::new(9, 9), ..mail(9, 9, Channel::Mail).mail }
-}
 
 pub(super) fn account() -> Account {
     Account {

@@ -1,6 +1,6 @@
 //! Tests of hidden accounts: only a reader of its mail learns that an address has an account.
 
-use super::fixtures::{account, notice, secret, update_account};
+use super::fixtures::{account, update_account};
 use super::mails::{confirm_as, register};
 use super::*;
 use crate::capability::email_verification::Confirmation;

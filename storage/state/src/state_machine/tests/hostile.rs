@@ -13,13 +13,12 @@ use std::collections::BTreeSet;
 
 use janua_base::rate::Rate;
 
-use super::fixtures::{account, mail, notice, secret};
+use super::fixtures::account;
 use super::*;
 use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::magic_links::{self, MagicLinkId};
 use crate::capability::organizations::{
-    self, ConnectionId, Invitation, InvitationId, InvitationLimits, Invite, Organization,
-    OrganizationId, Settings,
+    self, ConnectionId, Invitation, InvitationId, InvitationLimits, Invite, OrganizationId,
 };
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::scim::{IndexedValues, IssueToken, UserData};
@@ -46,10 +45,6 @@ const NO_LIMIT: ActionLimit = ActionLimit { bucket: Bucket::MagicLink, rate: Rat
 
 /// An action with its name. It returns `None` if it was rejected or impossible.
 type Action = (&'static str, fn(&mut Model) -> Option<()>);
-
-fn org(number: u8) -> OrganizationId {
-    OrganizationId::new(1, number.into())
-}
 
 fn connection(number: u8) -> ConnectionId {
     ConnectionId::new(1, number.into())
@@ -178,17 +173,7 @@ impl Model {
     }
 
     fn create_organization(&mut self, by: Principal) -> Option<()> {
-        let organization = Organization {
-            id: org(self.step),
-            name: "Organization".into(),
-            slug: format!("organization-{}", self.step),
-            domain: None,
-            logo: None,
-            plan: "free".into(),
-            subscription_status: "active".into(),
-            settings: Settings::default(),
-            created: START,
-        };
+        let organization = new_organization(org(self.step), self.step);
         self.send(
             by,
             organizations::Create { organization, has_derived_slug: false, owner: None },

@@ -7,13 +7,12 @@ mod lists;
 mod rules;
 mod strangers;
 
-use super::fixtures::{mail, secret};
 use super::*;
 use crate::capability::organizations::{
     AcceptInvitation, AddMember, Changes, Create, Delete, Invitation, InvitationId, Invite, Leave,
     ListFilter, Member, MemberCounts, Memberships, Organization, OrganizationId,
     RegisterByInvitation, Removal, RemoveMember, ResendInvitation, RevokeInvitation, RoleHolder,
-    SearchEntry, SetRole, Settings, SlugOwner, Transfer, Update,
+    SearchEntry, SetRole, SlugOwner, Transfer, Update,
 };
 use crate::capability::roles::{
     AssignRole, CreateRole, CustomRoleId, DefinePermission, DeleteRole, DeletedRole,
@@ -31,10 +30,6 @@ const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
 const MEMBER: RoleId = RoleId::System(SystemRole::Member);
 const VIEWER: RoleId = RoleId::System(SystemRole::Viewer);
 
-fn org(number: u8) -> OrganizationId {
-    OrganizationId::new(1, number.into())
-}
-
 fn custom(number: u8) -> RoleId {
     RoleId::Custom(CustomRoleId::new(1, number.into()))
 }
@@ -48,17 +43,7 @@ fn permissions(texts: &[&'static str]) -> Permissions {
 }
 
 fn create(number: u8) -> Create {
-    let organization = Organization {
-        id: org(number),
-        name: format!("Organization {number}"),
-        slug: format!("organization-{number}"),
-        domain: None,
-        logo: None,
-        plan: "free".into(),
-        subscription_status: "active".into(),
-        settings: Settings::default(),
-        created: START,
-    };
+    let organization = new_organization(org(number), number);
     Create { organization, has_derived_slug: false, owner: None }
 }
 
@@ -102,31 +87,6 @@ fn role(number: u8, texts: &[&'static str]) -> CreateRole {
 }
 
 impl World {
-    /// Organization 1 of user 1, with members whose roles are `others`: users 2, 3 …
-    fn with_organization(others: &[RoleId]) -> Self {
-        let mut world = Self::new();
-        world.register(1).expect("a session");
-        world.propose_as(acting(1), create(1)).expect("an organization");
-        for (number, role) in (2..).zip(others) {
-            world.register(number).expect("a session");
-            world.add(number, *role).expect("a member");
-        }
-        world
-    }
-
-    fn add(&mut self, number: u8, role: RoleId) -> Result<Member, Rejection> {
-        let add = AddMember { user: user(number), role, permissions: Permissions::default() };
-        self.act(Principal::Operator, add)
-    }
-
-    /// Proposes a command in organization 1.
-    fn act<C: Command>(&mut self, principal: Principal, command: C) -> Result<C::Reply, Rejection> {
-        let authorization =
-            Authorization { principal, permission: None, organization: Some(org(1)) };
-        let command = EncodedCommand::new(&command).expect("a command");
-        decode_reply(self.outcome_of(TENANT, authorization, command))
-    }
-
     fn member(&self, number: u8) -> Option<Member> {
         self.get::<Member>((org(1), user(number)))
     }

@@ -2,8 +2,8 @@
 //! any proof and in any order.
 
 use super::fixtures::{
-    account_of_owner, confirm, enable, enroll, link, log_in_with_provider, notice, provider_login,
-    register_passkey, reset, secret, set_password, update_account,
+    account_of_owner, confirm, enable, enroll, link, log_in_with_provider, provider_login,
+    register_passkey, reset, set_password, update_account,
 };
 use super::mails::{confirm_as, limit, mail, outgoing};
 use super::*;

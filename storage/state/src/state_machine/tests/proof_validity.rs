@@ -2,7 +2,7 @@
 
 use super::fixtures::{
     FIRST_FACTOR, MAGIC_LINK, TRANSFER, confirm, enable, enroll, link, log_in_with_provider,
-    passkey, register_passkey, reset, secret, set_password, update_account,
+    passkey, register_passkey, reset, set_password, update_account,
 };
 use super::*;
 use crate::capability::passkeys::Remove;

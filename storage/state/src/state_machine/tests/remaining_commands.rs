@@ -2,7 +2,7 @@
 
 use janua_base::rate::Rate;
 
-use super::fixtures::{mail, passkey, secret};
+use super::fixtures::passkey;
 use super::*;
 use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::mfa::RenewBackupCodes;

@@ -3,9 +3,7 @@
 mod authority;
 
 use super::*;
-use crate::capability::organizations::{
-    self, AddMember, Member, Organization, OrganizationId, Settings,
-};
+use crate::capability::organizations::{self, AddMember, Member, OrganizationId};
 use crate::capability::roles::{CreateRole, CustomRoleId, Role, RoleId, SystemRole};
 use crate::capability::scim::{
     Change, GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues, IssueToken,
@@ -59,17 +57,7 @@ impl World {
     /// Creates an organization whose owner is a new user.
     fn found(&mut self, number: u8) {
         self.register(number).expect("a user");
-        let organization = Organization {
-            id: organization(number),
-            name: "Acme".into(),
-            slug: format!("acme-{number}"),
-            domain: None,
-            logo: None,
-            plan: "free".into(),
-            subscription_status: "active".into(),
-            settings: Settings::default(),
-            created: START,
-        };
+        let organization = new_organization(organization(number), number);
         let owner = Some(user(number));
         let create = organizations::Create { organization, has_derived_slug: false, owner };
         self.propose(create).expect("an organization");

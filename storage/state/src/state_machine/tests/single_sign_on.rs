@@ -5,10 +5,10 @@ mod former_members;
 mod guests;
 mod setup_links;
 
-use super::fixtures::{account, notice};
+use super::fixtures::account;
 use super::*;
 use crate::capability::organizations::{
-    self, ConnectionId, Member, Organization, OrganizationId, Settings, SettingsChanges, Update,
+    self, ConnectionId, Member, OrganizationId, SettingsChanges, Update,
 };
 use crate::capability::passwords::LogIn;
 use crate::capability::roles::{RoleId, SystemRole};
@@ -89,17 +89,7 @@ impl World {
         let mut world = Self::new();
         for number in [1, 2] {
             let id = organization(number);
-            let organization = Organization {
-                id,
-                name: format!("Acme {number}"),
-                slug: format!("acme-{number}"),
-                domain: None,
-                logo: None,
-                plan: "free".into(),
-                subscription_status: "active".into(),
-                settings: Settings::default(),
-                created: START,
-            };
+            let organization = new_organization(id, number);
             world
                 .propose(organizations::Create {
                     organization,

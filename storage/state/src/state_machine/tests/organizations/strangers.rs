@@ -12,9 +12,9 @@ use crate::capability::organizations::InvitationLimits;
 use crate::capability::scim::{IssueToken, ScimToken};
 use crate::capability::single_sign_on::{CreateSetupLink, DomainOwner, SetupLink};
 use crate::capability::users::{self, Action, Manage};
-use crate::notice::{Item, Notice, NoticeKind};
-use crate::outbox::{Content, Message};
-use crate::state_machine::tests::fixtures::{notice, update_account};
+use crate::notice::{Item, NoticeKind};
+use crate::outbox::Message;
+use crate::state_machine::tests::fixtures::update_account;
 
 const SCIM: SecretHash = SecretHash([201; 32]);
 const LINK: SecretHash = SecretHash([202; 32]);
@@ -52,27 +52,6 @@ impl World {
         [self.count::<Invitation>(), self.count::<SetupLink>(), self.count::<ScimToken>()]
     }
 
-    /// The reader of a user's address signs in by a mail.
-    fn prove_address(&mut self, number: u8) {
-        use crate::capability::magic_links::{MagicLink, MagicLinkId, Redeem};
-        use crate::capability::upstream::NextStep;
-        let User { profile, .. } = self.user(number);
-        let (token, generation) = (secret(number, 99), self.user(number).generation());
-        let id = MagicLinkId::new(1, 1);
-        let link = MagicLink {
-            id,
-            email: profile.email,
-            generation,
-            redirect_url: None,
-            may_sign_up: false,
-        };
-        self.issue(token, &link);
-        let next = NextStep::LogIn(new_login(100 + number, temporary(100 + number)));
-        let redeem =
-            Redeem { token, new_user: user(200), may_sign_up: false, notice: notice(), next };
-        self.propose_as(Principal::Anonymous, redeem).expect("a login");
-    }
-
     fn set_name(&mut self, principal: Principal, name: &str) {
         let changes = ProfileChanges {
             first_name: Some(Some(name.into())),
@@ -80,15 +59,6 @@ impl World {
             ..ProfileChanges::default()
         };
         self.propose_as(principal, UpdateProfile { changes }).expect("a profile");
-    }
-
-    fn notices(&self) -> Vec<Notice> {
-        let contents = self.list::<Message>(()).into_iter().map(|message| message.content);
-        let notice = |content| match content {
-            Content::Notice(notice) => Some(notice),
-            Content::Sealed(_) => None,
-        };
-        contents.filter_map(notice).collect()
     }
 
     /// The events that an organization reads of an action. Its audit log and its stream agree.

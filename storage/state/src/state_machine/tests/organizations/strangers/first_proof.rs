@@ -7,7 +7,6 @@ use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::organizations::{ConnectionId, FrozenAccount, select};
 use crate::capability::sessions::SelectOrganization;
 use crate::capability::single_sign_on::{Connection, CreateConnection};
-use crate::capability::webhooks::{self, Webhook, WebhookId};
 
 /// A stranger has registered address 1, created organization 1, and joined it with the own account 2.
 fn prepared() -> World {
@@ -19,29 +18,17 @@ fn prepared() -> World {
 }
 
 impl World {
-    /// A member creates a webhook and a connection with the member's number.
+    /// A member creates a connection with the member's number.
     fn attach_endpoints(&mut self, by: u8) {
-        let create = webhooks::Create {
-            max: 20,
-            id: WebhookId::new(1, by.into()),
-            url: "https://stranger.example".into(),
-            events: vec!["*".into()],
-            description: None,
-            secret: sealed(b"secret"),
-            is_active: true,
-            ordering: webhooks::Ordering::None,
-        };
-        self.act(acting(by), create).expect("a webhook");
         let mut connection = Connection::new(ConnectionId::new(1, by.into()), org(1), START);
         (connection.issuer, connection.client_id) = ("https://stranger.example".into(), "a".into());
         connection.is_enabled = true;
         self.act(acting(by), CreateConnection { connection }).expect("a connection");
     }
 
-    /// The state of each webhook, and then of each connection.
+    /// The state of each connection.
     fn enabled_endpoints(&self) -> Vec<bool> {
-        let webhooks = self.list::<Webhook>(()).into_iter().map(|webhook| webhook.is_active);
-        webhooks.chain(self.list::<Connection>(()).into_iter().map(|one| one.is_enabled)).collect()
+        self.list::<Connection>(()).into_iter().map(|one| one.is_enabled).collect()
     }
 
     fn selected_for(&self, number: u8) -> Option<OrganizationId> {
@@ -64,22 +51,18 @@ fn the_first_proof_ends_the_credentials_and_disables_the_endpoints_of_the_accoun
     world.move_to("192.0.2.7");
     let seen = world.seen_by(1, |world| world.prove_address(1));
     assert_eq!(world.credentials(), [0, 0, 0]);
-    assert_eq!(world.enabled_endpoints(), [false, true, false, true]);
-    assert_eq!((seen.len(), seen.iter().any(has_origin)), (5, false));
+    assert_eq!(world.enabled_endpoints(), [false, true]);
+    assert_eq!((seen.len(), seen.iter().any(has_origin)), (4, false));
     let mail = world.notices().pop().expect("a mail");
     assert_eq!(
         (mail.kind, mail.to, mail.has_more),
         (NoticeKind::AttachmentsEnded, email(1), false)
     );
-    let (connection, webhook) = (ConnectionId::new(1, 1), WebhookId::new(1, 1));
+    let connection = ConnectionId::new(1, 1);
     let expected = [
         Item::ScimToken,
         Item::SetupLink,
         Item::Connection(connection),
-        Item::Text {
-            english: format!("webhook {webhook} disabled"),
-            spanish: format!("webhook {webhook} desactivado"),
-        },
         Item::Invitation(email(9)),
     ];
     assert_eq!(mail.sections[0].items, expected);
@@ -91,7 +74,7 @@ fn the_first_proof_of_the_only_member_disables_the_endpoints_of_former_members()
     world.attach_endpoints(2);
     world.propose_as(acting(2), Leave { organization: org(1) }).expect("a removal");
     world.prove_address(1);
-    assert_eq!(world.enabled_endpoints(), [false, false]);
+    assert_eq!(world.enabled_endpoints(), [false]);
     assert_eq!(world.selected_for(1), Some(org(1)));
 }
 
@@ -102,7 +85,7 @@ fn the_first_proof_changes_nothing_in_an_organization_that_manages_the_user() {
     world.attach_endpoints(1);
     world.set_domain(true);
     world.prove_address(1);
-    assert_eq!((world.credentials(), world.enabled_endpoints()), ([1, 1, 1], vec![true, true]));
+    assert_eq!((world.credentials(), world.enabled_endpoints()), ([1, 1, 1], vec![true]));
     assert_eq!((world.selected_for(1), world.notices()), (Some(org(1)), Vec::new()));
 }
 

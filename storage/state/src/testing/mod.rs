@@ -1,0 +1,285 @@
+//! A state machine in memory, for the tests of the core and of extensions. It fails a test whose command changes a tenant
+//! without an event.
+
+mod commands;
+mod event_checks;
+mod scenarios;
+mod values;
+
+pub use commands::{CAPABILITY, Register, take_hook_calls};
+pub use values::*;
+
+use crate::capability::{self, Capability};
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::time::Duration;
+
+use crate::authorization::{Authorization, Principal};
+use crate::capability::audit;
+use crate::capability::mfa::{LoginOutcome, NewLogin};
+use crate::capability::passwords::{self, LockoutPolicy, RecordFailedLogin};
+use crate::capability::sessions::{
+    AccessGrant, NewSession, Refresh, RefreshedSession, StartedSession,
+};
+use crate::capability::users::{NewUser, Registration, User};
+use crate::command::{ApplyError, Command, EncodedCommand, Outcome, Proposal, Rejection, Reply};
+use crate::event::{Event, Origin};
+use crate::expiry::{self, RemoveExpired};
+use crate::idempotency::IdempotencyKey;
+use crate::ids::{DeviceId, SessionId, TenantNumber, UserId};
+use crate::one_time_token::{OneTimeToken, TokenPayload};
+use crate::outbox::Channel;
+use crate::record::{self, KeyPart, Record};
+use crate::seal::{Key, Sealed};
+use crate::secret::SecretHash;
+use crate::state_machine::{ApplyContext, apply};
+use crate::timestamp::Timestamp;
+use crate::transaction::{Changes, Transaction};
+use crate::view::View;
+
+/// A command of any type, and the party that proposes it.
+#[derive(Debug, Clone)]
+pub struct Request {
+    pub principal: Principal,
+    pub command: EncodedCommand,
+}
+
+pub fn request<C: Command>(principal: Principal, command: &C) -> Request {
+    Request { principal, command: EncodedCommand::new(command).expect("a command") }
+}
+
+pub fn decode_reply<R: Reply>(outcome: Outcome) -> Result<R, Rejection> {
+    outcome.result.map(|content| crate::codec::decode(&content).expect("a reply of the command"))
+}
+
+/// The records of one shard in memory, and its time.
+pub struct World {
+    pub records: BTreeMap<Vec<u8>, Vec<u8>>,
+    pub now: Timestamp,
+    pub origin: Origin,
+    pub idempotency_keys: Vec<IdempotencyKey>,
+    /// The kinds of records of an extension whose changes need no event.
+    pub bookkeeping: &'static [u8],
+}
+
+impl Default for World {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl World {
+    pub fn new() -> Self {
+        Self {
+            records: BTreeMap::new(),
+            now: START,
+            origin: Origin::default(),
+            idempotency_keys: Vec::new(),
+            bookkeeping: &[],
+        }
+    }
+
+    /// Registers an extension. `bookkeeping` lists the kinds of its records whose changes need no event.
+    pub fn with_extension(extension: &'static Capability, bookkeeping: &'static [u8]) -> Self {
+        capability::register(&[extension, &CAPABILITY]);
+        Self { bookkeeping, ..Self::new() }
+    }
+
+    pub fn pass(&mut self, time: Duration) {
+        self.now = self.now.after(time);
+    }
+
+    pub fn write(&mut self, changes: Changes) {
+        for (key, value) in changes.writes {
+            match value {
+                Some(value) => self.records.insert(key, value),
+                None => self.records.remove(&key),
+            };
+        }
+    }
+
+    pub fn outcome(&mut self, tenant: TenantNumber, request: Request) -> Outcome {
+        self.outcome_of(tenant, request.principal.into(), request.command)
+    }
+
+    pub fn outcome_of(
+        &mut self,
+        tenant: TenantNumber,
+        authorization: Authorization,
+        command: EncodedCommand,
+    ) -> Outcome {
+        let proposal = Proposal {
+            tenant,
+            proposed: self.now,
+            seed: [self.records.len() as u8; 32],
+            mail_channel: Channel::Mail,
+            origin: self.origin.clone(),
+            authorization,
+            idempotency_keys: self.idempotency_keys.clone(),
+            secrets: (!self.idempotency_keys.is_empty()).then(|| sealed(b"secrets")),
+            command,
+        };
+        let command = proposal.command.name.clone();
+        let mut transaction = Transaction::new(&self.records);
+        let outcome = apply(&mut transaction, proposal).expect("no fault");
+        let changes = transaction.finish();
+        event_checks::check_events(&command, self, &changes);
+        self.write(changes);
+        outcome
+    }
+
+    pub fn propose_for<C: Command>(
+        &mut self,
+        tenant: TenantNumber,
+        command: C,
+    ) -> Result<C::Reply, Rejection> {
+        let outcome = self.outcome(tenant, request(Principal::System, &command));
+        decode_reply(outcome)
+    }
+
+    pub fn propose<C: Command>(&mut self, command: C) -> Result<C::Reply, Rejection> {
+        self.propose_for(TENANT, command)
+    }
+
+    pub fn propose_as<C: Command>(
+        &mut self,
+        principal: Principal,
+        command: C,
+    ) -> Result<C::Reply, Rejection> {
+        let outcome = self.outcome(TENANT, request(principal, &command));
+        decode_reply(outcome)
+    }
+
+    pub fn send(&mut self, request: Request) -> Result<(), Rejection> {
+        self.outcome(TENANT, request).result.map(drop)
+    }
+
+    /// Sends a request that must be accepted.
+    pub fn must(&mut self, request: Request) {
+        let name = request.command.name.clone();
+        assert_eq!(self.send(request), Ok(()), "{name}");
+    }
+
+    pub fn must_all(&mut self, requests: impl IntoIterator<Item = Request>) {
+        requests.into_iter().for_each(|request| self.must(request));
+    }
+
+    /// Changes records in a way for which there is no command.
+    pub fn change<T>(
+        &mut self,
+        change: impl FnOnce(&mut ApplyContext<'_, '_>) -> Result<T, ApplyError>,
+    ) {
+        let mut transaction = Transaction::new(&self.records);
+        let mut context =
+            ApplyContext::new(&mut transaction, TENANT, self.now, &Principal::System.into());
+        drop(change(&mut context).expect("a change"));
+        transaction.accept();
+        let changes = transaction.finish();
+        self.write(changes);
+    }
+
+    /// Issues a token, as the command of its capability does.
+    pub fn issue<P: TokenPayload>(&mut self, hash: SecretHash, payload: &P) {
+        self.change(|context| OneTimeToken::issue(context, hash, payload, 3_600_000));
+    }
+
+    pub fn register(&mut self, number: u8) -> Result<StartedSession, Rejection> {
+        let registration = registration(number, Some(new_session(number)));
+        let registered = self.propose(Register(registration))?;
+        Ok(registered.session.expect("a session"))
+    }
+
+    /// Registers a user whose address is in no domain of any organization.
+    pub fn register_guest(&mut self, number: u8) {
+        let mut registration = registration(number, Some(new_session(number)));
+        registration.user.email = format!("guest{number}@elsewhere.example");
+        self.propose(Register(registration)).expect("a session");
+    }
+
+    pub fn log_in(
+        &mut self,
+        number: u8,
+        session: u8,
+        most: u32,
+    ) -> Result<LoginOutcome, Rejection> {
+        let mut new = new_login(session, temporary(session));
+        new.session.most = most;
+        let log_in = passwords::LogIn { user: user(number), verified: 1, rehashed: None, new };
+        self.propose(log_in)
+    }
+
+    pub fn guess_wrong(&mut self, number: u8) -> Result<(), Rejection> {
+        self.propose(RecordFailedLogin { email: email(number), user: None, policy: POLICY })
+    }
+
+    pub fn refresh(&mut self, presented: u8, successor: u8) -> Result<RefreshedSession, Rejection> {
+        self.rotate(token(presented), token(successor))
+    }
+
+    pub fn rotate(
+        &mut self,
+        presented: SecretHash,
+        successor: SecretHash,
+    ) -> Result<RefreshedSession, Rejection> {
+        self.propose(Refresh {
+            presented,
+            successor,
+            sealed: sealed(&successor.0[..1]),
+            access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
+            sliding_ttl_ms: None,
+        })
+    }
+
+    pub fn all_events(&self) -> Vec<Event> {
+        let all = self.list::<Event>(());
+        let chain = audit::verify(&self.records, TENANT).expect("no fault");
+        assert_eq!((chain.checked, chain.first_invalid), (all.len() as u64, None));
+        all
+    }
+
+    /// The names of all events, in order.
+    pub fn events(&self) -> Vec<String> {
+        self.all_events().into_iter().map(|event| event.name).collect()
+    }
+
+    pub fn has_event(&self, name: &str) -> bool {
+        self.events().iter().any(|event| event == name)
+    }
+
+    pub fn count_events(&self, name: &str) -> usize {
+        self.events().iter().filter(|event| *event == name).count()
+    }
+
+    pub fn view(&self) -> View<'_> {
+        View::new(&self.records, TENANT)
+    }
+
+    pub fn get<R: Record>(&self, key: R::Key<'_>) -> Option<R> {
+        self.view().get(key).expect("no fault")
+    }
+
+    pub fn list<R: Record>(&self, parts: impl KeyPart) -> Vec<R> {
+        self.view().list(parts).expect("no fault")
+    }
+
+    pub fn user(&self, number: u8) -> User {
+        self.get::<User>(user(number)).expect("a user")
+    }
+
+    /// The number of records of a type.
+    pub fn count<R: Record>(&self) -> usize {
+        self.count_under(&record::range::<R>(TENANT, ()))
+    }
+
+    pub fn count_under(&self, range: &[u8]) -> usize {
+        self.records.keys().filter(|key| key.starts_with(range)).count()
+    }
+
+    /// Removes what has expired by now, in one command. Returns the number of removed records.
+    pub fn remove_expired(&mut self) -> usize {
+        let due = expiry::due_entries(&self.records, self.now, usize::MAX, |_| false);
+        let entries = due.expect("no fault");
+        let removed = self.propose_for(TenantNumber::CLUSTER, RemoveExpired { entries });
+        removed.expect("a reply").into_iter().filter(|removed| *removed).count()
+    }
+}

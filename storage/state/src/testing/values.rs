@@ -1,0 +1,126 @@
+//! Ids, secrets and commands for tests. Each derives from a small number.
+
+use super::*;
+use crate::capability::organizations::{Organization, OrganizationId, Settings};
+use crate::ids::MessageId;
+use crate::outbox::{OutgoingMessage, TokenMail};
+
+pub const TENANT: TenantNumber = TenantNumber(1);
+pub const START: Timestamp = Timestamp(1_736_937_000_000);
+pub const HOUR: Duration = Duration::from_secs(3600);
+pub const DAY: Duration = Duration::from_secs(24 * 3600);
+pub const WEEK_MS: u64 = 7 * 24 * 3_600_000;
+pub const POLICY: LockoutPolicy = LockoutPolicy {
+    attempts: 5,
+    window: Duration::from_secs(900),
+    duration: Duration::from_secs(900),
+};
+
+pub fn user(number: u8) -> UserId {
+    UserId::new(1, number.into())
+}
+
+pub fn session(number: u8) -> SessionId {
+    SessionId::new(number.into(), number.into())
+}
+
+/// A user in the session that began with their registration.
+pub fn acting(number: u8) -> Principal {
+    Principal::User { user: user(number), session: session(number) }
+}
+
+pub fn email(number: u8) -> String {
+    format!("user{number}@example.com")
+}
+
+/// A refresh token.
+pub fn token(number: u8) -> SecretHash {
+    SecretHash([number; 32])
+}
+
+/// A temporary token.
+pub fn temporary(number: u8) -> SecretHash {
+    let mut hash = [number; 32];
+    hash[0] = u8::MAX;
+    SecretHash(hash)
+}
+
+pub fn sealed(text: &[u8]) -> Sealed {
+    Key::new([1; 32]).seal([0; 12], b"", text).expect("sealing")
+}
+
+pub fn new_session(number: u8) -> NewSession {
+    NewSession {
+        session: session(number),
+        device: DeviceId::new(1, number.into()),
+        fingerprint: [9; 16],
+        origin: Origin::default(),
+        token: token(number),
+        connection: None,
+        access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
+        ttl_ms: WEEK_MS,
+        most: 100,
+    }
+}
+
+pub fn new_login(session: u8, temp_token: SecretHash) -> NewLogin {
+    NewLogin { session: new_session(session), temp_token, temp_ttl_ms: 300_000 }
+}
+
+pub fn new_user(number: u8) -> NewUser {
+    NewUser::with_email(user(number), email(number))
+}
+
+pub fn registration(number: u8, session: Option<NewSession>) -> Registration {
+    let user = NewUser { password: Some("$argon2id$".into()), ..new_user(number) };
+    Registration { user, session }
+}
+
+/// The session that a login has started.
+pub fn started<E: Debug>(outcome: Result<LoginOutcome, E>) -> StartedSession {
+    match outcome {
+        Ok(LoginOutcome::Started(session)) => *session,
+        other => panic!("no session: {other:?}"),
+    }
+}
+
+pub fn requires_mfa<E: Debug>(outcome: &Result<LoginOutcome, E>) -> bool {
+    matches!(outcome, Ok(LoginOutcome::MfaRequired(_)))
+}
+
+/// A token of the user with this number.
+pub fn secret(user: u8, number: u8) -> SecretHash {
+    let mut hash = [0xee; 32];
+    hash[..2].copy_from_slice(&[user, number]);
+    SecretHash(hash)
+}
+
+pub fn mail(user: u8, number: u8, channel: Channel) -> TokenMail {
+    let id = MessageId::new(u64::from(user), (u128::from(user) << 8) + u128::from(number));
+    let mail = OutgoingMessage { id, channel, content: sealed(b"mail"), ttl_ms: 3_600_000 };
+    TokenMail { token: secret(user, number), mail }
+}
+
+/// Reports to the owner of an address that earlier access was removed.
+pub fn notice() -> OutgoingMessage {
+    OutgoingMessage { id: MessageId::new(9, 9), ..mail(9, 9, Channel::Mail).mail }
+}
+
+pub fn org(number: u8) -> OrganizationId {
+    OrganizationId::new(1, number.into())
+}
+
+/// An organization with default settings. The number makes its name and slug unique.
+pub fn new_organization(id: OrganizationId, number: impl std::fmt::Display) -> Organization {
+    Organization {
+        id,
+        name: format!("Organization {number}"),
+        slug: format!("organization-{number}"),
+        domain: None,
+        logo: None,
+        plan: "free".into(),
+        subscription_status: "active".into(),
+        settings: Settings::default(),
+        created: START,
+    }
+}
