@@ -22,13 +22,13 @@ type Senders = DashMap<Key, watch::Sender<()>>;
 
 /// Notifies subscribers of new events on this node's replica.
 #[derive(Default)]
-pub(crate) struct EventNotifier {
+pub struct EventNotifier {
     senders: Arc<Senders>,
     is_closed: AtomicBool,
 }
 
 /// A subscription to the changes that concern one reader.
-pub(crate) struct Subscription {
+pub struct Subscription {
     senders: Arc<Senders>,
     receivers: Vec<(Key, watch::Receiver<()>)>,
 }
@@ -48,7 +48,7 @@ impl EventNotifier {
 
     /// Subscribes like `subscribe`, and also to the changes that end the credential of a stream. `user` is the one whose
     /// session has opened it.
-    pub fn subscribe_stream(
+    pub(crate) fn subscribe_stream(
         &self,
         tenant: TenantNumber,
         organization: Option<OrganizationId>,
@@ -72,7 +72,7 @@ impl EventNotifier {
     }
 
     /// Notifies the subscribers that a batch concerns.
-    pub fn notify(&self, effects: &[Effect]) {
+    pub(crate) fn notify(&self, effects: &[Effect]) {
         for effect in effects {
             match *effect {
                 Effect::Events(tenant, topic) => self.wake(Key::Events(tenant, topic)),
@@ -90,7 +90,7 @@ impl EventNotifier {
     }
 
     /// Ends all subscriptions.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.is_closed.store(true, Ordering::SeqCst);
         self.senders.clear();
     }
@@ -145,10 +145,10 @@ mod tests {
     }
 
     #[test]
-    fn events_of_others_wake_no_webhook_and_no_stream_of_an_organization() {
+    fn events_of_others_wake_no_subscriber_and_no_stream_of_an_organization() {
         let notifier = EventNotifier::default();
         let (own, user) = (OrganizationId::new(1, 1), UserId::new(1, 1));
-        let mut webhooks = notifier.subscribe(TENANT, Some(own));
+        let mut subscriber = notifier.subscribe(TENANT, Some(own));
         let mut stream = notifier.subscribe_stream(TENANT, Some(own), Some(user));
         let events = |topic| Effect::Events(TENANT, topic);
         for (effect, expected) in [
@@ -159,7 +159,7 @@ mod tests {
             (events(Topic::User(user)), (false, true)),
             (Effect::Tenant(TENANT), (false, true)),
         ] {
-            let woken = [&mut webhooks, &mut stream].map(|one| wakes(&notifier, one, effect));
+            let woken = [&mut subscriber, &mut stream].map(|one| wakes(&notifier, one, effect));
             assert_eq!(woken, <[bool; 2]>::from(expected), "{effect:?}");
         }
     }

@@ -23,7 +23,7 @@ impl LocalNode {
 
 impl TenantRef {
     /// The party of an organization or, without one, of the tenant itself.
-    pub(crate) fn party(&self, organization: Option<OrganizationId>) -> Party {
+    pub fn party(&self, organization: Option<OrganizationId>) -> Party {
         self.0.node.party(self.number(), organization)
     }
 }

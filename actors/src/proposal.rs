@@ -18,7 +18,7 @@ use crate::runtime::LocalNode;
 use crate::tenant::{LimitKey, Permit, TenantRef};
 
 /// A command that is ready to be proposed.
-pub(crate) struct PreparedCommand<R> {
+pub struct PreparedCommand<R> {
     command: EncodedCommand,
     secrets: Option<Secret>,
     permit: Option<Permit>,
@@ -30,6 +30,7 @@ pub(crate) struct PreparedCommand<R> {
 }
 
 impl<R: Reply> PreparedCommand<R> {
+    /// Encodes a command.
     pub fn new<C: Command<Reply = R>>(command: &C) -> Result<Self, RequestError> {
         let command = EncodedCommand::new(command)?;
         Ok(Self {
@@ -54,7 +55,7 @@ impl<R: Reply> PreparedCommand<R> {
     }
 
     /// Attaches a permit, which is released after the proposal.
-    pub fn with_permit(self, permit: Option<Permit>) -> Self {
+    pub(crate) fn with_permit(self, permit: Option<Permit>) -> Self {
         Self { permit, ..self }
     }
 
@@ -72,7 +73,7 @@ impl<R: Reply> PreparedCommand<R> {
 }
 
 /// The reply to a command, and the secrets of the response.
-pub(crate) struct AcceptedCommand<R> {
+pub struct AcceptedCommand<R> {
     pub reply: R,
     secrets: Option<Secret>,
 }
@@ -108,7 +109,7 @@ impl FirstAttempt {
 
 impl TenantRef {
     /// Proposes a command.
-    pub(crate) async fn propose<C: Command>(
+    pub async fn propose<C: Command>(
         &self,
         context: &Context,
         command: C,
@@ -118,7 +119,7 @@ impl TenantRef {
     }
 
     /// Proposes the command that `prepare` returns. `prepare` does not run for a repeated request.
-    pub(crate) async fn propose_with<R: Reply>(
+    pub async fn propose_with<R: Reply>(
         &self,
         context: &Context,
         prepare: impl Future<Output = Result<PreparedCommand<R>, RequestError>>,
@@ -331,7 +332,7 @@ fn digest(parts: [&str; 3]) -> [u8; 32] {
 }
 
 /// A secret that was decrypted.
-pub(crate) fn text(bytes: Vec<u8>) -> Result<Secret, RequestError> {
+pub fn text(bytes: Vec<u8>) -> Result<Secret, RequestError> {
     let bytes = zeroize::Zeroizing::new(bytes);
     std::str::from_utf8(&bytes)
         .map(Secret::given)

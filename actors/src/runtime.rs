@@ -27,9 +27,9 @@ use ractor::ActorRef;
 use crate::cache_versions::CacheVersions;
 use crate::capability::api_keys::KeyUses;
 use crate::capability::audit::OpenStreams;
-use crate::capability::webhooks::{DeliveryOptions, Webhooks};
 use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
+use crate::extension::Extension;
 use crate::gateway::{Gateway, Links};
 use crate::mail::{self, MailLimits, MailWarning};
 use crate::outbox::OutboxSenderMessage;
@@ -42,7 +42,6 @@ use crate::tenant::{Scans, TenantInner, TenantRef};
 use crate::tokens::TokenCache;
 
 /// Configuration of the actors.
-#[derive(Debug, Clone)]
 pub struct Options {
     /// Default settings of tenants.
     pub defaults: Settings,
@@ -70,8 +69,8 @@ pub struct Options {
     pub allow_private_addresses: bool,
     /// Limit for the codes that one phone number receives.
     pub phone_rate: Rate,
-    /// Delivery of events to webhooks.
-    pub deliveries: DeliveryOptions,
+    /// The actors of extensions, with their own configuration.
+    pub extensions: Vec<Arc<dyn Extension>>,
     /// Path of a geolocation database in MaxMind's format.
     pub geoip: Option<PathBuf>,
     /// Name server for the verification of domains; `None` for those of the system.
@@ -96,7 +95,7 @@ impl Default for Options {
             breaches: "https://api.pwnedpasswords.com/range".into(),
             allow_private_addresses: false,
             phone_rate: Rate::new(5, Duration::from_secs(3600)),
-            deliveries: DeliveryOptions::default(),
+            extensions: Vec::new(),
             geoip: None,
             dns: None,
             is_offline: false,
@@ -105,40 +104,39 @@ impl Default for Options {
 }
 
 /// State that all actors of a node share.
-pub(crate) struct LocalNode {
+pub struct LocalNode {
     pub shards: ShardHandles,
-    pub gateway: OnceLock<Gateway>,
+    pub(crate) gateway: OnceLock<Gateway>,
     pub clock: SharedClock,
-    pub hashing: HashingPool,
-    pub cache_versions: Arc<CacheVersions>,
-    pub key_uses: KeyUses,
-    pub tokens: TokenCache,
-    pub remote_tenants: RemoteTenants,
-    pub upstream: UpstreamClient,
-    pub defaults: Settings,
-    pub issuer: String,
-    pub mail: mail::Options,
-    pub mail_limits: MailLimits,
-    pub mail_warning: MailWarning,
-    pub outbox_sender: RwLock<Option<ActorRef<OutboxSenderMessage>>>,
-    pub cluster_key: Key,
-    pub fresh_for: Duration,
-    pub sessions_per_user: u32,
-    pub signing_key_ttl: Duration,
+    pub(crate) hashing: HashingPool,
+    pub(crate) cache_versions: Arc<CacheVersions>,
+    pub(crate) key_uses: KeyUses,
+    pub(crate) tokens: TokenCache,
+    pub(crate) remote_tenants: RemoteTenants,
+    pub(crate) upstream: UpstreamClient,
+    pub(crate) defaults: Settings,
+    pub(crate) issuer: String,
+    pub(crate) mail: mail::Options,
+    pub(crate) mail_limits: MailLimits,
+    pub(crate) mail_warning: MailWarning,
+    pub(crate) outbox_sender: RwLock<Option<ActorRef<OutboxSenderMessage>>>,
+    pub(crate) cluster_key: Key,
+    pub(crate) fresh_for: Duration,
+    pub(crate) sessions_per_user: u32,
+    pub(crate) signing_key_ttl: Duration,
     pub outbound: Arc<Outbound>,
-    pub deliveries: DeliveryClient,
-    pub breaches: BreachClient,
-    pub phone_rate: Rate,
-    pub geoip: GeoIp,
-    pub dns: Option<SocketAddr>,
-    /// Deliveries to webhooks.
-    pub webhooks: Webhooks,
+    pub(crate) deliveries: DeliveryClient,
+    pub(crate) breaches: BreachClient,
+    pub(crate) phone_rate: Rate,
+    pub(crate) geoip: GeoIp,
+    pub(crate) dns: Option<SocketAddr>,
+    pub(crate) extensions: Vec<Arc<dyn Extension>>,
     /// Notifications of new events.
     pub event_notifier: EventNotifier,
-    pub open_streams: Arc<OpenStreams>,
-    pub scans: Scans,
+    pub(crate) open_streams: Arc<OpenStreams>,
+    pub(crate) scans: Scans,
     /// The pool that decodes large bodies of requests.
-    pub large_bodies: Scans,
+    pub(crate) large_bodies: Scans,
 }
 
 /// Time for which a stopping node still answers other nodes.
@@ -149,7 +147,7 @@ impl LocalNode {
     fn apply_effects(&self, effects: &[Effect]) {
         self.cache_versions.invalidate(effects);
         self.event_notifier.notify(effects);
-        self.webhooks.notify(effects);
+        self.extensions.iter().for_each(|extension| extension.notify(effects));
         for effect in effects {
             if let Effect::Message(message) = *effect
                 && let Some(sender) = &*self.outbox_sender.read()
@@ -213,7 +211,7 @@ impl Runtime {
         let cache_versions = Arc::new(CacheVersions::new());
         let shards = ShardHandles::new(shards);
         let node = Arc::new(LocalNode {
-            webhooks: Webhooks::new(options.deliveries, shards.iter().len()),
+            extensions: options.extensions,
             shards,
             gateway: OnceLock::new(),
             clock,
@@ -276,7 +274,8 @@ impl Runtime {
         }
         let tenants: Vec<_> = self.0.tenants.iter().map(|tenant| tenant.clone()).collect();
         join_all(tenants.iter().map(TenantRef::write_activity)).await;
-        Webhooks::flush(&self.0.node).await;
+        let node = &self.0.node;
+        join_all(node.extensions.iter().map(|extension| extension.flush(node))).await;
         let _ = self.0.supervisor.stop_and_wait(None, None).await;
     }
 

@@ -15,7 +15,7 @@ use crate::error::{NotLeader, RequestError};
 
 /// Handle of a shard. Clones refer to the same shard.
 #[derive(Clone)]
-pub(crate) struct ShardHandle(Arc<Shard>);
+pub struct ShardHandle(Arc<Shard>);
 
 impl ShardHandle {
     /// The id of the shard.
@@ -35,17 +35,17 @@ impl ShardHandle {
 
     /// The current term and leader, as long as this node's replica receives updates from the
     /// leader.
-    pub fn known_leader(&self) -> Option<(u64, u64)> {
+    pub(crate) fn known_leader(&self) -> Option<(u64, u64)> {
         self.0.known_leader()
     }
 
     /// True if this node has a replica that receives new entries and stays here.
-    pub fn has_current_replica(&self) -> bool {
+    pub(crate) fn has_current_replica(&self) -> bool {
         self.0.has_current_replica()
     }
 
     /// Returns once this node neither leads the shard nor keeps a replica of it.
-    pub async fn replica_leaves(self) {
+    pub(crate) async fn replica_leaves(self) {
         self.0.replica_leaves().await;
     }
 
@@ -77,22 +77,22 @@ impl ShardHandle {
     }
 
     /// Returns a position that includes every acknowledged write. Only the leader can provide it.
-    pub async fn acknowledged_position(&self) -> Result<Position, RequestError> {
+    pub(crate) async fn acknowledged_position(&self) -> Result<Position, RequestError> {
         self.0.acknowledged_position().await.map_err(|unavailable| self.read_error(&unavailable))
     }
 
     /// Returns the content of this node's replica once it has reached a position.
-    pub async fn replica_at(&self, upto: Position) -> Result<LocalPart, RequestError> {
+    pub(crate) async fn replica_at(&self, upto: Position) -> Result<LocalPart, RequestError> {
         Ok(self.0.local_part(upto).await?)
     }
 
     /// The error that redirects a request to the leader of this shard.
-    pub fn not_leader(&self) -> RequestError {
+    pub(crate) fn not_leader(&self) -> RequestError {
         RequestError::NotLeader(NotLeader::to(self.id()))
     }
 
     /// The error for a proposal with an unknown outcome.
-    pub fn outcome_unknown(&self, reason: impl Into<String>) -> RequestError {
+    pub(crate) fn outcome_unknown(&self, reason: impl Into<String>) -> RequestError {
         RequestError::OutcomeUnknown { shard: self.id(), reason: reason.into() }
     }
 
@@ -107,7 +107,7 @@ impl ShardHandle {
 
 /// Watches the term in which this node leads a shard. Calls `notify` with the previous term and the new one after each
 /// change, until it returns false.
-pub(crate) async fn watch_leadership(
+pub async fn watch_leadership(
     mut leadership: watch::Receiver<Leadership>,
     mut notify: impl FnMut(Option<u64>, Option<u64>) -> bool,
 ) {
@@ -128,13 +128,13 @@ pub(crate) async fn watch_leadership(
 }
 
 /// All shards of this node.
-pub(crate) struct ShardHandles {
+pub struct ShardHandles {
     handles: Vec<ShardHandle>,
     shards: Arc<Shards>,
 }
 
 impl ShardHandles {
-    pub fn new(shards: Arc<Shards>) -> Self {
+    pub(crate) fn new(shards: Arc<Shards>) -> Self {
         Self { handles: shards.iter().cloned().map(ShardHandle).collect(), shards }
     }
 
@@ -159,7 +159,7 @@ impl ShardHandles {
     }
 
     /// The underlying shards of the storage engine.
-    pub fn shards(&self) -> &Arc<Shards> {
+    pub(crate) fn shards(&self) -> &Arc<Shards> {
         &self.shards
     }
 }

@@ -17,4 +17,3 @@ pub mod single_sign_on;
 pub mod tenants;
 pub mod upstream;
 pub mod users;
-pub mod webhooks;

@@ -18,9 +18,9 @@ use tokio::sync::oneshot;
 use self::sweeper::Sweeper;
 use crate::capability::api_keys::KeyUses;
 use crate::capability::tenants;
-use crate::capability::webhooks::Dispatcher;
 use crate::context::Context;
 use crate::error::RequestError;
+use crate::extension::Extension;
 use crate::outbox::OutboxSender;
 use crate::runtime::LocalNode;
 use crate::tenant::{TenantActor, TenantInner, TenantRef};
@@ -51,8 +51,8 @@ pub(crate) enum SupervisorMessage {
     RunBackgroundJobs,
     /// Restarts the sender of the outbox.
     RestartOutboxSender,
-    /// Restarts the dispatcher of webhooks.
-    RestartDispatcher,
+    /// Restarts the root actor of an extension.
+    RestartExtension(Arc<dyn Extension>),
 }
 
 /// Local message: it is never sent to other nodes.
@@ -69,8 +69,8 @@ pub(crate) struct State {
     failures: HashMap<TenantNumber, (u32, Timestamp)>,
     rounds: u32,
     sweeper: Arc<tokio::sync::Mutex<Sweeper>>,
-    /// The dispatcher of webhooks; `None` if the node is offline.
-    dispatcher: Option<ActorId>,
+    /// The running extensions, by their root actors.
+    extensions: HashMap<ActorId, Arc<dyn Extension>>,
 }
 
 impl Supervisor {
@@ -119,10 +119,13 @@ impl Actor for Supervisor {
         (node, is_offline): (Arc<LocalNode>, bool),
     ) -> Result<State, ActorProcessingErr> {
         // Invariant: an offline node sends nothing. Its folder may be a copy of a cluster that still serves.
-        let mut dispatcher = None;
+        let mut extensions = HashMap::new();
         if !is_offline {
             start_outbox_sender(&node, &myself).await?;
-            dispatcher = Some(start_dispatcher(&node, &myself).await?);
+            for extension in &node.extensions {
+                let root = extension.clone().start(node.clone(), myself.get_cell()).await?;
+                extensions.insert(root.get_id(), extension.clone());
+            }
             myself.send_interval(HOUSEKEEPING, || SupervisorMessage::RunBackgroundJobs);
         }
         node.shards.iter().for_each(|shard| fence::fence_after_terms(shard, myself.clone()));
@@ -130,7 +133,7 @@ impl Actor for Supervisor {
             rounds: 0,
             sweeper: Arc::new(tokio::sync::Mutex::new(Sweeper::new(node.clone()))),
             node,
-            dispatcher,
+            extensions,
             watched: HashMap::new(),
             used: Vec::new(),
             failures: HashMap::new(),
@@ -156,8 +159,9 @@ impl Actor for Supervisor {
             SupervisorMessage::RestartOutboxSender => {
                 start_outbox_sender(&state.node, &myself).await?;
             }
-            SupervisorMessage::RestartDispatcher => {
-                state.dispatcher = Some(start_dispatcher(&state.node, &myself).await?);
+            SupervisorMessage::RestartExtension(extension) => {
+                let root = extension.clone().start(state.node.clone(), myself.get_cell()).await?;
+                state.extensions.insert(root.get_id(), extension);
             }
             SupervisorMessage::RunBackgroundJobs => {
                 let (sweeper, node) = (state.sweeper.clone(), state.node.clone());
@@ -199,10 +203,10 @@ impl Actor for Supervisor {
             tracing::error!(tenant = %tenant.id, %error, "a tenant's actor failed");
             let wait = state.wait_before_restart(tenant.number);
             myself.send_after(wait, move || SupervisorMessage::Restart(tenant));
-        } else if Some(actor.get_id()) == state.dispatcher {
-            metrics::counter!("janua_actor_failures_total", "actor" => "webhooks").increment(1);
-            tracing::error!(%error, "the dispatcher of webhooks failed");
-            myself.send_after(LONGEST_WAIT, || SupervisorMessage::RestartDispatcher);
+        } else if let Some(extension) = state.extensions.remove(&actor.get_id()) {
+            metrics::counter!("janua_actor_failures_total", "actor" => extension.name()).increment(1);
+            tracing::error!(extension = extension.name(), %error, "the actor of an extension failed");
+            myself.send_after(LONGEST_WAIT, move || SupervisorMessage::RestartExtension(extension));
         } else {
             metrics::counter!("janua_actor_failures_total", "actor" => "outbox_sender")
                 .increment(1);
@@ -244,15 +248,6 @@ async fn start_outbox_sender(
 ) -> Result<(), ActorProcessingErr> {
     Actor::spawn_linked(None, OutboxSender, node.clone(), myself.get_cell()).await?;
     Ok(())
-}
-
-async fn start_dispatcher(
-    node: &Arc<LocalNode>,
-    myself: &ActorRef<SupervisorMessage>,
-) -> Result<ActorId, ActorProcessingErr> {
-    let supervisor = myself.get_cell();
-    let (dispatcher, _) = Actor::spawn_linked(None, Dispatcher, node.clone(), supervisor).await?;
-    Ok(dispatcher.get_id())
 }
 
 impl State {

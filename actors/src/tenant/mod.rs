@@ -13,6 +13,7 @@ use janua_storage::command::Rejection;
 use janua_storage::engine::View as ShardView;
 use janua_storage::ids::{TenantId, TenantNumber};
 use janua_storage::one_time_token::{OneTimeToken, TokenPayload};
+use janua_storage::seal::Key;
 use janua_storage::secret::SecretHash;
 use janua_storage::view::View;
 use parking_lot::RwLock;
@@ -46,6 +47,31 @@ pub(crate) struct TenantInner {
 }
 
 impl TenantRef {
+    /// Creates a handle for background work. It starts no actor of the tenant, and does not count as its use.
+    pub fn detached(id: TenantId, number: TenantNumber, node: Arc<LocalNode>) -> Self {
+        Self(TenantInner::new(id, number, node))
+    }
+
+    /// The node of this handle.
+    pub fn node(&self) -> &Arc<LocalNode> {
+        &self.0.node
+    }
+
+    /// The shard that contains the tenant.
+    pub fn shard(&self) -> &ShardHandle {
+        &self.0.shard
+    }
+
+    /// Restricts the records of the shard to those of the tenant.
+    pub fn view<'a>(&self, records: &'a ShardView) -> View<'a> {
+        self.0.view(records)
+    }
+
+    /// The key that encrypts the readable secrets of the tenant.
+    pub async fn encryption_key(&self) -> Result<Key, RequestError> {
+        Ok(self.cached().await?.key.clone())
+    }
+
     /// Public id of the tenant.
     pub fn id(&self) -> &TenantId {
         &self.0.id

@@ -1,0 +1,47 @@
+//! Extensions: large capabilities in crates of their own. The core reaches their actors only through [`Extension`].
+//!
+//! The use cases of an extension work on a [`TenantRef`](crate::tenant::TenantRef), like those of the core. They read its
+//! shard and propose commands to it.
+
+use std::any::Any;
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use janua_storage::effect::Effect;
+use ractor::{ActorCell, SpawnErr};
+
+use crate::error::RequestError;
+use crate::runtime::LocalNode;
+
+/// The state of an extension on one node, and the root of its actors.
+pub trait Extension: Any + Send + Sync {
+    /// Name of the extension in logs and metrics.
+    fn name(&self) -> &'static str;
+
+    /// Starts the root actor as a child of `supervisor`, which starts it again after a failure. An offline node never
+    /// starts it.
+    fn start(
+        self: Arc<Self>,
+        node: Arc<LocalNode>,
+        supervisor: ActorCell,
+    ) -> BoxFuture<'static, Result<ActorCell, SpawnErr>>;
+
+    /// Receives the effects of each batch that a replica on this node has applied. It must not block.
+    fn notify(&self, effects: &[Effect]);
+
+    /// Writes buffered state before the node stops.
+    fn flush<'a>(&'a self, node: &'a LocalNode) -> BoxFuture<'a, ()>;
+}
+
+impl LocalNode {
+    /// The extension of this type. Fails if the program has not passed it to the runtime.
+    pub fn extension<E: Extension>(&self) -> Result<Arc<E>, RequestError> {
+        let found = self.extensions.iter().find_map(|extension| {
+            let extension: Arc<dyn Any + Send + Sync> = extension.clone();
+            extension.downcast().ok()
+        });
+        found.ok_or_else(|| {
+            RequestError::unavailable(format!("{} is not registered", std::any::type_name::<E>()))
+        })
+    }
+}
