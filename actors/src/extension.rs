@@ -33,10 +33,28 @@ pub trait Extension: Any + Send + Sync {
     fn flush<'a>(&'a self, node: &'a LocalNode) -> BoxFuture<'a, ()>;
 }
 
+/// Creates the state of an extension for a node that starts.
+pub type ExtensionFactory =
+    Box<dyn FnOnce(&LocalNode) -> Result<Arc<dyn Extension>, RequestError> + Send + Sync>;
+
 impl LocalNode {
+    pub(crate) fn create_extensions(
+        &self,
+        factories: Vec<ExtensionFactory>,
+    ) -> Result<(), RequestError> {
+        let extensions =
+            factories.into_iter().map(|create| create(self)).collect::<Result<_, _>>()?;
+        self.extensions.get_or_init(|| extensions);
+        Ok(())
+    }
+
+    pub(crate) fn extensions(&self) -> &[Arc<dyn Extension>] {
+        self.extensions.get().map_or(&[], Vec::as_slice)
+    }
+
     /// The extension of this type. Fails if the program has not passed it to the runtime.
     pub fn extension<E: Extension>(&self) -> Result<Arc<E>, RequestError> {
-        let found = self.extensions.iter().find_map(|extension| {
+        let found = self.extensions().iter().find_map(|extension| {
             let extension: Arc<dyn Any + Send + Sync> = extension.clone();
             extension.downcast().ok()
         });

@@ -12,7 +12,7 @@ use janua_services::breaches::BreachClient;
 use janua_services::clock::SharedClock;
 use janua_services::geoip::GeoIp;
 use janua_services::hashing::{Cost, HashingPool};
-use janua_services::outbound::{DeliveryClient, DeliverySettings, Outbound, OutboundSettings};
+use janua_services::outbound::{Outbound, OutboundSettings};
 use janua_services::upstream::{DeploymentProvider, UpstreamClient};
 use janua_storage::effect::Effect;
 use janua_storage::engine::Shards;
@@ -29,7 +29,7 @@ use crate::capability::api_keys::KeyUses;
 use crate::capability::audit::OpenStreams;
 use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
-use crate::extension::Extension;
+use crate::extension::{Extension, ExtensionFactory};
 use crate::gateway::{Gateway, Links};
 use crate::mail::{self, MailLimits, MailWarning};
 use crate::outbox::OutboxSenderMessage;
@@ -70,7 +70,7 @@ pub struct Options {
     /// Limit for the codes that one phone number receives.
     pub phone_rate: Rate,
     /// The actors of extensions, with their own configuration.
-    pub extensions: Vec<Arc<dyn Extension>>,
+    pub extensions: Vec<ExtensionFactory>,
     /// Path of a geolocation database in MaxMind's format.
     pub geoip: Option<PathBuf>,
     /// Name server for the verification of domains; `None` for those of the system.
@@ -125,12 +125,11 @@ pub struct LocalNode {
     pub(crate) sessions_per_user: u32,
     pub(crate) signing_key_ttl: Duration,
     pub outbound: Arc<Outbound>,
-    pub(crate) deliveries: DeliveryClient,
     pub(crate) breaches: BreachClient,
     pub(crate) phone_rate: Rate,
     pub(crate) geoip: GeoIp,
     pub(crate) dns: Option<SocketAddr>,
-    pub(crate) extensions: Vec<Arc<dyn Extension>>,
+    pub(crate) extensions: OnceLock<Vec<Arc<dyn Extension>>>,
     /// Notifications of new events.
     pub event_notifier: EventNotifier,
     pub(crate) open_streams: Arc<OpenStreams>,
@@ -147,7 +146,7 @@ impl LocalNode {
     fn apply_effects(&self, effects: &[Effect]) {
         self.cache_versions.invalidate(effects);
         self.event_notifier.notify(effects);
-        self.extensions.iter().for_each(|extension| extension.notify(effects));
+        self.extensions().iter().for_each(|extension| extension.notify(effects));
         for effect in effects {
             if let Effect::Message(message) = *effect
                 && let Some(sender) = &*self.outbox_sender.read()
@@ -203,15 +202,12 @@ impl Runtime {
         let settings =
             OutboundSettings { allows_private_addresses: options.allow_private_addresses };
         let outbound = Outbound::new(settings).map_err(RequestError::unavailable)?;
-        let settings = DeliverySettings { pool: "webhooks", slow_pool: "slow_webhooks" };
-        let deliveries =
-            DeliveryClient::new(&outbound, settings).map_err(RequestError::unavailable)?;
         let outbound = Arc::new(outbound);
         let upstream = UpstreamClient::new(options.providers, outbound.clone(), clock.clone());
         let cache_versions = Arc::new(CacheVersions::new());
         let shards = ShardHandles::new(shards);
         let node = Arc::new(LocalNode {
-            extensions: options.extensions,
+            extensions: OnceLock::new(),
             shards,
             gateway: OnceLock::new(),
             clock,
@@ -233,7 +229,6 @@ impl Runtime {
             signing_key_ttl: options.signing_key_ttl,
             breaches: BreachClient::new(options.breaches, outbound.clone()),
             outbound,
-            deliveries,
             phone_rate: options.phone_rate,
             geoip: GeoIp::new(options.geoip),
             dns: options.dns,
@@ -242,6 +237,7 @@ impl Runtime {
             scans: Scans::new("scans"),
             large_bodies: Scans::new("large_bodies"),
         });
+        node.create_extensions(options.extensions)?;
         for shard in node.shards.shards().iter() {
             let node = node.clone();
             replication::observe(shard, move |effects| node.apply_effects(effects));
@@ -275,7 +271,7 @@ impl Runtime {
         let tenants: Vec<_> = self.0.tenants.iter().map(|tenant| tenant.clone()).collect();
         join_all(tenants.iter().map(TenantRef::write_activity)).await;
         let node = &self.0.node;
-        join_all(node.extensions.iter().map(|extension| extension.flush(node))).await;
+        join_all(node.extensions().iter().map(|extension| extension.flush(node))).await;
         let _ = self.0.supervisor.stop_and_wait(None, None).await;
     }
 

@@ -122,7 +122,7 @@ impl Actor for Supervisor {
         let mut extensions = HashMap::new();
         if !is_offline {
             start_outbox_sender(&node, &myself).await?;
-            for extension in &node.extensions {
+            for extension in node.extensions() {
                 let root = extension.clone().start(node.clone(), myself.get_cell()).await?;
                 extensions.insert(root.get_id(), extension.clone());
             }
@@ -204,7 +204,8 @@ impl Actor for Supervisor {
             let wait = state.wait_before_restart(tenant.number);
             myself.send_after(wait, move || SupervisorMessage::Restart(tenant));
         } else if let Some(extension) = state.extensions.remove(&actor.get_id()) {
-            metrics::counter!("janua_actor_failures_total", "actor" => extension.name()).increment(1);
+            metrics::counter!("janua_actor_failures_total", "actor" => extension.name())
+                .increment(1);
             tracing::error!(extension = extension.name(), %error, "the actor of an extension failed");
             myself.send_after(LONGEST_WAIT, move || SupervisorMessage::RestartExtension(extension));
         } else {

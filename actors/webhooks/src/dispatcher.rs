@@ -8,19 +8,19 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::time::Duration;
 
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::capability::webhooks::{Webhook, WebhookId};
-use janua_storage::ids::{ShardId, TenantNumber};
-use janua_storage::view::View;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_state::capability::organizations::OrganizationId;
+use janua_state::view::View;
+use janua_webhooks_state::{Webhook, WebhookId};
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::task::JoinSet;
 
-use super::Reports;
-use super::endpoint::{Arguments, Endpoint, EndpointMessage};
-use crate::error::RequestError;
-use crate::runtime::LocalNode;
-use crate::shard::watch_leadership;
-use crate::tenant::{TenantInner, TenantRef};
+use crate::endpoint::{Arguments, Endpoint, EndpointMessage};
+use crate::{Deliveries, Reports, Webhooks};
+use janua_actors::error::RequestError;
+use janua_actors::runtime::LocalNode;
+use janua_actors::shard::watch_leadership;
+use janua_actors::tenant::TenantRef;
 
 /// Delay before a failed read of webhooks is repeated.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
@@ -55,6 +55,7 @@ pub(crate) struct Dispatcher;
 
 pub(crate) struct State {
     node: Arc<LocalNode>,
+    deliveries: Arc<Deliveries>,
     owners: BTreeMap<Owner, OwnerWebhooks>,
     _tasks: JoinSet<()>,
 }
@@ -62,7 +63,7 @@ pub(crate) struct State {
 /// The active webhooks of one owner.
 struct OwnerWebhooks {
     owner: Owner,
-    tenant: TenantRef,
+    webhooks: Webhooks,
     /// Running actors; `None` for webhooks without new events.
     endpoints: HashMap<WebhookId, Option<Running>>,
     _events: JoinSet<()>,
@@ -78,12 +79,12 @@ struct Running {
 impl Actor for Dispatcher {
     type Msg = DispatcherMessage;
     type State = State;
-    type Arguments = Arc<LocalNode>;
+    type Arguments = (Arc<LocalNode>, Arc<Deliveries>);
 
     async fn pre_start(
         &self,
         myself: ActorRef<DispatcherMessage>,
-        node: Arc<LocalNode>,
+        (node, deliveries): Self::Arguments,
     ) -> Result<State, ActorProcessingErr> {
         let mut tasks = JoinSet::new();
         for shard in node.shards.iter() {
@@ -92,9 +93,9 @@ impl Actor for Dispatcher {
                 dispatcher.cast(DispatcherMessage::LeadershipChanged(id)).is_ok()
             }));
         }
-        tasks.spawn(Reports::flush_continually(node.clone()));
-        *node.webhooks.dispatcher.write() = Some(myself);
-        Ok(State { node, owners: BTreeMap::new(), _tasks: tasks })
+        tasks.spawn(Reports::flush_continually(node.clone(), deliveries.clone()));
+        *deliveries.dispatcher.write() = Some(myself);
+        Ok(State { node, deliveries, owners: BTreeMap::new(), _tasks: tasks })
     }
 
     async fn handle(
@@ -194,7 +195,7 @@ impl State {
         let records = if shard.is_leader() { Some(shard.follow()?) } else { None };
         let view = records.as_ref().map(|records| View::new(records, number));
         let active =
-            view.map(|view| view.active_webhooks(organization)).transpose()?.unwrap_or_default();
+            view.map(|view| Webhook::active(&view, organization)).transpose()?.unwrap_or_default();
         let tenant = view.map(|view| view.tenant()).transpose()?.flatten();
         let Some(tenant) = tenant.filter(|_| !active.is_empty()) else {
             self.owners.remove(&owner);
@@ -202,12 +203,15 @@ impl State {
         };
         // The owners of a tenant share its cached keys.
         let first = self.owners.range(Owner { tenant: number, organization: None }..).next();
-        let tenant = match first.filter(|(first, _)| first.tenant == number) {
-            Some((_, sibling)) => sibling.tenant.clone(),
-            None => TenantRef(TenantInner::new(tenant.id, number, self.node.clone())),
+        let shared = match first.filter(|(first, _)| first.tenant == number) {
+            Some((_, sibling)) => sibling.webhooks.clone(),
+            None => Webhooks {
+                tenant: TenantRef::detached(tenant.id, number, self.node.clone()),
+                deliveries: self.deliveries.clone(),
+            },
         };
         let webhooks =
-            self.owners.entry(owner).or_insert_with(|| OwnerWebhooks::new(owner, tenant, myself));
+            self.owners.entry(owner).or_insert_with(|| OwnerWebhooks::new(owner, shared, myself));
         webhooks.endpoints.retain(|id, _| active.contains(id));
         for id in active {
             webhooks.endpoints.entry(id).or_default();
@@ -218,8 +222,9 @@ impl State {
 }
 
 impl OwnerWebhooks {
-    fn new(owner: Owner, tenant: TenantRef, dispatcher: &ActorRef<DispatcherMessage>) -> Self {
-        let mut written = tenant.0.node.event_notifier.subscribe(owner.tenant, owner.organization);
+    fn new(owner: Owner, webhooks: Webhooks, dispatcher: &ActorRef<DispatcherMessage>) -> Self {
+        let mut written =
+            webhooks.tenant.node().event_notifier.subscribe(owner.tenant, owner.organization);
         let dispatcher = dispatcher.clone();
         let mut events = JoinSet::new();
         events.spawn(async move {
@@ -229,7 +234,7 @@ impl OwnerWebhooks {
                 }
             }
         });
-        Self { owner, tenant, endpoints: HashMap::new(), _events: events }
+        Self { owner, webhooks, endpoints: HashMap::new(), _events: events }
     }
 
     /// Notifies all webhooks, and starts the actors that are not running.
@@ -240,7 +245,8 @@ impl OwnerWebhooks {
     ) -> Result<(), ActorProcessingErr> {
         for (id, endpoint) in &mut self.endpoints {
             if endpoint.is_none() {
-                *endpoint = Some(Running::start(&self.tenant, self.owner, *id, dispatcher).await?);
+                *endpoint =
+                    Some(Running::start(&self.webhooks, self.owner, *id, dispatcher).await?);
             }
             if let Some(running) = endpoint {
                 running.notify(has_changed);
@@ -252,14 +258,14 @@ impl OwnerWebhooks {
 
 impl Running {
     async fn start(
-        tenant: &TenantRef,
+        webhooks: &Webhooks,
         owner: Owner,
         webhook: WebhookId,
         dispatcher: &ActorRef<DispatcherMessage>,
     ) -> Result<Self, ActorProcessingErr> {
         let is_notified = Arc::<AtomicBool>::default();
         let arguments = Arguments {
-            tenant: tenant.clone(),
+            webhooks: webhooks.clone(),
             owner,
             webhook,
             dispatcher: dispatcher.clone(),

@@ -7,24 +7,24 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::time::{Duration, Instant};
 
+use janua_base::ids::EventId;
+use janua_base::timestamp::Timestamp;
+use janua_engine::View as ShardView;
 use janua_services::outbound::DeliveryRequest;
-use janua_storage::capability::audit;
-use janua_storage::capability::webhooks::{
+use janua_state::capability::audit;
+use janua_state::command::Rejection;
+use janua_state::event::Event;
+use janua_webhooks_state::{
     Attempt, AttemptResult, Delivery, DeliveryId, DeliveryReport, Webhook, WebhookId,
 };
-use janua_storage::command::Rejection;
-use janua_storage::engine::View as ShardView;
-use janua_storage::event::Event;
-use janua_storage::ids::EventId;
-use janua_storage::timestamp::Timestamp;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::task::AbortHandle;
 
-use super::dispatcher::{DispatcherMessage, Owner};
-use super::progress::{Progress, Step, Upcoming, new_delivery};
-use super::signature::Secrets;
-use crate::error::RequestError;
-use crate::tenant::TenantRef;
+use crate::Webhooks;
+use crate::dispatcher::{DispatcherMessage, Owner};
+use crate::progress::{Progress, Step, Upcoming, new_delivery};
+use crate::signature::Secrets;
+use janua_actors::error::RequestError;
 
 /// Time without events after which the actor stops.
 const IDLE: Duration = Duration::from_secs(60);
@@ -39,7 +39,7 @@ const SLOW: Duration = Duration::from_secs(1);
 const MANY_SKIPPED: u64 = 1000;
 
 /// Message to the actor of a webhook.
-pub(super) enum EndpointMessage {
+pub(crate) enum EndpointMessage {
     /// There may be new events. The number identifies the message.
     EventsWritten(u64),
     /// The webhook or one of its deliveries was changed. The number identifies the message.
@@ -52,11 +52,11 @@ pub(super) enum EndpointMessage {
 impl ractor::Message for EndpointMessage {}
 
 /// Actor of one webhook.
-pub(super) struct Endpoint;
+pub(crate) struct Endpoint;
 
 /// Arguments of the actor.
-pub(super) struct Arguments {
-    pub tenant: TenantRef,
+pub(crate) struct Arguments {
+    pub webhooks: Webhooks,
     pub owner: Owner,
     pub webhook: WebhookId,
     pub dispatcher: ActorRef<DispatcherMessage>,
@@ -64,7 +64,7 @@ pub(super) struct Arguments {
     pub is_notified: Arc<AtomicBool>,
 }
 
-pub(super) struct State {
+pub(crate) struct State {
     arguments: Arguments,
     progress: Option<Progress>,
     /// Position of the last report.
@@ -145,7 +145,7 @@ impl Actor for Endpoint {
 
 impl State {
     fn now(&self) -> Timestamp {
-        self.arguments.tenant.0.node.clock.now()
+        self.arguments.webhooks.now()
     }
 
     fn schedule(&mut self, next: &Next, myself: &ActorRef<EndpointMessage>) {
@@ -172,13 +172,13 @@ impl State {
 
     /// Performs the next action: at most one request.
     async fn act(&mut self) -> Result<Next, RequestError> {
-        let tenant = self.arguments.tenant.clone();
+        let tenant = self.arguments.webhooks.tenant.clone();
         let mut progress = match self.progress.take() {
             Some(progress) => progress,
             None => self.load().await?,
         };
-        let records = tenant.0.shard.read().await?;
-        let webhook = tenant.0.view(&records).get::<Webhook>(self.arguments.webhook)?;
+        let records = tenant.shard().read().await?;
+        let webhook = tenant.view(&records).get::<Webhook>(self.arguments.webhook)?;
         let next = match webhook.filter(|webhook| webhook.is_active) {
             Some(webhook) => self.act_for(&webhook, &mut progress, &records).await,
             None => Ok(Next::Idle),
@@ -189,16 +189,16 @@ impl State {
 
     /// Reads the progress, after the last reports were written.
     async fn load(&mut self) -> Result<Progress, RequestError> {
-        let Arguments { tenant, webhook, .. } = &self.arguments;
-        let node = &tenant.0.node;
-        super::Reports::flush(node, &tenant.0.shard).await;
-        if node.webhooks.reports().has_pending(tenant.number(), *webhook) {
+        let Arguments { webhooks, webhook, .. } = &self.arguments;
+        let tenant = &webhooks.tenant;
+        webhooks.flush().await;
+        if webhooks.deliveries.reports.has_pending(tenant.number(), *webhook) {
             return Err(RequestError::unavailable(
                 "the progress of the webhook is not written yet",
             ));
         }
-        let records = tenant.0.shard.read().await?;
-        let progress = Progress::load(&tenant.0.view(&records), *webhook)?;
+        let records = tenant.shard().read().await?;
+        let progress = Progress::load(&tenant.view(&records), *webhook)?;
         self.reported = progress.live.position();
         Ok(progress)
     }
@@ -209,7 +209,7 @@ impl State {
         progress: &mut Progress,
         records: &ShardView,
     ) -> Result<Next, RequestError> {
-        let tenant = self.arguments.tenant.clone();
+        let tenant = self.arguments.webhooks.tenant.clone();
         let step = progress.step(webhook.ordering, self.now());
         let retried = match step {
             Step::Wait(until) => return Ok(Next::At(until)),
@@ -217,7 +217,7 @@ impl State {
             Step::Proceed => None,
         };
         if let Some(delivery) = retried {
-            let event = tenant.0.view(records).get::<Event>(delivery.sequence)?;
+            let event = tenant.view(records).get::<Event>(delivery.sequence)?;
             let Some(event) = event.and_then(|event| event.shown_to(webhook.organization)) else {
                 // The audit log no longer contains it.
                 let ended = progress.give_up(delivery);
@@ -242,7 +242,7 @@ impl State {
             return Ok(wait);
         }
         let attempt = self.send(webhook, &event).await?;
-        let (ms, random) = tenant.0.node.clock.id_bits();
+        let (ms, random) = tenant.node().clock.id_bits();
         let lane = progress.replay.as_mut().filter(|_| is_replayed).map(|(_, lane)| lane);
         lane.unwrap_or(&mut progress.live).advance();
         self.record(progress, new_delivery(DeliveryId::new(ms, random), &event, attempt));
@@ -256,7 +256,7 @@ impl State {
         progress: &mut Progress,
         records: &ShardView,
     ) -> Result<(Upcoming, bool), RequestError> {
-        let view = self.arguments.tenant.0.view(records);
+        let view = self.arguments.webhooks.tenant.view(records);
         match progress.live.next(&view, webhook)? {
             Upcoming::Nothing => {}
             upcoming => {
@@ -283,11 +283,9 @@ impl State {
 
     /// Counts a request. Returns the time of the next one if the limit is reached.
     fn count(&self) -> Option<Next> {
-        let Arguments { tenant, webhook, .. } = &self.arguments;
-        let now = self.now();
-        match tenant.0.node.webhooks.count(*webhook, now) {
+        match self.arguments.webhooks.count(self.arguments.webhook) {
             Err(Rejection::LimitReached { retry_after, .. }) => {
-                Some(Next::At(now.after(retry_after)))
+                Some(Next::At(self.now().after(retry_after)))
             }
             _ => None,
         }
@@ -295,25 +293,22 @@ impl State {
 
     async fn send(&mut self, webhook: &Webhook, event: &Event) -> Result<Attempt, RequestError> {
         let body = audit::to_payload(event).to_string();
-        let tenant = &self.arguments.tenant;
-        let attempt = tenant.send_to_webhook(webhook, event.id, body, self.is_slow).await?;
+        let attempt = self.arguments.webhooks.send(webhook, event.id, body, self.is_slow).await?;
         self.is_slow = !attempt.is_success() || u128::from(attempt.duration_ms) > SLOW.as_millis();
         Ok(attempt)
     }
 
     fn record(&mut self, progress: &mut Progress, delivery: Delivery) {
-        let retries = &self.arguments.tenant.0.node.webhooks.options.retries;
+        let retries = &self.arguments.webhooks.deliveries.options.retries;
         let delivery = progress.record(delivery, retries);
         self.report(progress, vec![delivery]);
     }
 
     fn report(&mut self, progress: &Progress, deliveries: Vec<Delivery>) {
-        let Arguments { tenant, webhook, .. } = &self.arguments;
-        let (tenant, webhook, reports) =
-            (tenant.number(), *webhook, tenant.0.node.webhooks.reports());
-        reports.add(DeliveryReport {
-            tenant,
-            webhook,
+        let Arguments { webhooks, webhook, .. } = &self.arguments;
+        webhooks.deliveries.reports.add(DeliveryReport {
+            tenant: webhooks.tenant.number(),
+            webhook: *webhook,
             cursor: Some(progress.cursor()),
             deliveries,
         });
@@ -321,24 +316,24 @@ impl State {
     }
 }
 
-impl TenantRef {
+impl Webhooks {
     /// Sends a body to a webhook. Returns an error only if nothing was sent.
-    pub(super) async fn send_to_webhook(
+    pub(crate) async fn send(
         &self,
         webhook: &Webhook,
         event: EventId,
         body: String,
         is_slow: bool,
     ) -> Result<Attempt, RequestError> {
-        let node = &self.0.node;
-        let _slot = node.deliveries.slot(self.party(webhook.organization), is_slow).await?;
-        let at = node.clock.now();
-        let secrets = Secrets::open(&self.cached().await?.key, webhook, at)?;
+        let client = &self.deliveries.client;
+        let _slot = client.slot(self.tenant.party(webhook.organization), is_slow).await?;
+        let at = self.now();
+        let secrets = Secrets::decrypt(&self.tenant.encryption_key().await?, webhook, at)?;
         let headers = secrets.headers(event, at.unix_seconds(), &body)?;
         let url = webhook.url.clone();
         let started = Instant::now();
         let request = DeliveryRequest { url: url.clone(), headers, body };
-        let result = match node.deliveries.deliver(request).await {
+        let result = match client.deliver(request).await {
             Ok((status, body)) => AttemptResult::Response { status, body },
             Err(error) => AttemptResult::Error(error.to_string()),
         };

@@ -1,4 +1,4 @@
-//! Webhooks: management of endpoints, and delivery of the events after their cursors.
+//! Use cases and actors of webhooks: management of endpoints, and delivery of the events after their cursors.
 //!
 //! The dispatcher of a node starts an actor for each webhook with new events, if the node leads the shard. The actor
 //! sends one event after the other. Its progress is reported in batches.
@@ -10,24 +10,32 @@ mod progress;
 mod reports;
 mod signature;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use dashmap::DashMap;
-use janua_storage::capability::limits::{ActionLimit, Bucket, Counter, Level};
-use janua_storage::capability::webhooks::{Webhook, WebhookId};
-use janua_storage::command::Rejection;
-use janua_storage::effect::Effect;
-use janua_storage::rate::Rate;
-use janua_storage::record::Record;
-use janua_storage::timestamp::Timestamp;
+use futures::future::BoxFuture;
+use janua_actors::error::RequestError;
+use janua_actors::extension::{Extension, ExtensionFactory};
+use janua_actors::runtime::LocalNode;
+use janua_actors::tenant::TenantRef;
+use janua_base::rate::Rate;
+use janua_base::timestamp::Timestamp;
+use janua_services::outbound::{DeliveryClient, DeliverySettings};
+use janua_state::capability::limits::{Counter, Level};
+use janua_state::command::Rejection;
+use janua_state::effect::Effect;
+use janua_state::record::Record;
+use janua_webhooks_state::{Webhook, WebhookId};
 use parking_lot::RwLock;
-use ractor::ActorRef;
+use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
 
-use self::dispatcher::Owner;
-pub(crate) use self::dispatcher::{Dispatcher, DispatcherMessage};
+use self::dispatcher::{Dispatcher, DispatcherMessage, Owner};
 pub use self::manage::{NewWebhook, SignedPayload, WebhookChanges};
 use self::reports::Reports;
-use crate::runtime::LocalNode;
+
+/// Name of the limit of deliveries in the headers of responses.
+const BUCKET: &str = "webhook_delivery";
 
 /// Number of counters above which those without effect are removed.
 const MANY_COUNTERS: usize = 10_000;
@@ -36,7 +44,7 @@ const MANY_COUNTERS: usize = 10_000;
 #[derive(Debug, Clone)]
 pub struct DeliveryOptions {
     /// Limit for the requests to one webhook.
-    pub limit: ActionLimit,
+    pub rate: Rate,
     /// Times of the further attempts after a failed one, since the first attempt.
     pub retries: Vec<Duration>,
     /// Maximum number of webhooks of an organization.
@@ -47,47 +55,87 @@ impl Default for DeliveryOptions {
     fn default() -> Self {
         let minutes = [1, 5, 30, 2 * 60, 8 * 60, 24 * 60];
         Self {
-            limit: ActionLimit {
-                bucket: Bucket::WebhookDelivery,
-                rate: Rate::new(100, Duration::from_secs(60)),
-            },
+            rate: Rate::new(100, Duration::from_secs(60)),
             retries: minutes.map(|minutes| Duration::from_secs(minutes * 60)).into(),
             per_organization: 20,
         }
     }
 }
 
+/// Returns the extension, for the options of the runtime.
+pub fn extension(options: DeliveryOptions) -> ExtensionFactory {
+    Box::new(|node| {
+        let pools = DeliverySettings { pool: "webhooks", slow_pool: "slow_webhooks" };
+        Ok(Arc::new(Deliveries {
+            options,
+            client: DeliveryClient::new(&node.outbound, pools)
+                .map_err(RequestError::unavailable)?,
+            counters: DashMap::new(),
+            reports: Reports::new(node.shards.iter().len()),
+            dispatcher: RwLock::default(),
+        }))
+    })
+}
+
+/// The webhooks of one tenant.
+#[derive(Clone)]
+pub struct Webhooks {
+    tenant: TenantRef,
+    deliveries: Arc<Deliveries>,
+}
+
+impl Webhooks {
+    /// Fails if the runtime lacks the extension.
+    pub fn of(tenant: &TenantRef) -> Result<Self, RequestError> {
+        Ok(Self { tenant: tenant.clone(), deliveries: tenant.node().extension()? })
+    }
+
+    fn now(&self) -> Timestamp {
+        self.tenant.node().clock.now()
+    }
+
+    /// Writes the progress of the tenant's webhooks.
+    async fn flush(&self) {
+        self.deliveries.reports.flush(self.tenant.node(), self.tenant.shard()).await;
+    }
+
+    /// Counts a request to a webhook, or rejects it.
+    fn count(&self, webhook: WebhookId) -> Result<Option<Level>, Rejection> {
+        let (Deliveries { counters, options, .. }, now) = (&*self.deliveries, self.now());
+        if counters.len() > MANY_COUNTERS {
+            counters.retain(|_, counter| counter.full_at() > now);
+        }
+        counters.entry(webhook).or_default().take(BUCKET, options.rate, now)
+    }
+}
+
 /// State of the deliveries of a node.
-pub(crate) struct Webhooks {
+pub(crate) struct Deliveries {
     options: DeliveryOptions,
+    client: DeliveryClient,
     counters: DashMap<WebhookId, Counter>,
     reports: Reports,
     dispatcher: RwLock<Option<ActorRef<DispatcherMessage>>>,
 }
 
-impl Webhooks {
-    /// Creates the state of a node with this number of shards.
-    pub fn new(options: DeliveryOptions, shards: usize) -> Self {
-        Self {
-            options,
-            counters: DashMap::new(),
-            reports: Reports::new(shards),
-            dispatcher: RwLock::default(),
-        }
+impl Extension for Deliveries {
+    fn name(&self) -> &'static str {
+        "webhooks"
     }
 
-    /// The progress of all webhooks that is not written yet.
-    pub fn reports(&self) -> &Reports {
-        &self.reports
+    fn start(
+        self: Arc<Self>,
+        node: Arc<LocalNode>,
+        supervisor: ActorCell,
+    ) -> BoxFuture<'static, Result<ActorCell, SpawnErr>> {
+        Box::pin(async move {
+            let (dispatcher, _) =
+                Actor::spawn_linked(None, Dispatcher, (node, self), supervisor).await?;
+            Ok(dispatcher.get_cell())
+        })
     }
 
-    /// Writes the progress of all webhooks.
-    pub async fn flush(node: &LocalNode) {
-        Reports::flush_all(node).await;
-    }
-
-    /// Notifies the dispatcher of changed webhooks.
-    pub fn notify(&self, effects: &[Effect]) {
+    fn notify(&self, effects: &[Effect]) {
         for effect in effects {
             if let Effect::Records { tenant, kind: Webhook::KIND, organization } = *effect
                 && let Some(dispatcher) = &*self.dispatcher.read()
@@ -99,12 +147,7 @@ impl Webhooks {
         }
     }
 
-    /// Counts a request to a webhook, or rejects it.
-    fn count(&self, webhook: WebhookId, now: Timestamp) -> Result<Option<Level>, Rejection> {
-        if self.counters.len() > MANY_COUNTERS {
-            self.counters.retain(|_, counter| counter.full_at() > now);
-        }
-        let mut counter = self.counters.entry(webhook).or_default();
-        self.options.limit.take_in_memory(&mut counter, now)
+    fn flush<'a>(&'a self, node: &'a LocalNode) -> BoxFuture<'a, ()> {
+        Box::pin(self.reports.flush_all(node))
     }
 }

@@ -2,26 +2,27 @@
 
 use std::time::Duration;
 
-use janua_storage::capability::audit;
-use janua_storage::capability::limits::Level;
-use janua_storage::capability::webhooks::{
+use janua_base::ids::EventId;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::audit;
+use janua_state::capability::limits::Level;
+use janua_state::command::Rejection;
+use janua_state::event::Event;
+use janua_state::event_type::EventType;
+use janua_state::pagination::{Page, PageRequest};
+use janua_webhooks_state::{
     AttemptResult, Changes, Create, Delete, Delivery, DeliveryId, DeliveryReport, DeliveryState,
     Ordering, Redeliver, ReplayEvents, RotateSecret, Update, Webhook, WebhookId, matches,
+    may_read_history,
 };
-use janua_storage::command::Rejection;
-use janua_storage::event::Event;
-use janua_storage::event_type::EventType;
-use janua_storage::ids::EventId;
-use janua_storage::page::{Page, PageRequest};
-use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
-use super::signature::{self, Secrets};
-use crate::context::Context;
-use crate::error::{Detail, RequestError};
-use crate::proposal::PreparedCommand;
-use crate::tenant::TenantRef;
+use crate::Webhooks;
+use crate::signature::{self, Secrets};
+use janua_actors::context::Context;
+use janua_actors::error::{Detail, RequestError};
+use janua_actors::proposal::PreparedCommand;
 
 /// Time for which deliveries are also signed with the old secret after a rotation.
 const GRACE: Duration = Duration::from_secs(24 * 3600);
@@ -77,21 +78,21 @@ pub struct SignedPayload {
     pub timestamp: u64,
 }
 
-impl TenantRef {
+impl Webhooks {
     /// Creates a webhook. Returns it with its secret.
-    pub async fn create_webhook(
+    pub async fn create(
         &self,
         context: &Context,
         new: NewWebhook,
     ) -> Result<(Webhook, Secret), RequestError> {
         let max = match context.authorization.organization {
-            Some(_) => self.0.node.webhooks.options.per_organization,
+            Some(_) => self.deliveries.options.per_organization,
             None => MAX_OF_TENANT,
         };
-        let created = self.propose_with(context, async {
+        let created = self.tenant.propose_with(context, async {
             self.check_url(context, &new.url).await?;
             check_events(&new.events)?;
-            let (clock, cached) = (&self.0.node.clock, self.cached().await?);
+            let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
             let (ms, random) = clock.id_bits();
             let id = WebhookId::new(ms, random);
             let secret = new.secret.unwrap_or_else(|| signature::generate(&clock.random()));
@@ -100,7 +101,7 @@ impl TenantRef {
                 url: new.url,
                 events: new.events,
                 description: new.description,
-                secret: signature::seal(&cached.key, clock.random(), id, &secret)?,
+                secret: signature::encrypt(&key, clock.random(), id, &secret)?,
                 is_active: new.is_active,
                 ordering: new.ordering,
                 max,
@@ -111,21 +112,21 @@ impl TenantRef {
     }
 
     /// Changes a webhook.
-    pub async fn update_webhook(
+    pub async fn update(
         &self,
         context: &Context,
         id: WebhookId,
         changes: WebhookChanges,
     ) -> Result<Webhook, RequestError> {
-        let updated = self.propose_with(context, async {
+        let updated = self.tenant.propose_with(context, async {
             if let Some(url) = &changes.url {
                 self.check_url(context, url).await?;
             }
             check_events(changes.events.as_deref().unwrap_or_default())?;
-            let (clock, cached) = (&self.0.node.clock, self.cached().await?);
-            let seal = |secret| signature::seal(&cached.key, clock.random(), id, &secret);
+            let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
+            let encrypt = |secret| signature::encrypt(&key, clock.random(), id, &secret);
             let WebhookChanges { url, events, description, secret, is_active, ordering } = changes;
-            let secret = secret.map(seal).transpose()?;
+            let secret = secret.map(encrypt).transpose()?;
             let changes = Changes { url, events, description, secret, is_active, ordering };
             PreparedCommand::new(&Update { id, changes })
         });
@@ -133,15 +134,15 @@ impl TenantRef {
     }
 
     /// Replaces the secret of a webhook. Deliveries are signed with both for 24 hours.
-    pub async fn rotate_webhook_secret(
+    pub async fn rotate_secret(
         &self,
         context: &Context,
         id: WebhookId,
     ) -> Result<(Webhook, Secret), RequestError> {
-        let rotated = self.propose_with(context, async {
-            let (clock, cached) = (&self.0.node.clock, self.cached().await?);
+        let rotated = self.tenant.propose_with(context, async {
+            let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
             let secret = signature::generate(&clock.random());
-            let sealed = signature::seal(&cached.key, clock.random(), id, &secret)?;
+            let sealed = signature::encrypt(&key, clock.random(), id, &secret)?;
             let rotate = RotateSecret { id, secret: sealed, grace_ms: GRACE.as_millis() as u64 };
             Ok(PreparedCommand::new(&rotate)?.with_secrets(secret))
         });
@@ -149,49 +150,45 @@ impl TenantRef {
     }
 
     /// Deletes a webhook.
-    pub async fn delete_webhook(
-        &self,
-        context: &Context,
-        id: WebhookId,
-    ) -> Result<(), RequestError> {
-        self.propose(context, Delete { id }).await
+    pub async fn delete(&self, context: &Context, id: WebhookId) -> Result<(), RequestError> {
+        self.tenant.propose(context, Delete { id }).await
     }
 
     /// Lists the webhooks, oldest first.
-    pub async fn webhooks(
+    pub async fn list(
         &self,
         context: &Context,
         request: &PageRequest,
     ) -> Result<Page<Webhook>, RequestError> {
-        let records = self.0.shard.read().await?;
-        Ok(self.0.view(&records).webhooks(context.authorization.organization, request)?)
+        let records = self.tenant.shard().read().await?;
+        Ok(Webhook::page(&self.tenant.view(&records), context.authorization.organization, request)?)
     }
 
     /// Finds a webhook by its id.
-    pub async fn webhook(&self, context: &Context, id: WebhookId) -> Result<Webhook, RequestError> {
-        let records = self.0.shard.read().await?;
-        let found = self.0.view(&records).get::<Webhook>(id)?;
+    pub async fn get(&self, context: &Context, id: WebhookId) -> Result<Webhook, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        let found = self.tenant.view(&records).get::<Webhook>(id)?;
         let selected = context.authorization.organization;
         Ok(found.filter(|webhook| webhook.is_visible_in(selected)).ok_or(Rejection::NotFound)?)
     }
 
     /// Lists the failed deliveries of a webhook and the last successful ones, newest first. Returns each with its body,
     /// unless its event is no longer in the audit log, or the principal may not read past events.
-    pub async fn webhook_deliveries(
+    pub async fn deliveries(
         &self,
         context: &Context,
         id: WebhookId,
         request: &PageRequest,
     ) -> Result<Page<(Delivery, Option<Value>)>, RequestError> {
-        let webhook = self.webhook(context, id).await?;
+        let webhook = self.get(context, id).await?;
         // The last ones may not be recorded yet.
-        super::Reports::flush(&self.0.node, &self.0.shard).await;
-        let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
+        self.flush().await;
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
         // Positions ascend, so those of newer deliveries are lower.
         let position = |delivery: &Delivery| delivery.id.as_bytes().map(|byte| !byte);
-        let shows_events = view.allows_history(&context.authorization, self.0.node.clock.now())?;
-        Page::of(view.deliveries(id)?, request, position).try_filter_map(|mut delivery| {
+        let shows_events = may_read_history(&view, &context.authorization, self.now())?;
+        Page::of(Delivery::recent(&view, id)?, request, position).try_filter_map(|mut delivery| {
             let body = match &*delivery.event_type {
                 TEST => Some(test_event(&webhook, delivery.event)),
                 _ if shows_events => {
@@ -220,8 +217,8 @@ impl TenantRef {
         delivery: DeliveryId,
     ) -> Result<(), RequestError> {
         self.require_active(context, webhook).await?;
-        super::Reports::flush(&self.0.node, &self.0.shard).await;
-        self.propose(context, Redeliver { webhook, delivery }).await
+        self.flush().await;
+        self.tenant.propose(context, Redeliver { webhook, delivery }).await
     }
 
     /// Sends the events of a time span again, in order.
@@ -236,28 +233,28 @@ impl TenantRef {
             return Err(RequestError::field("to", "must not be before `from`"));
         }
         self.require_active(context, webhook).await?;
-        super::Reports::flush(&self.0.node, &self.0.shard).await;
+        self.flush().await;
         let sequences = {
-            let records = self.0.shard.read().await?;
-            self.0.view(&records).sequences_between(Some(from), Some(to))?
+            let records = self.tenant.shard().read().await?;
+            self.tenant.view(&records).sequences_between(Some(from), Some(to))?
         };
         let (after, last) = (sequences.start.saturating_sub(1), sequences.end.saturating_sub(1));
-        self.propose(context, ReplayEvents { webhook, after, last }).await
+        self.tenant.propose(context, ReplayEvents { webhook, after, last }).await
     }
 
     /// Sends a test event to a webhook at once, and returns the result with the body. The event is not in the audit log.
-    pub async fn test_webhook(
+    pub async fn test(
         &self,
         context: &Context,
         id: WebhookId,
     ) -> Result<(Delivery, Value, Option<Level>), RequestError> {
-        let webhook = self.webhook(context, id).await?;
-        let node = &self.0.node;
-        let level = node.webhooks.count(id, node.clock.now())?;
-        let ((ms, random), (_, event_random)) = (node.clock.id_bits(), node.clock.id_bits());
+        let webhook = self.get(context, id).await?;
+        let clock = &self.tenant.node().clock;
+        let level = self.count(id)?;
+        let ((ms, random), (_, event_random)) = (clock.id_bits(), clock.id_bits());
         let event = EventId::new(ms, event_random);
         let body = test_event(&webhook, event);
-        let last_attempt = self.send_to_webhook(&webhook, event, body.to_string(), true).await?;
+        let last_attempt = self.send(&webhook, event, body.to_string(), true).await?;
         let is_success = last_attempt.is_success();
         let delivery = Delivery {
             id: DeliveryId::new(ms, random),
@@ -271,26 +268,26 @@ impl TenantRef {
         };
         let deliveries = vec![delivery.clone()];
         let report =
-            DeliveryReport { tenant: self.number(), webhook: id, cursor: None, deliveries };
-        node.webhooks.reports().add(report);
+            DeliveryReport { tenant: self.tenant.number(), webhook: id, cursor: None, deliveries };
+        self.deliveries.reports.add(report);
         Ok((delivery, body, level))
     }
 
     /// True if the signature of a received delivery is valid.
-    pub async fn verify_webhook(
+    pub async fn verify(
         &self,
         context: &Context,
         id: WebhookId,
         received: &SignedPayload,
     ) -> Result<bool, RequestError> {
-        let webhook = self.webhook(context, id).await?;
-        let now = self.0.node.clock.now();
-        let secrets = Secrets::open(&self.cached().await?.key, &webhook, now)?;
+        let webhook = self.get(context, id).await?;
+        let now = self.now();
+        let secrets = Secrets::decrypt(&self.tenant.encryption_key().await?, &webhook, now)?;
         Ok(secrets.verify(&received.signature, received.timestamp, &received.payload))
     }
 
     async fn require_active(&self, context: &Context, id: WebhookId) -> Result<(), RequestError> {
-        if self.webhook(context, id).await?.is_active {
+        if self.get(context, id).await?.is_active {
             Ok(())
         } else {
             Err(RequestError::field("webhookId", "the webhook is not active"))
@@ -298,9 +295,9 @@ impl TenantRef {
     }
 
     async fn check_url(&self, context: &Context, url: &str) -> Result<(), RequestError> {
-        let party = self.party(context.authorization.organization);
-        let _slot = self.0.node.outbound.slot(party).await?;
-        let checked = self.0.node.outbound.check_endpoint(url).await;
+        let party = self.tenant.party(context.authorization.organization);
+        let _slot = self.tenant.node().outbound.slot(party).await?;
+        let checked = self.tenant.node().outbound.check_endpoint(url).await;
         checked.map_err(|message| RequestError::field("url", message))
     }
 }

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use janua_storage::capability::webhooks::{
+use janua_base::error::StorageError;
+use janua_base::timestamp::Timestamp;
+use janua_state::event::Event;
+use janua_state::event_type::EventType;
+use janua_state::view::View;
+use janua_webhooks_state::{
     Attempt, Cursor, Delivery, DeliveryId, DeliveryState, Ordering, Replay, Webhook, WebhookId,
 };
-use janua_storage::error::StorageError;
-use janua_storage::event::Event;
-use janua_storage::event_type::EventType;
-use janua_storage::timestamp::Timestamp;
-use janua_storage::view::View;
 
 /// Time for which later events wait behind a failed delivery, with `Ordering::Window`.
 const WINDOW: Duration = Duration::from_secs(3600);
@@ -24,7 +24,7 @@ const READ_AT_ONCE: usize = 100;
 
 /// The next action for a webhook.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Step {
+pub(crate) enum Step {
     /// Repeat a failed delivery.
     Retry(Delivery),
     /// Send the next event.
@@ -34,7 +34,7 @@ pub(super) enum Step {
 }
 
 /// The next event of a range.
-pub(super) enum Upcoming {
+pub(crate) enum Upcoming {
     /// An event that the webhook receives.
     Event(Box<Event>),
     /// Some events were skipped.
@@ -44,7 +44,7 @@ pub(super) enum Upcoming {
 }
 
 /// Position of a webhook in the event log, with its failed deliveries.
-pub(super) struct Progress {
+pub(crate) struct Progress {
     /// New events.
     pub live: Lane,
     /// Events that are repeated on request.
@@ -54,7 +54,7 @@ pub(super) struct Progress {
 }
 
 /// A range of events that are sent in order.
-pub(super) struct Lane {
+pub(crate) struct Lane {
     /// Sequence of the last event that was sent or skipped.
     position: u64,
     /// Sequence of the last event of the range.
@@ -116,7 +116,7 @@ impl Lane {
 }
 
 /// Name of the type of an event in webhooks.
-pub(super) fn name(event: &Event) -> &str {
+pub(crate) fn name(event: &Event) -> &str {
     EventType::by_name(&event.name).map_or(&event.name, |known| known.name)
 }
 
@@ -124,7 +124,7 @@ impl Progress {
     /// Reads the progress of a webhook.
     pub fn load(view: &View<'_>, webhook: WebhookId) -> Result<Self, StorageError> {
         let cursor = view.get::<Cursor>(webhook)?.unwrap_or_default();
-        let failed = view.failed_deliveries(webhook)?.into_iter();
+        let failed = Delivery::failed(view, webhook)?.into_iter();
         let retrying = failed.filter(|delivery| delivery.state != DeliveryState::Dead);
         Ok(Self {
             live: Lane::new(cursor.position, u64::MAX),
@@ -204,7 +204,7 @@ impl Progress {
 }
 
 /// A delivery before its result is recorded.
-pub(super) fn new_delivery(id: DeliveryId, event: &Event, attempt: Attempt) -> Delivery {
+pub(crate) fn new_delivery(id: DeliveryId, event: &Event, attempt: Attempt) -> Delivery {
     Delivery {
         id,
         sequence: event.sequence,
@@ -244,11 +244,11 @@ fn pause(attempts: u32, retries: &[Duration]) -> Option<Duration> {
 
 #[cfg(test)]
 mod tests {
-    use janua_storage::capability::webhooks::AttemptResult;
-    use janua_storage::ids::EventId;
+    use janua_base::ids::EventId;
+    use janua_webhooks_state::AttemptResult;
 
     use super::*;
-    use crate::capability::webhooks::DeliveryOptions;
+    use janua_actors::capability::webhooks::DeliveryOptions;
 
     const NOW: Timestamp = Timestamp(1_736_937_000_000);
     const MINUTE: Duration = Duration::from_secs(60);

@@ -7,18 +7,19 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::capability::webhooks::{
+use janua_base::ids::TenantNumber;
+use janua_state::command::EncodedCommand;
+use janua_webhooks_state::{
     Delivery, DeliveryReport, DeliveryState, LOGGED, ReportDeliveries, WebhookId,
 };
-use janua_storage::command::EncodedCommand;
-use janua_storage::ids::TenantNumber;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use crate::context::Context;
-use crate::error::RequestError;
-use crate::runtime::LocalNode;
-use crate::shard::ShardHandle;
+use crate::Deliveries;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::LocalNode;
+use janua_actors::shard::ShardHandle;
 
 /// The number of webhooks in one command, so that other commands are not delayed.
 const AT_ONCE: usize = 100;
@@ -55,31 +56,33 @@ impl Reports {
     }
 
     /// Writes reports shortly after their arrival. Without reports, it needs no timer.
-    pub async fn flush_continually(node: Arc<LocalNode>) {
+    pub async fn flush_continually(node: Arc<LocalNode>, deliveries: Arc<Deliveries>) {
         loop {
             // A task of its own completes the write even if the dispatcher fails.
-            let writer = node.clone();
-            drop(ractor::concurrency::spawn(async move { Self::flush_all(&writer).await }).await);
-            node.webhooks.reports().added.notified().await;
+            let (node, writer) = (node.clone(), deliveries.clone());
+            drop(
+                ractor::concurrency::spawn(async move { writer.reports.flush_all(&node).await })
+                    .await,
+            );
+            deliveries.reports.added.notified().await;
             tokio::time::sleep(DELAY).await;
         }
     }
 
     /// Writes the reports of all shards that this node leads.
-    pub async fn flush_all(node: &LocalNode) {
-        let shards = node.shards.iter().map(|shard| Self::flush(node, shard));
+    pub async fn flush_all(&self, node: &LocalNode) {
+        let shards = node.shards.iter().map(|shard| self.flush(node, shard));
         futures::future::join_all(shards).await;
     }
 
     /// Writes the reports of a shard. Those of a shard that this node no longer leads are dropped: the new leader sends
     /// the events again.
-    pub async fn flush(node: &LocalNode, shard: &ShardHandle) {
-        let reports = node.webhooks.reports();
-        let Some(writing) = reports.writing.get(usize::from(shard.id().0)) else { return };
+    pub async fn flush(&self, node: &LocalNode, shard: &ShardHandle) {
+        let Some(writing) = self.writing.get(usize::from(shard.id().0)) else { return };
         let _writing = writing.lock().await;
         let is_of_shard = |key: &Key| node.shards.shard_of(key.0) == shard.id();
         let taken: Vec<_> = {
-            let mut pending = reports.pending.lock();
+            let mut pending = self.pending.lock();
             pending.extract_if(|key, _| is_of_shard(key)).map(|(_, report)| report).collect()
         };
         let mut rest = taken.as_slice();
@@ -89,7 +92,7 @@ impl Reports {
                 Ok(recorded) => recorded as usize,
                 Err(error) => {
                     tracing::debug!(shard = %shard.id(), %error, "the progress of webhooks was not recorded");
-                    reports.restore(some);
+                    self.restore(some);
                     some.len()
                 }
             };

@@ -2,17 +2,17 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use http::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use janua_base::ids::EventId;
+use janua_base::seal::{Key, Sealed, mac};
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use janua_services::outbound;
-use janua_storage::capability::webhooks::{Webhook, WebhookId};
-use janua_storage::ids::EventId;
-use janua_storage::seal::{Key, Sealed, mac};
-use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
-use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use janua_webhooks_state::{Webhook, WebhookId};
 use subtle::ConstantTimeEq;
 
-use crate::error::RequestError;
-use crate::proposal::text;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::text;
 
 /// Prefix of a secret whose rest is base64.
 const PREFIX: &str = "whsec_";
@@ -24,15 +24,15 @@ const STANDARD_TIMESTAMP: HeaderName = HeaderName::from_static("webhook-timestam
 const STANDARD_SIGNATURE: HeaderName = HeaderName::from_static("webhook-signature");
 
 /// The valid secrets of a webhook, the current one first.
-pub(super) struct Secrets(Vec<Secret>);
+pub(crate) struct Secrets(Vec<Secret>);
 
 /// Generates a secret from 32 random bytes.
-pub(super) fn generate(random: &[u8; 32]) -> Secret {
+pub(crate) fn generate(random: &[u8; 32]) -> Secret {
     Secret::given(&format!("{PREFIX}{}", STANDARD.encode(random)))
 }
 
 /// Encrypts a secret for its webhook.
-pub(super) fn seal(
+pub(crate) fn encrypt(
     key: &Key,
     nonce: [u8; 12],
     webhook: WebhookId,
@@ -47,7 +47,7 @@ fn context(webhook: WebhookId) -> Vec<u8> {
 
 impl Secrets {
     /// Decrypts the secrets that are valid at this time.
-    pub fn open(key: &Key, webhook: &Webhook, now: Timestamp) -> Result<Self, RequestError> {
+    pub fn decrypt(key: &Key, webhook: &Webhook, now: Timestamp) -> Result<Self, RequestError> {
         let previous = webhook.previous_secret.iter().filter(|previous| previous.expires > now);
         let sealed = [&webhook.secret].into_iter().chain(previous.map(|previous| &previous.secret));
         let context = context(webhook.id);
