@@ -12,10 +12,13 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderName, HeaderValue};
 use janua_actors::capability::audit::{EventStream, StreamRequest};
 use janua_storage::capability::audit;
-use janua_storage::event::Event;
+use janua_storage::event::{Event, EventType};
+use utoipa::openapi::schema::{SchemaType, Type};
+use utoipa::openapi::{Object, ObjectBuilder};
 
 use crate::app::App;
 use crate::error::Error;
+use crate::fields::string;
 use crate::output::Response;
 use crate::stream::{Body, Broken};
 
@@ -105,4 +108,26 @@ fn opening(stream: &EventStream) -> String {
 
 fn message(event: &Event) -> String {
     format!("id: {}\ndata: {}\n\n", event.sequence, audit::to_payload(event))
+}
+
+/// Returns the schema of an event as lists and streams deliver it.
+pub fn payload() -> Object {
+    let names = EventType::all().map(|one| one.name);
+    let object =
+        ObjectBuilder::new().description(Some("The object that the event is about, with its `id`"));
+    let data = ObjectBuilder::new().property("object", object).required("object");
+    let organization = SchemaType::from_iter([Type::String, Type::Null]);
+    let fields = ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence"];
+    let schema = ObjectBuilder::new()
+        .property("id", string("evt_01jhmz5ajs9p9tbgc0n4d5x9xq"))
+        .property("type", string("user.created").enum_values(Some(names)))
+        .property("data", data)
+        .property(
+            "organizationId",
+            string("org_01jhmz5ajs9p9tbgc0n4d5x9xq").schema_type(organization),
+        )
+        .property("timestamp", string("2025-01-15T10:30:00Z"))
+        .property("apiVersion", string("2025-01-15"))
+        .property("sequence", ObjectBuilder::new().schema_type(Type::Integer));
+    fields.into_iter().fold(schema, |schema, name| schema.required(name)).build()
 }

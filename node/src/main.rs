@@ -34,6 +34,7 @@ use crate::cli::{Cli, Command, ConfigCommand};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    janua::register_extensions();
     let as_json = std::env::args_os().skip(1).any(|argument| argument == "--json");
     let command = match Cli::try_parse() {
         Ok(cli) => cli.command,

@@ -9,7 +9,10 @@ mod receivers;
 mod rows;
 mod table;
 
+use std::path::PathBuf;
+
 use clap::{Parser, ValueEnum};
+use janua_tests::program;
 
 use crate::table::Table;
 
@@ -28,6 +31,9 @@ struct Cli {
     /// Users, sessions and events of the rows that need many
     #[arg(long, default_value_t = 1_000_000)]
     users: usize,
+    /// Another build of janua. Each row is measured with it first, then with this one
+    #[arg(long, value_name = "PROGRAM")]
+    baseline: Option<PathBuf>,
     /// Serve this text over bare hyper, as the reference of `me` does in a process of its own
     #[arg(long, hide = true)]
     serve_bare: Option<String>,
@@ -116,38 +122,46 @@ fn main() {
     let rows = if cli.rows.is_empty() { Row::value_variants().to_vec() } else { cli.rows };
     machine::print();
     let mut table = Table::default();
+    let baseline = cli.baseline.map(|path| &*Box::leak(path.into_boxed_path()));
     for row in rows {
-        let name = row.to_possible_value().expect("every row has a name");
-        eprintln!("measuring {}", name.get_name());
-        table.begin(name.get_name());
-        runtime.block_on(async {
-            match row {
-                Row::Login => rows::login::measure(effort, &mut table).await,
-                Row::Overload => rows::overload::measure(effort, &mut table).await,
-                Row::Isolation => rows::isolation::measure(effort, &mut table).await,
-                Row::Me => rows::me::measure(effort, &mut table).await,
-                Row::Refresh => rows::refresh::measure(effort, &mut table).await,
-                Row::Start => rows::start::measure(effort, &mut table).await,
-                Row::Memory => rows::memory::measure(effort, &mut table).await,
-                Row::Many => rows::many::measure(effort, &mut table).await,
-                Row::Members => rows::members::measure(effort, &mut table).await,
-                Row::Audit => rows::audit::measure(effort, &mut table).await,
-                Row::AuditQuery => rows::audit_query::measure(effort, &mut table).await,
-                Row::Webhooks => rows::webhooks::measure(effort, &mut table).await,
-                Row::WebhookQueue => rows::webhook_queue::measure(effort, &mut table).await,
-                Row::Streams => rows::streams::measure(effort, &mut table).await,
-                Row::Scim => rows::scim::measure(effort, &mut table).await,
-                Row::WorstInput => rows::worst_input::measure(&mut table).await,
-                Row::Tenants => rows::tenants::measure(effort, &mut table).await,
-                Row::ClusterRefresh => rows::cluster::rates::refresh(effort, &mut table).await,
-                Row::ClusterMe => rows::cluster::rates::me(effort, &mut table).await,
-                Row::ClusterLogin => rows::cluster::rates::login(effort, &mut table).await,
-                Row::ClusterSnapshot => rows::cluster::snapshot::measure(effort, &mut table).await,
-                Row::ClusterIdle => rows::cluster::idle::measure(effort, &mut table).await,
-                Row::FailOver => rows::cluster::failover::measure(effort, &mut table).await,
-                Row::ClusterWebhooks => rows::cluster::webhooks::measure(effort, &mut table).await,
-            }
-        });
+        let value = row.to_possible_value().expect("every row has a name");
+        let name = value.get_name();
+        let old = baseline.map(|path| (format!("{name} (baseline)"), Some(path)));
+        for (name, path) in old.into_iter().chain([(name.to_owned(), None)]) {
+            eprintln!("measuring {name}");
+            program::substitute(path);
+            table.begin(&name);
+            runtime.block_on(measure(row, effort, &mut table));
+        }
     }
     table.print();
+}
+
+async fn measure(row: Row, effort: Effort, table: &mut Table) {
+            match row {
+                Row::Login => rows::login::measure(effort, table).await,
+                Row::Overload => rows::overload::measure(effort, table).await,
+                Row::Isolation => rows::isolation::measure(effort, table).await,
+                Row::Me => rows::me::measure(effort, table).await,
+                Row::Refresh => rows::refresh::measure(effort, table).await,
+                Row::Start => rows::start::measure(effort, table).await,
+                Row::Memory => rows::memory::measure(effort, table).await,
+                Row::Many => rows::many::measure(effort, table).await,
+                Row::Members => rows::members::measure(effort, table).await,
+                Row::Audit => rows::audit::measure(effort, table).await,
+                Row::AuditQuery => rows::audit_query::measure(effort, table).await,
+                Row::Webhooks => rows::webhooks::measure(effort, table).await,
+                Row::WebhookQueue => rows::webhook_queue::measure(effort, table).await,
+                Row::Streams => rows::streams::measure(effort, table).await,
+                Row::Scim => rows::scim::measure(effort, table).await,
+                Row::WorstInput => rows::worst_input::measure(table).await,
+                Row::Tenants => rows::tenants::measure(effort, table).await,
+                Row::ClusterRefresh => rows::cluster::rates::refresh(effort, table).await,
+                Row::ClusterMe => rows::cluster::rates::me(effort, table).await,
+                Row::ClusterLogin => rows::cluster::rates::login(effort, table).await,
+                Row::ClusterSnapshot => rows::cluster::snapshot::measure(effort, table).await,
+                Row::ClusterIdle => rows::cluster::idle::measure(effort, table).await,
+                Row::FailOver => rows::cluster::failover::measure(effort, table).await,
+                Row::ClusterWebhooks => rows::cluster::webhooks::measure(effort, table).await,
+            }
 }

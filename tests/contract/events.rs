@@ -6,6 +6,7 @@ use janua_tests::program::workspace;
 #[test]
 fn the_page_of_event_types_is_current() {
     let page = std::fs::read_to_string(workspace().join("docs/behaviour/event-types.md"));
+    janua::register_extensions();
     let current = events::catalogue();
     assert!(
         page.is_ok_and(|page| page == current),

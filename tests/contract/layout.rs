@@ -10,7 +10,7 @@ const LONGEST_FILE: usize = 400;
 
 const CRATES: [&str; 5] = ["node", "actors", "storage", "http", "tests"];
 
-fn sources(folder: &Path) -> Vec<PathBuf> {
+pub fn sources(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).map(|entries| entries.flatten().collect::<Vec<_>>());
     let mut found = Vec::new();
     for entry in entries.unwrap_or_default() {

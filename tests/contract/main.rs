@@ -2,6 +2,7 @@
 
 mod access;
 mod bodies;
+mod crates;
 mod documents;
 mod errors;
 mod events;

@@ -83,18 +83,19 @@ impl Member {
             ..engine::Options::new(folder.path())
         };
         let components = Components { cluster: Some(cluster), ..Components::new(StateMachine) };
+        janua::register_extensions();
         let shards = Arc::new(Shards::open(options, components).await.unwrap());
         for other in others {
             other.shards.link().unwrap().learn(id, &address);
         }
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
-        let options = Options { cost, ..Options::default() };
+        let options = Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
         let key = Key::new([9; 32]);
         let runtime = Runtime::start(shards.clone(), key, clock.clone(), options);
         let runtime = runtime.await.unwrap();
         let mut settings = Settings { node_name: format!("node-{id}"), ..Settings::default() };
         (settings.rates.authentication, settings.rates.api) = (Rate::OFF, Rate::OFF);
-        let app = App::new(settings, Services { clock, ..services() }, endpoints::capabilities())
+        let app = App::new(settings, Services { clock, ..services() }, janua::endpoints())
             .unwrap();
         Self { app, shards, runtime, address, _folder: folder }
     }

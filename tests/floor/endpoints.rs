@@ -267,7 +267,7 @@ async fn a_repeated_request_receives_the_same_response() {
 async fn a_node_that_does_not_start_in_time_answers_503() {
     let mut settings = Settings::default();
     settings.timeouts.request = Duration::from_millis(100);
-    let app = App::new(settings, services(), endpoints::capabilities()).unwrap();
+    let app = App::new(settings, services(), janua::endpoints()).unwrap();
     assert_eq!(send(&app, Request::get("/health/live"), "").await.status, 200);
     let ready = send(&app, Request::get("/health/ready"), "").await;
     assert_eq!(ready.status, 503);

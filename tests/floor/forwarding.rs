@@ -101,9 +101,10 @@ impl ForwardingNode {
         let (node, founds) = (links.node, links.node == OWNER);
         let data = folder.path().join("data");
         let options = engine::Options { node, founds, shards: 2, ..engine::Options::new(data) };
+        janua::register_extensions();
         let shards = Arc::new(Shards::open(options, Components::new(StateMachine)).await.unwrap());
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
-        let options = Options { cost, ..Options::default() };
+        let options = Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
         let clock = Arc::new(SystemClock::default());
         let runtime = Runtime::start(shards, Key::new([1; 32]), clock, options).await.unwrap();
         if founds {
@@ -115,7 +116,7 @@ impl ForwardingNode {
         runtime.connect(links).await.unwrap();
         let mut settings = Settings { node_name: name.into(), ..Settings::default() };
         change(&mut settings);
-        let app = App::new(settings, services(), endpoints::capabilities()).unwrap();
+        let app = App::new(settings, services(), janua::endpoints()).unwrap();
         app.open(runtime);
         Self { app, _folder: folder }
     }

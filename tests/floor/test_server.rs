@@ -50,12 +50,12 @@ impl TestServer {
 
     /// Creates a node with the given clock.
     pub async fn dated_by(clock: SystemClock, change: impl FnOnce(&mut Settings)) -> Self {
-        Self::start(clock, change, endpoints::capabilities()).await
+        Self::start(clock, change, janua::endpoints()).await
     }
 
     /// Creates a node that also serves the endpoints of an extension.
     pub async fn with_extension(extension: Capability) -> Self {
-        let mut capabilities = endpoints::capabilities();
+        let mut capabilities = janua::endpoints();
         capabilities.push(extension);
         Self::start(SystemClock::default(), |_| {}, capabilities).await
     }
@@ -68,10 +68,11 @@ impl TestServer {
         let data = tempfile::tempdir().unwrap();
         let options = engine::Options::new(data.path());
         let storage = engine::Options { shards: 1, agreed: NEWEST, ..options };
+        janua::register_extensions();
         let shards = Arc::new(Shards::open(storage, Components::new(StateMachine)).await.unwrap());
         let clock: SharedClock = Arc::new(clock);
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
-        let options = Options { cost, ..Options::default() };
+        let options = Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
         let key = Key::new([9; 32]);
         let runtime = Runtime::start(shards.clone(), key, clock.clone(), options).await.unwrap();
         let founding = runtime.create_cluster(Bootstrap::default()).await.unwrap().unwrap();

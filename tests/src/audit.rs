@@ -9,6 +9,7 @@ use janua_storage::replication::StateMachine;
 
 /// Returns every event of the default tenant as a line of an export.
 pub async fn export(data_dir: &Path) -> Vec<String> {
+    janua::register_extensions();
     let shards = Shards::open(Options::new(data_dir), Components::new(StateMachine)).await;
     let shards = shards.unwrap_or_else(|error| panic!("{error}"));
     let records = shards.of(TenantNumber::DEFAULT).read().await.expect("the shard serves");
@@ -31,6 +32,7 @@ pub async fn verify_member_chain(data_dir: &Path, shards: u64) -> u64 {
 }
 
 async fn verified(options: Options) -> u64 {
+    janua::register_extensions();
     let shards = Shards::open(options, Components::new(StateMachine)).await;
     let shards = shards.unwrap_or_else(|error| panic!("{error}"));
     let shard = shards.of(TenantNumber::DEFAULT);

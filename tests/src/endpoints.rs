@@ -1,21 +1,13 @@
 //! The endpoints of the program, as their crates declare them.
 
 use janua_api::scim::ScimProtocol;
-use janua_http::capability::Capability;
 use janua_http::endpoint::Endpoint;
 use janua_http::protocol::Protocol;
 use janua_pages::PageProtocol;
 
-/// Returns the capabilities that the program lists.
-pub fn capabilities() -> Vec<Capability> {
-    let mut capabilities = janua_api::capabilities();
-    capabilities.push(janua_pages::capability());
-    capabilities
-}
-
 /// Returns all endpoints.
 pub fn all() -> Vec<Endpoint> {
-    capabilities().into_iter().flat_map(|capability| capability.endpoints).collect()
+    janua::endpoints().into_iter().flat_map(|capability| capability.endpoints).collect()
 }
 
 /// Returns the endpoints of the API documents: all but the hosted pages.

@@ -2,12 +2,20 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock};
 use std::time::SystemTime;
 
 /// Returns the root folder of the workspace.
 pub fn workspace() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
+}
+
+static SUBSTITUTE: Mutex<Option<&'static Path>> = Mutex::new(None);
+
+/// Replaces the program for the nodes that start from now on, or returns to the own one. Benchmarks compare two builds in
+/// this way.
+pub fn substitute(program: Option<&'static Path>) {
+    *SUBSTITUTE.lock().expect("a lock") = program;
 }
 
 /// Returns the program `janua`, built with the same profile as this executable.
@@ -16,6 +24,9 @@ pub fn workspace() -> &'static Path {
 /// program may be missing or older than its sources. Then this function builds it.
 pub fn janua() -> &'static Path {
     static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
+    if let Some(program) = *SUBSTITUTE.lock().expect("a lock") {
+        return program;
+    }
     PROGRAM.get_or_init(|| {
         let here = std::env::current_exe().expect("the path of this executable");
         let beside = here.parent().expect("a folder");
@@ -42,10 +53,15 @@ fn newest(folder: &Path) -> Option<SystemTime> {
     let entries = std::fs::read_dir(folder).ok()?.flatten();
     entries
         .filter_map(|entry| {
-            if entry.file_type().ok()?.is_dir() {
-                newest(&entry.path())
-            } else {
+            let path = entry.path();
+            if path.file_stem()? == "tests" {
+                None
+            } else if path.is_dir() {
+                newest(&path)
+            } else if path.extension()? == "rs" {
                 entry.metadata().ok()?.modified().ok()
+            } else {
+                None
             }
         })
         .max()

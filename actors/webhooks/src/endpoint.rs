@@ -12,7 +12,6 @@ use janua_base::timestamp::Timestamp;
 use janua_engine::View as ShardView;
 use janua_services::outbound::DeliveryRequest;
 use janua_state::capability::audit;
-use janua_state::command::Rejection;
 use janua_state::event::Event;
 use janua_webhooks_state::{
     Attempt, AttemptResult, Delivery, DeliveryId, DeliveryReport, Webhook, WebhookId,
@@ -283,12 +282,8 @@ impl State {
 
     /// Counts a request. Returns the time of the next one if the limit is reached.
     fn count(&self) -> Option<Next> {
-        match self.arguments.webhooks.count(self.arguments.webhook) {
-            Err(Rejection::LimitReached { retry_after, .. }) => {
-                Some(Next::At(self.now().after(retry_after)))
-            }
-            _ => None,
-        }
+        let exhausted = self.arguments.webhooks.count(self.arguments.webhook).err()?;
+        Some(Next::At(self.now().after(exhausted.retry_after)))
     }
 
     async fn send(&mut self, webhook: &Webhook, event: &Event) -> Result<Attempt, RequestError> {

@@ -22,8 +22,7 @@ use janua_actors::tenant::TenantRef;
 use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use janua_services::outbound::{DeliveryClient, DeliverySettings};
-use janua_state::capability::limits::{Counter, Level};
-use janua_state::command::Rejection;
+use janua_state::capability::limits::{ActionLimit, Counter, Exhausted, Level};
 use janua_state::effect::Effect;
 use janua_state::record::Record;
 use janua_webhooks_state::{Webhook, WebhookId};
@@ -31,7 +30,7 @@ use parking_lot::RwLock;
 use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
 
 use self::dispatcher::{Dispatcher, DispatcherMessage, Owner};
-pub use self::manage::{NewWebhook, SignedPayload, WebhookChanges};
+pub use self::manage::{NewWebhook, SignedPayload, TestError, WebhookChanges};
 use self::reports::Reports;
 
 /// Name of the limit of deliveries in the headers of responses.
@@ -100,12 +99,13 @@ impl Webhooks {
     }
 
     /// Counts a request to a webhook, or rejects it.
-    fn count(&self, webhook: WebhookId) -> Result<Option<Level>, Rejection> {
+    fn count(&self, webhook: WebhookId) -> Result<Option<Level<&'static str>>, Exhausted<&'static str>> {
         let (Deliveries { counters, options, .. }, now) = (&*self.deliveries, self.now());
         if counters.len() > MANY_COUNTERS {
             counters.retain(|_, counter| counter.full_at() > now);
         }
-        counters.entry(webhook).or_default().take(BUCKET, options.rate, now)
+        let limit = ActionLimit { bucket: BUCKET, rate: options.rate };
+        limit.take_in_memory(&mut counters.entry(webhook).or_default(), now)
     }
 }
 

@@ -6,7 +6,7 @@ use janua_base::ids::EventId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::audit;
-use janua_state::capability::limits::Level;
+use janua_state::capability::limits::{Exhausted, Level};
 use janua_state::command::Rejection;
 use janua_state::event::Event;
 use janua_state::event_type::EventType;
@@ -76,6 +76,20 @@ pub struct SignedPayload {
     pub signature: String,
     /// `X-Janua-Timestamp`
     pub timestamp: u64,
+}
+
+/// The reason for which no test event was sent.
+#[derive(Debug)]
+pub enum TestError {
+    /// The webhook has reached its limit of requests.
+    Exhausted(Exhausted<&'static str>),
+    Request(RequestError),
+}
+
+impl From<RequestError> for TestError {
+    fn from(error: RequestError) -> Self {
+        Self::Request(error)
+    }
 }
 
 impl Webhooks {
@@ -247,10 +261,10 @@ impl Webhooks {
         &self,
         context: &Context,
         id: WebhookId,
-    ) -> Result<(Delivery, Value, Option<Level>), RequestError> {
+    ) -> Result<(Delivery, Value, Option<Level<&'static str>>), TestError> {
         let webhook = self.get(context, id).await?;
         let clock = &self.tenant.node().clock;
-        let level = self.count(id)?;
+        let level = self.count(id).map_err(TestError::Exhausted)?;
         let ((ms, random), (_, event_random)) = (clock.id_bits(), clock.id_bits());
         let event = EventId::new(ms, event_random);
         let body = test_event(&webhook, event);

@@ -1,4 +1,4 @@
-//! Events of a tenant: by sequence number, as a stream, and the catalogue of their types.
+//! Events of a tenant: by sequence number, and as a stream.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -13,13 +13,12 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Detail, Error};
 use janua_http::event_stream;
 use janua_http::fields::string;
-use janua_http::input::{Empty, Schemas};
+use janua_http::input::Schemas;
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Raw};
 use janua_http::query::Query;
 use janua_storage::capability::audit;
 use janua_storage::event::EventType;
-use janua_storage::event_type::{DetailType, Example};
 use janua_storage::permission::Permission;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -32,7 +31,7 @@ const READ: Access = Access::TenantOrOrganization(&Permission::new("audit:read")
 /// Position from which a client continues a stream.
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
-/// OpenAPI tag of events and webhooks.
+/// OpenAPI tag of events.
 const TAG: Tag =
     Tag { name: "events", description: "Events and event streams", segments: &["events"] };
 
@@ -48,8 +47,6 @@ fn endpoints() -> Vec<Endpoint> {
         get("/events/stream", READ, Limit::Api, stream)
             .describes("Receive events as they happen (server-sent events)")
             .sends(StatusCode::OK, event_stream::MEDIA_TYPE, messages),
-        get("/webhooks/event-types", Access::Service, Limit::Api, types)
-            .describes("List the types of events"),
     ]
 }
 
@@ -80,10 +77,6 @@ async fn stream(call: Call, Query(query): Query<StreamQuery>) -> Result<Raw, Err
     let accepted = call.tenant()?.accept_stream(&call.context(), types, position, key).await;
     let accepted = accepted.map_err(|error| Error::from(error).rename_field("after", field))?;
     event_stream::accept(&accepted).map(Raw)
-}
-
-async fn types(_: Call, _: Empty) -> Result<Data<EventTypes>, Error> {
-    Ok(Data(EventTypes { event_types: EventType::all().map(DescribedType::from).collect() }))
 }
 
 /// Parses names of event types, separated by commas. The names of webhooks and of the audit log are valid.
@@ -140,68 +133,6 @@ pub struct Events {
     has_more: bool,
 }
 
-/// The types of events.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct EventTypes {
-    event_types: Vec<DescribedType>,
-}
-
-/// A type of event.
-#[derive(Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct DescribedType {
-    /// Name in webhooks, `/events` and event streams.
-    #[schema(example = "user.created")]
-    r#type: &'static str,
-    /// Name in the audit log.
-    #[schema(example = "user.created")]
-    audit_type: &'static str,
-    #[schema(example = "A user was created.")]
-    description: &'static str,
-    /// Fields of `data.object` besides `id`.
-    fields: Vec<DescribedField>,
-    /// A typical event.
-    #[schema(schema_with = payload)]
-    example: Value,
-}
-
-/// A field of an event.
-#[derive(Serialize, ToSchema)]
-pub struct DescribedField {
-    #[schema(example = "email")]
-    name: &'static str,
-    /// JSON type: `string`, `integer` or `boolean`.
-    #[schema(example = "string")]
-    r#type: &'static str,
-    #[schema(example = "Email address of the user")]
-    description: &'static str,
-}
-
-impl From<&EventType> for DescribedType {
-    fn from(event_type: &EventType) -> Self {
-        let fields = event_type.details.iter().filter(|detail| detail.name != event_type.object);
-        Self {
-            r#type: event_type.name,
-            audit_type: event_type.audit_name,
-            description: event_type.description,
-            fields: fields.map(DescribedField::from).collect(),
-            example: audit::to_payload(&event_type.example()),
-        }
-    }
-}
-
-impl From<&DetailType> for DescribedField {
-    fn from(detail: &DetailType) -> Self {
-        let json_type = match detail.example {
-            Example::Text(_) => "string",
-            Example::Number(_) => "integer",
-            Example::Flag(_) => "boolean",
-        };
-        Self { name: detail.name, r#type: json_type, description: detail.description }
-    }
-}
-
 /// Returns the schema of names of event types, separated by commas.
 pub fn type_names() -> Object {
     let names: BTreeSet<_> = EventType::all().flat_map(|one| [one.name, one.audit_name]).collect();
@@ -213,30 +144,8 @@ pub fn type_names() -> Object {
         .build()
 }
 
-/// Returns the schema of an event in webhooks, `/events` and event streams.
-pub fn payload() -> Object {
-    let names = EventType::all().map(|one| one.name);
-    let object =
-        ObjectBuilder::new().description(Some("The object that the event is about, with its `id`"));
-    let data = ObjectBuilder::new().property("object", object).required("object");
-    let organization = SchemaType::from_iter([Type::String, Type::Null]);
-    let fields = ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence"];
-    let schema = ObjectBuilder::new()
-        .property("id", string("evt_01jhmz5ajs9p9tbgc0n4d5x9xq"))
-        .property("type", string("user.created").enum_values(Some(names)))
-        .property("data", data)
-        .property(
-            "organizationId",
-            string("org_01jhmz5ajs9p9tbgc0n4d5x9xq").schema_type(organization),
-        )
-        .property("timestamp", string("2025-01-15T10:30:00Z"))
-        .property("apiVersion", string("2025-01-15"))
-        .property("sequence", ObjectBuilder::new().schema_type(Type::Integer));
-    fields.into_iter().fold(schema, |schema, name| schema.required(name)).build()
-}
-
 fn payloads() -> Array {
-    ArrayBuilder::new().items(payload()).build()
+    ArrayBuilder::new().items(event_stream::payload()).build()
 }
 
 fn messages(_: &mut Schemas) -> RefOr<Schema> {

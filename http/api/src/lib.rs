@@ -23,7 +23,6 @@ mod tenant_settings;
 mod tenants;
 mod upstream;
 mod users;
-mod webhooks;
 
 use janua_http::capability::Capability;
 
@@ -49,7 +48,6 @@ pub fn capabilities() -> Vec<Capability> {
         api_keys::capability(),
         audit::capability(),
         events::capability(),
-        webhooks::capability(),
         backups::capability(),
         cluster::capability(),
         service::capability(),

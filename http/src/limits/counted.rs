@@ -1,7 +1,8 @@
 //! Rate limits of e-mail addresses. The replicated state counts the mails; this module only reports
 //! the limits.
 
-use janua_storage::capability::limits::Level;
+use janua_storage::capability::limits::{Bucket, Exhausted, Level};
+use janua_storage::command::Rejection;
 
 use super::RateLimitStatus;
 use crate::error::Error;
@@ -9,9 +10,9 @@ use crate::input::Schemas;
 use crate::output::{Output, Response};
 
 /// A response to a request that was counted for an e-mail address.
-pub struct Counted<O>(pub O, pub Option<Level>);
+pub struct Counted<O, B = Bucket>(pub O, pub Option<Level<B>>);
 
-impl<O: Output> Output for Counted<O> {
+impl<O: Output, B: Into<&'static str> + Send + 'static> Output for Counted<O, B> {
     fn respond(self) -> Result<Response, Error> {
         let Self(output, level) = self;
         let mut response = output.respond()?;
@@ -26,10 +27,16 @@ impl<O: Output> Output for Counted<O> {
     }
 }
 
-impl From<Level> for RateLimitStatus {
-    fn from(level: Level) -> Self {
+impl From<Exhausted<&'static str>> for Error {
+    fn from(Exhausted { retry_after, level }: Exhausted<&'static str>) -> Self {
+        Self::from(Rejection::LimitReached { retry_after, level: None }).counted(Some(level.into()))
+    }
+}
+
+impl<B: Into<&'static str>> From<Level<B>> for RateLimitStatus {
+    fn from(level: Level<B>) -> Self {
         let Level { bucket, limit, remaining, full_at } = level;
-        Self { bucket: bucket.name(), limit, remaining, reset: full_at.0.div_ceil(1000) }
+        Self { bucket: bucket.into(), limit, remaining, reset: full_at.0.div_ceil(1000) }
     }
 }
 

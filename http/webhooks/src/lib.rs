@@ -1,10 +1,11 @@
-//! Webhooks of a tenant or of an organization. `GET /webhooks/event-types` is among the endpoints for events.
+//! Endpoints for the webhooks of a tenant or of an organization.
 
+mod event_types;
 mod fields;
 mod types;
 
 use http::StatusCode;
-use janua_actors::capability::webhooks::{NewWebhook, SignedPayload, WebhookChanges};
+use janua_webhooks_actors::{NewWebhook, SignedPayload, TestError, WebhookChanges};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
@@ -16,7 +17,7 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageQuery};
 use janua_http::query::Query;
-use janua_storage::permission::Permission;
+use janua_state::permission::Permission;
 
 use self::types::{
     CreateWebhookRequest, CreatedWebhook, Deliveries, Delivery, ReplayRequest,
@@ -48,6 +49,8 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     let not_found = &[Code::ResourceNotFound];
     vec![
+        get("/webhooks/event-types", Access::Service, Limit::Api, event_types::list)
+            .describes("List the types of events"),
         get("/webhooks", READ, Limit::Api, list).describes("List the webhooks"),
         post("/webhooks", WRITE, Limit::Api, create)
             .describes("Create a webhook. A generated secret is returned only once."),
@@ -90,9 +93,13 @@ fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+fn webhooks_of(call: &Call) -> Result<janua_webhooks_actors::Webhooks, Error> {
+    Ok(janua_webhooks_actors::Webhooks::of(call.tenant()?)?)
+}
+
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Webhooks>, Error> {
     let list = ListId::new(&call, "webhooks", &());
-    let found = call.tenant()?.webhooks(&call.context(), &list.request(page)?).await?;
+    let found = webhooks_of(&call)?.list(&call.context(), &list.request(page)?).await?;
     let (webhooks, page) = list.split(found);
     Ok(Data(Webhooks { webhooks, page }))
 }
@@ -110,14 +117,14 @@ async fn create(
         is_active: body.active.unwrap_or(true),
         ordering: body.ordering.unwrap_or_default().into(),
     };
-    let (webhook, secret) = call.tenant()?.create_webhook(&call.context(), new).await?;
+    let (webhook, secret) = webhooks_of(&call)?.create(&call.context(), new).await?;
     let secret = Some(secret).filter(|_| is_generated);
     Ok(Created(CreatedWebhook { webhook: webhook.into(), secret }))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Webhook>, Error> {
     let id = call.parameter("webhookId")?;
-    Ok(Data(call.tenant()?.webhook(&call.context(), id).await?.into()))
+    Ok(Data(webhooks_of(&call)?.get(&call.context(), id).await?.into()))
 }
 
 async fn update(
@@ -133,45 +140,49 @@ async fn update(
         ordering: body.ordering.map(Into::into),
     };
     let id = call.parameter("webhookId")?;
-    Ok(Data(call.tenant()?.update_webhook(&call.context(), id, changes).await?.into()))
+    Ok(Data(webhooks_of(&call)?.update(&call.context(), id, changes).await?.into()))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     let id = call.parameter("webhookId")?;
-    call.tenant()?.delete_webhook(&call.context(), id).await?;
+    webhooks_of(&call)?.delete(&call.context(), id).await?;
     Ok(Done("Webhook deleted successfully"))
 }
 
-async fn test(call: Call, _: Empty) -> Result<Counted<Data<Delivery>>, Error> {
+async fn test(call: Call, _: Empty) -> Result<Counted<Data<Delivery>, &'static str>, Error> {
     let id = call.parameter("webhookId")?;
-    let (delivery, body, level) = call.tenant()?.test_webhook(&call.context(), id).await?;
+    let tested = webhooks_of(&call)?.test(&call.context(), id).await;
+    let (delivery, body, level) = tested.map_err(|error| match error {
+        TestError::Exhausted(exhausted) => Error::from(exhausted),
+        TestError::Request(error) => error.into(),
+    })?;
     Ok(Counted(Data((delivery, Some(body)).into()), level))
 }
 
 async fn rotate_secret(call: Call, _: Empty) -> Result<Data<CreatedWebhook>, Error> {
     let id = call.parameter("webhookId")?;
-    let (webhook, secret) = call.tenant()?.rotate_webhook_secret(&call.context(), id).await?;
+    let (webhook, secret) = webhooks_of(&call)?.rotate_secret(&call.context(), id).await?;
     Ok(Data(CreatedWebhook { webhook: webhook.into(), secret: Some(secret) }))
 }
 
 async fn deliveries(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Deliveries>, Error> {
-    let (tenant, id) = (call.tenant()?, call.parameter("webhookId")?);
+    let (webhooks, id) = (webhooks_of(&call)?, call.parameter("webhookId")?);
     let list = ListId::new(&call, "deliveries", &id);
-    let found = tenant.webhook_deliveries(&call.context(), id, &list.request(page)?).await?;
+    let found = webhooks.deliveries(&call.context(), id, &list.request(page)?).await?;
     let (deliveries, page) = list.split(found);
     Ok(Data(Deliveries { deliveries, page }))
 }
 
 async fn redeliver(call: Call, _: Empty) -> Result<Done, Error> {
     let (webhook, delivery) = (call.parameter("webhookId")?, call.parameter("deliveryId")?);
-    call.tenant()?.redeliver(&call.context(), webhook, delivery).await?;
+    webhooks_of(&call)?.redeliver(&call.context(), webhook, delivery).await?;
     Ok(Done("The event is sent again"))
 }
 
 async fn replay(call: Call, Json(body): Json<ReplayRequest>) -> Result<Done, Error> {
     let (from, to) = (body.from.value()?, body.to.value()?);
     let id = call.parameter("webhookId")?;
-    call.tenant()?.replay_events(&call.context(), id, from, to).await?;
+    webhooks_of(&call)?.replay_events(&call.context(), id, from, to).await?;
     Ok(Done("The events are sent again"))
 }
 
@@ -182,6 +193,6 @@ async fn verify(
     let id = body.webhook_id.parse().map_err(|_| Error::not_found())?;
     let timestamp = body.timestamp.parse().map_err(|_| VERIFICATION_FAILED)?;
     let received = SignedPayload { payload: body.payload, signature: body.signature, timestamp };
-    let is_valid = call.tenant()?.verify_webhook(&call.context(), id, &received).await?;
+    let is_valid = webhooks_of(&call)?.verify(&call.context(), id, &received).await?;
     if is_valid { Ok(Data(Verified { valid: true })) } else { Err(VERIFICATION_FAILED.into()) }
 }

@@ -4,14 +4,14 @@ use garde::Validate;
 use janua_http::fields::{Name, Time};
 use janua_http::pagination::PageInfo;
 use janua_http::{json, serialize, validation};
-use janua_storage::capability::webhooks::{self as records, AttemptResult, DeliveryState};
-use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
+use janua_webhooks_state::{self as records, AttemptResult, DeliveryState};
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::fields::{EventNames, SigningSecret, WebhookUrl, text_or_number, timestamp_header};
+use crate::fields::{EventNames, SigningSecret, WebhookUrl, text_or_number, timestamp_header};
 
 /// Rule for the events after a failed delivery.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, ToSchema)]

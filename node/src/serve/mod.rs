@@ -1,7 +1,6 @@
 //! `janua serve`: starts storage, actors and the HTTP server, and stops them in the opposite order.
 
 mod descriptors;
-mod endpoints;
 mod gauges;
 pub mod membership;
 mod rejoin;
@@ -108,7 +107,7 @@ async fn serve(
     let tls = settings.tls.is_some();
     let addresses = (public.local_addr(), admin.as_ref().map(TcpListener::local_addr));
     let services = services(&storage, &clock, metrics, settings.tls.clone());
-    let app = App::new(settings, services, endpoints::capabilities()).map_err(failed)?;
+    let app = App::new(settings, services, janua::endpoints()).map_err(failed)?;
 
     // The server reports liveness from here on, and serves requests once the rest is open.
     let delay = wiring::shutdown_delay(config);

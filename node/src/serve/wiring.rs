@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use janua_actors::capability::webhooks::DeliveryOptions;
+use janua::ExtensionOptions;
+use janua_webhooks_actors::DeliveryOptions;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Settings, Tokens, Webauthn};
@@ -113,20 +114,23 @@ pub fn actor_options(config: &Config) -> Result<Actors, Failure> {
         fresh_for: config.sessions.fresh.0,
         allow_private_addresses: config.webhooks.allow_private_addresses,
         phone_rate: config.limits.phone_verification,
-        deliveries: DeliveryOptions {
-            limit: ActionLimit {
-                bucket: Bucket::WebhookDelivery,
-                rate: config.limits.webhook_delivery,
-            },
-            retries: config.webhooks.retries.iter().map(|retry| retry.0).collect(),
-            per_organization: saturate(config.webhooks.per_organization),
-        },
+        extensions: janua::actors(extension_options(config)),
         geoip: config.geoip.database.clone(),
         dns: config.dns.server,
         mail: mail(config)?,
         mail_limits: mail_limits(&config.limits),
         ..Actors::default()
     })
+}
+
+fn extension_options(config: &Config) -> ExtensionOptions {
+    ExtensionOptions {
+        webhooks: DeliveryOptions {
+            rate: config.limits.webhook_delivery,
+            retries: config.webhooks.retries.iter().map(|retry| retry.0).collect(),
+            per_organization: saturate(config.webhooks.per_organization),
+        },
+    }
 }
 
 /// Returns the options for sending mail.

@@ -104,6 +104,7 @@ async fn many_events_are_exported_in_pages_and_none_is_skipped() {
 
 /// Returns the events of a stopped node, and true if an erasure is still pending.
 async fn events_at_rest(node: &Node) -> (Vec<Event>, usize) {
+    janua::register_extensions();
     let shards = Shards::open(Options::new(node.data_dir()), Components::new(StateMachine)).await;
     let shards = shards.unwrap_or_else(|error| panic!("{error}"));
     let records = shards.of(TenantNumber::DEFAULT).read().await.expect("the shard serves");

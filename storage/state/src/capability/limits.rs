@@ -5,6 +5,8 @@
 //! clock, and the library that the rest of the program uses reads one.
 
 use janua_base::rate::Rate;
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, RecordType};
@@ -35,8 +37,6 @@ pub enum Bucket {
     VerificationByAnybody,
     /// Invitations that one address receives from one organization, or from one user.
     Invitation,
-    /// Requests to the endpoint of a webhook. The node that sends them counts them in memory.
-    WebhookDelivery,
     /// Invitations that one organization or one user sends.
     SentInvitations,
     /// Mails about SCIM tokens that have ended.
@@ -55,17 +55,22 @@ impl Bucket {
             | Self::Invitation => "email_verification",
             Self::MagicLink => "magic_link",
             Self::Notice => "notice",
-            Self::WebhookDelivery => "webhook_delivery",
             Self::SentInvitations => "invitations",
         }
     }
 }
 
-/// The rate of one kind of action.
+impl From<Bucket> for &'static str {
+    fn from(bucket: Bucket) -> Self {
+        bucket.name()
+    }
+}
+
+/// The rate of one kind of action. An extension that counts in memory uses the name of its limit as the bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ActionLimit {
+pub struct ActionLimit<B = Bucket> {
     /// The kind of counted action.
-    pub bucket: Bucket,
+    pub bucket: B,
     /// The permitted rate.
     pub rate: Rate,
 }
@@ -79,15 +84,23 @@ pub struct Counter {
 
 /// Remaining quota of an address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Level {
+pub struct Level<B = Bucket> {
     /// The kind of counted action.
-    pub bucket: Bucket,
+    pub bucket: B,
     /// Size of the burst.
     pub limit: u32,
     /// The remaining number of actions.
     pub remaining: u32,
     /// Time at which the full burst is available again.
     pub full_at: Timestamp,
+}
+
+/// An action beyond its limit.
+#[derive(Debug, Clone, Copy)]
+pub struct Exhausted<B> {
+    /// Time until the next action is permitted.
+    pub retry_after: Duration,
+    pub level: Level<B>,
 }
 
 impl Record for Counter {
@@ -116,7 +129,7 @@ impl ActionLimit {
     ) -> Result<Option<Level>, ApplyError> {
         let key = (self.bucket as u8, address);
         let mut counter = context.get::<Counter>(key)?.unwrap_or_default();
-        let level = self.take_in_memory(&mut counter, context.now)?;
+        let level = self.take_in_memory(&mut counter, context.now).map_err(|Exhausted { retry_after, level }| Rejection::LimitReached { retry_after, level: Some(level) })?;
         if level.is_some() {
             context.put::<Counter>(key, &counter)?;
         }
@@ -146,13 +159,15 @@ impl ActionLimit {
         let counter = view.get::<Counter>((self.bucket as u8, owner))?;
         Ok(counter.filter(|_| self.rate.count() > 0).map(|counter| self.level(counter, now)))
     }
+}
 
+impl<B: Copy> ActionLimit<B> {
     /// Counts an action whose counter is in the memory of the shard's leader.
     pub fn take_in_memory(
         &self,
         counter: &mut Counter,
         now: Timestamp,
-    ) -> Result<Option<Level>, Rejection> {
+    ) -> Result<Option<Level<B>>, Exhausted<B>> {
         if self.rate.count() == 0 {
             return Ok(None);
         }
@@ -162,14 +177,13 @@ impl ActionLimit {
                 Ok(Some(self.level(*counter, now)))
             }
             Err(until) => {
-                let (retry_after, level) = (until.since(now), Some(self.exhausted(until)));
-                Err(Rejection::LimitReached { retry_after, level })
+                Err(Exhausted { retry_after: until.since(now), level: self.exhausted(until) })
             }
         }
     }
 
     /// The level without remaining quota, if the next action is permitted at `until`.
-    fn exhausted(&self, until: Timestamp) -> Level {
+    fn exhausted(&self, until: Timestamp) -> Level<B> {
         let spent = self.interval() * u64::from(self.rate.count().saturating_sub(1));
         let full_at = Timestamp(until.0 + spent.div_ceil(1000));
         Level { bucket: self.bucket, limit: self.rate.count(), remaining: 0, full_at }
@@ -188,7 +202,7 @@ impl ActionLimit {
         if next - now <= burst { Ok(next) } else { Err(Timestamp((next - burst).div_ceil(1000))) }
     }
 
-    fn level(&self, counter: Counter, now: Timestamp) -> Level {
+    fn level(&self, counter: Counter, now: Timestamp) -> Level<B> {
         let owed = counter.full_at.saturating_sub(now.0.saturating_mul(1000));
         let used = u32::try_from(owed.div_ceil(self.interval())).unwrap_or(u32::MAX);
         let remaining = self.rate.count().saturating_sub(used);
@@ -209,8 +223,6 @@ impl ActionLimit {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     const NOW: Timestamp = Timestamp(1_736_937_000_000);

@@ -1,0 +1,158 @@
+//! Borders between the crates, as ARCHITECTURE.md draws them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use janua_tests::program::workspace;
+use serde_json::Value;
+
+use crate::layout::sources;
+
+/// Maximum number of lines of a crate, without its tests.
+const MAX_LINES: usize = 20_000;
+
+/// The crates of the core, each with those that it may import. It may also import what they may.
+const CORE: &[(&str, &[&str])] = &[
+    ("storage/base", &[]),
+    ("storage/engine", &["storage/base"]),
+    ("storage/state", &["storage/base"]),
+    ("storage", &["storage/engine", "storage/state"]),
+    ("actors/services", &["storage/base"]),
+    ("actors/scim", &["storage/base"]),
+    ("actors", &["storage", "actors/services", "actors/scim"]),
+    ("http", &["actors"]),
+    ("http/api", &["http"]),
+    ("http/pages", &["http"]),
+];
+
+/// Each extension has a crate of its name in `storage`, `actors` and `http`.
+const EXTENSIONS: &[&str] = &["webhooks"];
+
+/// The crates that may import all others.
+const PROGRAMS: [&str; 2] = ["node", "tests"];
+
+/// The crates that a crate may import, directly or not. `None` for a crate without a rule.
+fn allowed(path: &str) -> Option<BTreeSet<String>> {
+    let direct: Vec<String> = match path.split_once('/') {
+        Some((level, name)) if EXTENSIONS.contains(&name) => match level {
+            "storage" => vec!["storage/state".into()],
+            "actors" => vec!["actors".into(), format!("storage/{name}")],
+            _ => vec!["http/pages".into(), format!("actors/{name}")],
+        },
+        _ => CORE.iter().find(|(known, _)| *known == path)?.1.iter().map(|&one| one.into()).collect(),
+    };
+    let indirect: Vec<_> = direct.iter().filter_map(|one| allowed(one)).flatten().collect();
+    Some(direct.into_iter().chain(indirect).collect())
+}
+
+/// A crate of the workspace.
+struct Package {
+    name: String,
+    /// Directories of the crates of the workspace that it imports, also in its tests.
+    imports: BTreeSet<String>,
+}
+
+/// The crates of the workspace by their directories, from `cargo metadata`.
+fn packages() -> BTreeMap<String, Package> {
+    let output = Command::new(env!("CARGO"))
+        .args(["metadata", "--format-version", "1", "--no-deps", "--offline"])
+        .current_dir(workspace())
+        .output()
+        .expect("cargo runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let metadata: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let root = metadata["workspace_root"].as_str().expect("a directory");
+    let relative = |path: &Value| {
+        let path = path.as_str()?.trim_end_matches("/Cargo.toml");
+        Some(Path::new(path).strip_prefix(root).ok()?.to_str()?.to_owned())
+    };
+    let package = |package: &Value| {
+        let dependencies = package["dependencies"].as_array().expect("a list");
+        let imports = dependencies.iter().filter_map(|one| relative(&one["path"])).collect();
+        let name = package["name"].as_str().expect("a name").to_owned();
+        (relative(&package["manifest_path"]).expect("a directory"), Package { name, imports })
+    };
+    metadata["packages"].as_array().expect("a list").iter().map(package).collect()
+}
+
+/// The lines of a crate without its tests, each with its file.
+fn lines(directory: &str) -> Vec<(String, String)> {
+    let root = workspace().join(directory).join("src");
+    let mut lines = Vec::new();
+    for path in sources(&root) {
+        let name = path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
+        if name.contains("tests/") || name.ends_with("tests.rs") {
+            continue;
+        }
+        let text = fs::read_to_string(&path).unwrap();
+        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+        lines.extend(code.lines().map(|line| (format!("{directory}/src/{name}"), line.to_owned())));
+    }
+    lines
+}
+
+/// The identifiers of a line in lower case, without its comment and its strings.
+fn code_of(line: &str) -> String {
+    let outside_strings: String = line.split('"').step_by(2).collect();
+    outside_strings.split("//").next().unwrap_or_default().to_lowercase()
+}
+
+/// The lines of a crate whose code contains a word.
+fn naming(directory: &str, word: &str) -> Vec<(String, String)> {
+    lines(directory).into_iter().filter(|(_, line)| code_of(line).contains(word)).collect()
+}
+
+#[test]
+fn a_crate_imports_only_the_crates_below_it() {
+    let mut problems = Vec::new();
+    for (path, package) in packages().iter().filter(|(path, _)| !PROGRAMS.contains(&path.as_str())) {
+        let Some(allowed) = allowed(path) else {
+            problems.push(format!("{path} has no rule"));
+            continue;
+        };
+        let forbidden = package.imports.difference(&allowed);
+        problems.extend(forbidden.map(|import| format!("{path} imports {import}")));
+    }
+    assert!(problems.is_empty(), "{problems:#?}");
+}
+
+#[test]
+fn no_crate_exceeds_the_maximum_size() {
+    let sizes = packages().into_keys().map(|path| (lines(&path).len(), path));
+    let large: Vec<_> = sizes.filter(|(lines, _)| *lines > MAX_LINES).collect();
+    assert!(large.is_empty(), "more than {MAX_LINES} lines: {large:?}");
+}
+
+#[test]
+fn every_crate_has_the_profile_for_quick_builds() {
+    let manifest = fs::read_to_string(workspace().join("Cargo.toml")).unwrap();
+    for Package { name, .. } in packages().values() {
+        let line = format!("\n{name} = {{ opt-level = 0");
+        assert!(manifest.contains(&line), "{name} is missing in [profile.dev.package]");
+    }
+}
+
+#[test]
+fn the_core_names_no_extension() {
+    for extension in EXTENSIONS {
+        let word = extension.trim_end_matches('s');
+        let found: Vec<_> = CORE.iter().flat_map(|(path, _)| naming(path, word)).collect();
+        assert!(found.is_empty(), "{found:#?}");
+    }
+}
+
+#[test]
+fn the_engine_names_nothing_of_the_domain() {
+    for word in ["tenant", "user", "session"] {
+        let found = naming("storage/engine", word);
+        assert!(found.is_empty(), "{found:#?}");
+    }
+}
+
+#[test]
+fn the_pipeline_names_no_protocol() {
+    let found = naming("http", "scim");
+    assert!(found.is_empty(), "{found:#?}");
+}
