@@ -1,13 +1,13 @@
 //! Backups: the recovery key that encrypts them, and the archive of the cluster.
 
-use janua_storage::backup::recovery_key::{Recipient, RecoveryPublicKey};
-use janua_storage::capability::cluster::agreed;
-use janua_storage::capability::tenants::{BackupRecipient, Cluster, SetRecoveryKey};
-use janua_storage::command::Rejection;
-use janua_storage::engine::backup::{Archive, BackupOptions};
-use janua_storage::ids::TenantNumber;
-use janua_storage::seal::Key;
-use janua_storage::view::View;
+use janua_base::ids::TenantNumber;
+use janua_base::seal::Key;
+use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
+use janua_engine::backup::{Archive, BackupOptions};
+use janua_state::capability::cluster::agreed;
+use janua_state::capability::tenants::{BackupRecipient, Cluster, SetRecoveryKey};
+use janua_state::command::Rejection;
+use janua_state::view::View;
 use zeroize::Zeroizing;
 
 use crate::context::Context;

@@ -8,8 +8,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use janua_storage::effect::Effect;
-use janua_storage::ids::TenantNumber;
+use janua_base::ids::TenantNumber;
+use janua_state::effect::Effect;
 
 const SLOTS: usize = 1 << 14;
 

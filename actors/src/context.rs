@@ -2,10 +2,9 @@
 
 use std::net::IpAddr;
 
-use janua_storage::authorization::{Authorization, Principal};
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::event::Origin;
-use janua_storage::ids::{RequestId, SessionId, UserId};
+use janua_base::ids::{OrganizationId, RequestId, SessionId, UserId};
+use janua_state::authorization::{Authorization, Principal};
+use janua_state::event::Origin;
 
 use crate::runtime::SessionCaller;
 

@@ -3,14 +3,14 @@
 use std::fmt;
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+use janua_engine::Unavailable;
 use janua_services::dns::DnsError;
 use janua_services::fair::PoolError;
 use janua_services::hashing::HashingError;
 use janua_services::upstream::UpstreamError;
-use janua_storage::command::{ApplyError, Rejection};
-use janua_storage::engine::Unavailable;
-use janua_storage::error::StorageError;
-use janua_storage::ids::ShardId;
+use janua_state::command::{ApplyError, Rejection};
 use serde::Serialize;
 
 use crate::tokens::VerifiedToken;

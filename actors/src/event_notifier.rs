@@ -5,9 +5,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use dashmap::DashMap;
 use futures::future::select_all;
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::effect::{Effect, Topic};
-use janua_storage::ids::{TenantNumber, UserId};
+use janua_base::ids::{OrganizationId, TenantNumber, UserId};
+use janua_state::effect::{Effect, Topic};
 use tokio::sync::watch::{self, error::RecvError};
 
 /// A change that subscribers wait for.

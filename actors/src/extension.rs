@@ -7,7 +7,7 @@ use std::any::Any;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use janua_storage::effect::Effect;
+use janua_state::effect::Effect;
 use ractor::{ActorCell, SpawnErr};
 
 use crate::error::RequestError;

@@ -1,10 +1,10 @@
 //! Lookup of the tenant that issued a secret.
 
-use janua_storage::capability::sessions::RefreshToken;
-use janua_storage::idempotency::RecordedOutcome;
-use janua_storage::one_time_token::OneTimeToken;
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::view::View;
+use janua_base::secret::{Purpose, Secret};
+use janua_state::capability::sessions::RefreshToken;
+use janua_state::idempotency::RecordedOutcome;
+use janua_state::one_time_token::OneTimeToken;
+use janua_state::view::View;
 
 use crate::context::ClientIdempotencyKey;
 use crate::error::RequestError;

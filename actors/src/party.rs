@@ -1,8 +1,8 @@
 //! Parties of organizations in the fair pools (`janua_services::fair`).
 
+use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_services::fair::Party;
-use janua_storage::ids::{OrganizationId, TenantNumber};
-use janua_storage::view::View;
+use janua_state::view::View;
 
 use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;

@@ -1,9 +1,9 @@
 //! Proof Key for Code Exchange (RFC 7636) as clients use it: challenges in authorization requests,
-//! verifiers in token requests. `janua_storage::pkce` compares them when a code is redeemed.
+//! verifiers in token requests. `janua_base::pkce` compares them when a code is redeemed.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_storage::pkce::{Challenge, Proof};
+use janua_base::pkce::{Challenge, Proof};
 
 use crate::error::RequestError;
 

@@ -4,12 +4,12 @@
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use janua_storage::authorization::Principal;
-use janua_storage::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
-use janua_storage::idempotency::{self, IdempotencyKey, Retention};
-use janua_storage::ids::{SessionId, TenantNumber, UserId};
-use janua_storage::seal::Key;
-use janua_storage::secret::Secret;
+use janua_base::ids::{SessionId, TenantNumber, UserId};
+use janua_base::seal::Key;
+use janua_base::secret::Secret;
+use janua_state::authorization::Principal;
+use janua_state::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
+use janua_state::idempotency::{self, IdempotencyKey, Retention};
 use sha2::{Digest, Sha256};
 
 use crate::context::{ClientIdempotencyKey, Context};

@@ -11,11 +11,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::capability::api_keys::ApiKey;
-use janua_storage::error::StorageError;
-use janua_storage::ids::{ShardId, TenantId, TenantNumber};
-use janua_storage::secret::Secret;
-use janua_storage::view::View;
+use janua_base::error::StorageError;
+use janua_base::ids::{ShardId, TenantId, TenantNumber};
+use janua_base::secret::Secret;
+use janua_state::capability::api_keys::ApiKey;
+use janua_state::view::View;
 use quick_cache::sync::Cache;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};

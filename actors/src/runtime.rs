@@ -8,19 +8,19 @@ use std::time::Duration;
 
 use dashmap::DashMap;
 use futures::future::join_all;
+use janua_base::ids::{SessionId, TenantId, TenantNumber, UserId};
+use janua_base::rate::Rate;
+use janua_base::seal::Key;
+use janua_engine::Shards;
 use janua_services::breaches::BreachClient;
 use janua_services::clock::SharedClock;
 use janua_services::geoip::GeoIp;
 use janua_services::hashing::{Cost, HashingPool};
 use janua_services::outbound::{Outbound, OutboundSettings};
 use janua_services::upstream::{DeploymentProvider, UpstreamClient};
-use janua_storage::effect::Effect;
-use janua_storage::engine::Shards;
-use janua_storage::ids::{SessionId, TenantId, TenantNumber, UserId};
-use janua_storage::rate::Rate;
+use janua_state::effect::Effect;
+use janua_state::view::View;
 use janua_storage::replication;
-use janua_storage::seal::Key;
-use janua_storage::view::View;
 use parking_lot::RwLock;
 use ractor::ActorRef;
 

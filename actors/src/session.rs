@@ -3,13 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::capability::organizations::{OrganizationId, Timeouts, access};
-use janua_storage::capability::sessions::{Expire, Session};
-use janua_storage::capability::users::{Activity, RecordActivity, Status, User};
-use janua_storage::command::Rejection;
-use janua_storage::engine;
-use janua_storage::ids::{SessionId, UserId};
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::{OrganizationId, SessionId, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::organizations::{Timeouts, access};
+use janua_state::capability::sessions::{Expire, Session};
+use janua_state::capability::users::{Activity, RecordActivity, Status, User};
+use janua_state::command::Rejection;
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -64,7 +63,7 @@ impl TenantRef {
 
     fn load_session(
         &self,
-        records: &engine::View,
+        records: &janua_engine::View,
         user: UserId,
         session: SessionId,
     ) -> Result<ActiveSession, RequestError> {

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use janua_storage::capability::passwords::LockoutPolicy;
-use janua_storage::capability::tenants::Algorithm;
+use janua_state::capability::passwords::LockoutPolicy;
+use janua_state::capability::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 

@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use janua_storage::backup::archive::Position;
-use janua_storage::command::{Outcome, Proposal};
-use janua_storage::engine::backup::LocalPart;
-use janua_storage::engine::{Cause, Leadership, Shard, Shards, Unavailable, View};
-use janua_storage::ids::{ShardId, TenantNumber};
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_engine::backup::LocalPart;
+use janua_engine::backup::archive::Position;
+use janua_engine::{Cause, Leadership, Shard, Shards, Unavailable, View};
+use janua_state::command::{Outcome, Proposal};
 use janua_storage::replication;
 use tokio::sync::watch;
 

@@ -3,9 +3,9 @@
 use std::net::IpAddr;
 
 use http::{HeaderMap, HeaderName};
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::command::Rejection;
-use janua_storage::permission::Permission;
+use janua_base::ids::OrganizationId;
+use janua_state::command::Rejection;
+use janua_state::permission::Permission;
 
 use crate::caller::{Caller, Credential};
 use crate::endpoint::{Access, Endpoint};

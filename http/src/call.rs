@@ -10,11 +10,10 @@ use janua_actors::context::{ClientIdempotencyKey, Context, Operation};
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
-use janua_storage::authorization::Authorization;
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::command::Rejection;
-use janua_storage::ids::TenantId;
-use janua_storage::secret::{Purpose, Secret};
+use janua_base::ids::{OrganizationId, TenantId};
+use janua_base::secret::{Purpose, Secret};
+use janua_state::authorization::Authorization;
+use janua_state::command::Rejection;
 use parking_lot::Mutex;
 
 use crate::app::App;

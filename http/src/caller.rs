@@ -18,10 +18,10 @@ use janua_actors::error::VerifiedCredentials;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
-use janua_storage::authorization::{Authorization, Principal};
-use janua_storage::ids::{TenantId, TenantNumber};
-use janua_storage::permission::Permission;
-use janua_storage::secret::Secret;
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::secret::Secret;
+use janua_state::authorization::{Authorization, Principal};
+use janua_state::permission::Permission;
 
 pub use self::claims::Claims;
 use self::claims::{API_KEY, TENANT_ID};

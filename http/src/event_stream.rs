@@ -11,8 +11,8 @@ use futures::{StreamExt, stream};
 use http::header::CONTENT_TYPE;
 use http::{HeaderName, HeaderValue};
 use janua_actors::capability::audit::{EventStream, StreamRequest};
-use janua_storage::capability::audit;
-use janua_storage::event::{Event, EventType};
+use janua_state::capability::audit;
+use janua_state::event::{Event, EventType};
 use utoipa::openapi::schema::{SchemaType, Type};
 use utoipa::openapi::{Object, ObjectBuilder};
 

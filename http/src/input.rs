@@ -5,7 +5,7 @@ mod form;
 use bytes::Bytes;
 use garde::Validate;
 use janua_actors::tenant::TenantRef;
-use janua_storage::ids::TenantNumber;
+use janua_base::ids::TenantNumber;
 use serde::de::DeserializeOwned;
 use utoipa::ToSchema;
 use utoipa::openapi::content::ContentBuilder;

@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use garde::Validate;
-use janua_storage::page::{self, Cursor, PageRequest};
+use janua_state::pagination::{self, Cursor, PageRequest};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -73,7 +73,7 @@ impl ListId {
     }
 
     /// Separates the items of a page from the fields that describe it.
-    pub fn split<T, U: From<T>>(&self, page: page::Page<T>) -> (Vec<U>, PageInfo) {
+    pub fn split<T, U: From<T>>(&self, page: pagination::Page<T>) -> (Vec<U>, PageInfo) {
         let next_cursor = page.next.map(|cursor| format!("{}{cursor}", self.0));
         let info =
             PageInfo { total_count: page.total, has_more: next_cursor.is_some(), next_cursor };

@@ -14,7 +14,7 @@ use http::{HeaderValue, Method, Request, Version};
 use hyper::body::Body;
 use janua_actors::error::VerifiedCredentials;
 use janua_actors::tenant::TenantRef;
-use janua_storage::ids::TenantNumber;
+use janua_base::ids::TenantNumber;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use janua_storage::secret::Secret;
+use janua_base::secret::Secret;
 use serde::{Serialize, Serializer};
 
 /// Serializes an id or a time as text.

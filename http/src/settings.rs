@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use ipnet::IpNet;
-use janua_storage::ids::TenantId;
+use janua_base::ids::TenantId;
 
 use crate::limits::rate::Rate;
 

@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use janua_engine::backup::Checksum;
+use janua_engine::backup::recovery_key::{Recipient, RecoveryKey, RecoveryPublicKey};
 use janua_services::clock::{Clock, SystemClock};
-use janua_storage::backup::Checksum;
-use janua_storage::backup::recovery_key::{Recipient, RecoveryKey, RecoveryPublicKey};
 use reqwest::Method;
 use serde_json::json;
 

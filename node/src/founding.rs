@@ -9,8 +9,8 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
-use janua_storage::engine::files::{RealDisk, write_durably};
-use janua_storage::engine::is_in_use;
+use janua_engine::files::{RealDisk, write_durably};
+use janua_engine::is_in_use;
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
 use serde_json::json;
 

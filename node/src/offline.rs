@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use janua_actors::capability::tenants::cluster_exists;
 use janua_actors::runtime::{self, Runtime};
+use janua_engine::{Components, Options, Shards, shards_of};
 use janua_services::clock::{SharedClock, SystemClock};
 use janua_storage::cluster_key;
-use janua_storage::engine::{Components, Options, Shards, shards_of};
 use janua_storage::membership::node_identity::NodeIdentity;
 use janua_storage::replication::StateMachine;
 use janua_storage::secret_file::WrappingKeys;

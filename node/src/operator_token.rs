@@ -3,13 +3,13 @@
 //! makes the change.
 
 use clap::{Args, Subcommand};
+use janua_base::ids::TenantNumber;
+use janua_base::secret::{Purpose, Secret};
+use janua_engine::is_in_use;
 use janua_services::clock::{Clock, SystemClock};
 use janua_storage::cluster_key;
-use janua_storage::engine::is_in_use;
-use janua_storage::ids::TenantNumber;
 use janua_storage::membership::node_identity::NodeIdentity;
 use janua_storage::membership::reset;
-use janua_storage::secret::{Purpose, Secret};
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::json;
 use zeroize::Zeroizing;

@@ -10,19 +10,17 @@ use std::path::Path;
 
 use clap::Args;
 use janua_actors::capability::tenants::ResetReport;
+use janua_base::ids::ShardId;
+use janua_base::timestamp::Timestamp;
+use janua_engine::recovery::{RecoverableShard, RecoveredShard, RecoverySource, RecoveryTarget};
+use janua_engine::{Options, shards_of};
 use janua_services::clock::{Clock, SystemClock};
-use janua_storage::capability::cluster::FOUNDER;
-use janua_storage::capability::tenants::Cause;
-use janua_storage::engine::recovery::{
-    RecoverableShard, RecoveredShard, RecoverySource, RecoveryTarget,
-};
-use janua_storage::engine::{Options, shards_of};
-use janua_storage::ids::ShardId;
+use janua_state::capability::cluster::FOUNDER;
+use janua_state::capability::tenants::Cause;
 use janua_storage::membership::liveness::{self, LiveMember};
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
 use janua_storage::replication::StateMachine;
 use janua_storage::secret_file::WrappingKeys;
-use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
 use crate::cli::Settings;

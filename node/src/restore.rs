@@ -6,19 +6,19 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use janua_actors::capability::tenants::ResetReport;
+use janua_base::ids::ShardId;
+use janua_base::seal::Key;
+use janua_base::timestamp::Timestamp;
+use janua_engine::Options;
+use janua_engine::backup::archive::ClusterHead;
+use janua_engine::backup::recovery_key::RecoveryKey;
+use janua_engine::recovery::RecoveredShard;
 use janua_services::clock::{Clock, SystemClock};
-use janua_storage::backup::archive::ClusterHead;
-use janua_storage::backup::recovery_key::RecoveryKey;
-use janua_storage::capability::tenants::Cause;
+use janua_state::capability::tenants::Cause;
 use janua_storage::cluster_key;
-use janua_storage::engine::Options;
-use janua_storage::engine::recovery::RecoveredShard;
-use janua_storage::ids::ShardId;
 use janua_storage::membership::node_identity::hex;
 use janua_storage::restore::{ArchiveSummary, RestorePoint, inspect, unpack};
-use janua_storage::seal::Key;
 use janua_storage::secret_file::WrappingKeys;
-use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
 use crate::backup::KeySource;

@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::seal::Key;
+use janua_base::seal::Key;
+
 use crate::secret_file::{CLUSTER_KEY, SecretFileError, WrappingKeys};
 
 /// Reason for which there is no cluster key.

@@ -5,12 +5,11 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use janua_base::codec;
+use janua_base::seal::{Key, Sealed};
+use janua_engine::files::{RealDisk, write_durably};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
-
-use crate::codec;
-use crate::engine::files::{RealDisk, write_durably};
-use crate::seal::{Key, Sealed};
 
 /// A file of the data folder that contains one secret.
 #[derive(Debug, Clone, Copy)]

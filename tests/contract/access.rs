@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use janua_http::endpoint::{Access, Endpoint};
-use janua_storage::permission::Permission;
+use janua_state::permission::Permission;
 use janua_tests::node::answer;
 use janua_tests::{Node, Response, endpoints};
 use reqwest::{Method, RequestBuilder};

@@ -41,7 +41,9 @@ fn allowed(path: &str) -> Option<BTreeSet<String>> {
             "actors" => vec!["actors".into(), format!("storage/{name}")],
             _ => vec!["http/pages".into(), format!("actors/{name}")],
         },
-        _ => CORE.iter().find(|(known, _)| *known == path)?.1.iter().map(|&one| one.into()).collect(),
+        _ => {
+            CORE.iter().find(|(known, _)| *known == path)?.1.iter().map(|&one| one.into()).collect()
+        }
     };
     let indirect: Vec<_> = direct.iter().filter_map(|one| allowed(one)).flatten().collect();
     Some(direct.into_iter().chain(indirect).collect())
@@ -107,7 +109,8 @@ fn naming(directory: &str, word: &str) -> Vec<(String, String)> {
 #[test]
 fn a_crate_imports_only_the_crates_below_it() {
     let mut problems = Vec::new();
-    for (path, package) in packages().iter().filter(|(path, _)| !PROGRAMS.contains(&path.as_str())) {
+    for (path, package) in packages().iter().filter(|(path, _)| !PROGRAMS.contains(&path.as_str()))
+    {
         let Some(allowed) = allowed(path) else {
             problems.push(format!("{path} has no rule"));
             continue;

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use http::Request;
+use janua_base::node_clock::NodeClock;
+use janua_base::timestamp::Timestamp;
 use janua_services::clock::SystemClock;
-use janua_storage::node_clock::NodeClock;
-use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
 use crate::support::send;

@@ -18,22 +18,22 @@ use hyper::body::{Body, Frame};
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::gateway::MemberLinks;
 use janua_actors::runtime::{Options, Runtime};
+use janua_base::ids::ShardId;
+use janua_base::seal::Key;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
+use janua_base::version::NEWEST;
+use janua_engine::link::ProcessInfo;
+use janua_engine::{ClusterListener, Components, Shards};
 use janua_http::app::{App, Listener as Entrance, Services};
 use janua_http::limits::rate::Rate;
 use janua_http::pipeline;
 use janua_http::settings::Settings;
 use janua_services::clock::{SharedClock, SystemClock};
 use janua_services::hashing::Cost;
-use janua_storage::capability::cluster::{Node, NodeState};
-use janua_storage::engine::link::ProcessInfo;
-use janua_storage::engine::{self, ClusterListener, Components, Shards};
-use janua_storage::ids::ShardId;
+use janua_state::capability::cluster::{Node, NodeState};
 use janua_storage::membership::version;
 use janua_storage::replication::StateMachine;
-use janua_storage::seal::Key;
-use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
-use janua_storage::version::NEWEST;
 use janua_tests::endpoints;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -75,12 +75,12 @@ impl Member {
             peers: known.collect(),
             seeds: Vec::new(),
         };
-        let options = engine::Options {
+        let options = janua_engine::Options {
             node: id,
             founds: id == 1,
             shards: SHARDS,
             agreed: NEWEST,
-            ..engine::Options::new(folder.path())
+            ..janua_engine::Options::new(folder.path())
         };
         let components = Components { cluster: Some(cluster), ..Components::new(StateMachine) };
         janua::register_extensions();
@@ -89,14 +89,14 @@ impl Member {
             other.shards.link().unwrap().learn(id, &address);
         }
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
-        let options = Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
+        let options =
+            Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
         let key = Key::new([9; 32]);
         let runtime = Runtime::start(shards.clone(), key, clock.clone(), options);
         let runtime = runtime.await.unwrap();
         let mut settings = Settings { node_name: format!("node-{id}"), ..Settings::default() };
         (settings.rates.authentication, settings.rates.api) = (Rate::OFF, Rate::OFF);
-        let app = App::new(settings, Services { clock, ..services() }, janua::endpoints())
-            .unwrap();
+        let app = App::new(settings, Services { clock, ..services() }, janua::endpoints()).unwrap();
         Self { app, shards, runtime, address, _folder: folder }
     }
 

@@ -6,17 +6,17 @@ use std::time::Duration;
 
 use http::{HeaderMap, HeaderValue, Request};
 use http_body_util::BodyExt;
+use janua_base::ids::{OrganizationId, TenantNumber};
+use janua_base::timestamp::Timestamp;
 use janua_http::app::Listener;
 use janua_http::pipeline;
 use janua_http::stream::Body;
-use janua_storage::authorization::Principal;
-use janua_storage::capability::organizations::{Create, Organization, OrganizationId, Settings};
-use janua_storage::command::{EncodedCommand, Proposal};
-use janua_storage::event::Origin;
-use janua_storage::ids::TenantNumber;
-use janua_storage::outbox::Channel;
+use janua_state::authorization::Principal;
+use janua_state::capability::organizations::{Create, Organization, Settings};
+use janua_state::command::{EncodedCommand, Proposal};
+use janua_state::event::Origin;
+use janua_state::outbox::Channel;
 use janua_storage::replication;
-use janua_storage::timestamp::Timestamp;
 use serde_json::{Value, json};
 
 use crate::support::{TestResponse, complete, send};

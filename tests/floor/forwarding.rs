@@ -12,6 +12,10 @@ use http_body_util::BodyExt;
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::gateway::{Links, Peer, Stream};
 use janua_actors::runtime::{Options, Runtime};
+use janua_base::ids::ShardId;
+use janua_base::seal::Key;
+use janua_base::secret::Secret;
+use janua_engine::{Components, Shards};
 use janua_http::app::{App, Listener};
 use janua_http::limits::rate::Rate;
 use janua_http::output::Response;
@@ -19,11 +23,7 @@ use janua_http::pipeline;
 use janua_http::settings::Settings;
 use janua_services::clock::SystemClock;
 use janua_services::hashing::Cost;
-use janua_storage::engine::{self, Components, Shards};
-use janua_storage::ids::ShardId;
 use janua_storage::replication::StateMachine;
-use janua_storage::seal::Key;
-use janua_storage::secret::Secret;
 use janua_tests::endpoints;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -100,11 +100,13 @@ impl ForwardingNode {
         let folder = tempfile::tempdir().unwrap();
         let (node, founds) = (links.node, links.node == OWNER);
         let data = folder.path().join("data");
-        let options = engine::Options { node, founds, shards: 2, ..engine::Options::new(data) };
+        let options =
+            janua_engine::Options { node, founds, shards: 2, ..janua_engine::Options::new(data) };
         janua::register_extensions();
         let shards = Arc::new(Shards::open(options, Components::new(StateMachine)).await.unwrap());
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
-        let options = Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
+        let options =
+            Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
         let clock = Arc::new(SystemClock::default());
         let runtime = Runtime::start(shards, Key::new([1; 32]), clock, options).await.unwrap();
         if founds {

@@ -6,15 +6,15 @@ use http::Request;
 use http::request::Builder;
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::runtime::{Options, Runtime};
+use janua_base::seal::Key;
+use janua_base::version::NEWEST;
+use janua_engine::{Components, Shards};
 use janua_http::app::App;
 use janua_http::capability::Capability;
 use janua_http::settings::Settings;
 use janua_services::clock::{SharedClock, SystemClock};
 use janua_services::hashing::Cost;
-use janua_storage::engine::{self, Components, Shards};
 use janua_storage::replication::StateMachine;
-use janua_storage::seal::Key;
-use janua_storage::version::NEWEST;
 use janua_tests::endpoints;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -66,13 +66,14 @@ impl TestServer {
         capabilities: Vec<Capability>,
     ) -> Self {
         let data = tempfile::tempdir().unwrap();
-        let options = engine::Options::new(data.path());
-        let storage = engine::Options { shards: 1, agreed: NEWEST, ..options };
+        let options = janua_engine::Options::new(data.path());
+        let storage = janua_engine::Options { shards: 1, agreed: NEWEST, ..options };
         janua::register_extensions();
         let shards = Arc::new(Shards::open(storage, Components::new(StateMachine)).await.unwrap());
         let clock: SharedClock = Arc::new(clock);
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
-        let options = Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
+        let options =
+            Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
         let key = Key::new([9; 32]);
         let runtime = Runtime::start(shards.clone(), key, clock.clone(), options).await.unwrap();
         let founding = runtime.create_cluster(Bootstrap::default()).await.unwrap().unwrap();

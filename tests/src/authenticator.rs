@@ -232,7 +232,7 @@ fn encoded(bytes: &[u8]) -> String {
 }
 
 fn sha256(bytes: &[u8]) -> Vec<u8> {
-    janua_storage::secret::SecretHash::of_bytes(bytes).0.to_vec()
+    janua_base::secret::SecretHash::of_bytes(bytes).0.to_vec()
 }
 
 impl Session {

@@ -9,7 +9,7 @@ use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
-use janua_storage::seal::mac;
+use janua_base::seal::mac;
 use serde_json::Value;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;

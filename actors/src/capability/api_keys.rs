@@ -6,12 +6,12 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::capability::api_keys::{ApiKey, ApiKeyKind, RecordUse};
-use janua_storage::capability::tenants::Cluster;
-use janua_storage::ids::{ApiKeyId, TenantNumber};
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::timestamp::Timestamp;
-use janua_storage::view::View;
+use janua_base::ids::{ApiKeyId, TenantNumber};
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::api_keys::{ApiKey, ApiKeyKind, RecordUse};
+use janua_state::capability::tenants::Cluster;
+use janua_state::view::View;
 use parking_lot::Mutex;
 
 pub use self::manage::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};

@@ -5,14 +5,14 @@ mod open_streams;
 
 use std::sync::Arc;
 
-use janua_storage::capability::audit::{
+use janua_base::ids::EventId;
+use janua_engine::View as ShardView;
+use janua_state::capability::audit::{
     self, AuditKey, EventFilter, Head, HeadLine, Proof, SignedHead, Verification,
 };
-use janua_storage::command::Rejection;
-use janua_storage::engine::View as ShardView;
-use janua_storage::event::Event;
-use janua_storage::ids::EventId;
-use janua_storage::page::{Page, PageRequest};
+use janua_state::command::Rejection;
+use janua_state::event::Event;
+use janua_state::pagination::{Page, PageRequest};
 
 pub use self::events::{EventStream, StreamRequest};
 pub(crate) use self::open_streams::OpenStreams;

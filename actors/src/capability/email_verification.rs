@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
+use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
-use janua_storage::capability::email_verification::{
+use janua_state::capability::email_verification::{
     Confirm, Confirmation, Request, RequestChange, Send, Verification,
 };
-use janua_storage::capability::limits::{ActionLimit, Bucket};
-use janua_storage::capability::users::{Profile, User};
-use janua_storage::email::EmailAddress;
-use janua_storage::ids::UserId;
-use janua_storage::one_time_token::OneTimeToken;
-use janua_storage::outbox::{MailRequested, OutgoingMessage, TokenMail};
-use janua_storage::secret::Secret;
+use janua_state::capability::limits::{ActionLimit, Bucket};
+use janua_state::capability::users::{Profile, User};
+use janua_state::one_time_token::OneTimeToken;
+use janua_state::outbox::{MailRequested, OutgoingMessage, TokenMail};
 
 use crate::context::Context;
 use crate::error::RequestError;

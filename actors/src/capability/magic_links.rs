@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use janua_storage::capability::magic_links::{MagicLink, MagicLinkId, Redeem, Send};
-use janua_storage::capability::oauth::{FlowOutcome, NextStep};
-use janua_storage::email::EmailAddress;
-use janua_storage::ids::UserId;
-use janua_storage::outbox::MailRequested;
-use janua_storage::pkce::Challenge;
-use janua_storage::secret::{Purpose, Secret};
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
+use janua_base::pkce::Challenge;
+use janua_base::secret::{Purpose, Secret};
+use janua_state::capability::magic_links::{MagicLink, MagicLinkId, Redeem, Send};
+use janua_state::capability::upstream::{FlowOutcome, NextStep};
+use janua_state::outbox::MailRequested;
 
 use super::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};

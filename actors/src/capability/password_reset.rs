@@ -5,13 +5,13 @@
 
 use std::time::Duration;
 
+use janua_base::email::EmailAddress;
+use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
-use janua_storage::capability::password_reset::{Complete, Request, Reset};
-use janua_storage::capability::users::User;
-use janua_storage::command::Rejection;
-use janua_storage::email::EmailAddress;
-use janua_storage::outbox::MailRequested;
-use janua_storage::secret::Secret;
+use janua_state::capability::password_reset::{Complete, Request, Reset};
+use janua_state::capability::users::User;
+use janua_state::command::Rejection;
+use janua_state::outbox::MailRequested;
 
 use super::passwords::Rules;
 use crate::context::Context;

@@ -2,15 +2,15 @@
 
 mod policy;
 
-use janua_storage::capability::passwords::{
+use janua_state::capability::passwords::{
     self, LogIn, RecordFailedLogin, RecordFailedReauthentication, SetPassword,
 };
 pub use policy::LONGEST;
 pub(crate) use policy::Rules;
 
+use janua_base::email::EmailAddress;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
-use janua_storage::email::EmailAddress;
 
 use super::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};

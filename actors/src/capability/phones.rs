@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use janua_storage::capability::phones::{Confirm, SendCode};
-use janua_storage::command::Rejection;
-use janua_storage::outbox::{Channel, Message};
+use janua_state::capability::phones::{Confirm, SendCode};
+use janua_state::command::Rejection;
+use janua_state::outbox::{Channel, Message};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use zeroize::Zeroizing;

@@ -2,19 +2,19 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::ids::{DeviceId, SessionId, UserId};
+use janua_base::pkce::Challenge;
+use janua_base::seal::{self, Key};
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
-use janua_storage::capability::sessions::{
+use janua_state::capability::sessions::{
     AccessGrant, Claims, LogOut, NewSession, Refresh, RefreshToken, Revoke, RevokeOthers, Session,
     StartedSession, Transfer,
 };
-use janua_storage::capability::users::Profile;
-use janua_storage::command::Rejection;
-use janua_storage::ids::{DeviceId, SessionId, UserId};
-use janua_storage::page::{Page, PageRequest};
-use janua_storage::pkce::Challenge;
-use janua_storage::seal::{self, Key};
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::users::Profile;
+use janua_state::command::Rejection;
+use janua_state::pagination::{Page, PageRequest};
 use sha2::{Digest, Sha256};
 
 use crate::context::{Context, DeviceInfo};

@@ -5,20 +5,20 @@ mod tenant_registry;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::codec;
+use janua_base::ids::{ApiKeyId, TenantId, TenantNumber};
+use janua_base::seal::Key;
+use janua_base::secret::{Purpose, Secret};
+use janua_engine::Shards;
 use janua_services::clock::Clock;
-use janua_storage::capability::api_keys::{ApiKey, ApiKeyKind};
-use janua_storage::capability::tenants::{
+use janua_state::capability::api_keys::{ApiKey, ApiKeyKind};
+use janua_state::capability::tenants::{
     Algorithm, Cluster, Configure, Create, CreateCluster, RevokeSigningKeys, RotateSigningKey,
     SigningKey, Tenant,
 };
-use janua_storage::codec;
-use janua_storage::command::Rejection;
-use janua_storage::engine::Shards;
-use janua_storage::ids::{ApiKeyId, TenantId, TenantNumber};
-use janua_storage::permission::Permissions;
-use janua_storage::seal::Key;
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::view::View;
+use janua_state::command::Rejection;
+use janua_state::permission::Permissions;
+use janua_state::view::View;
 use serde_json::Value;
 
 pub use self::reset::ResetReport;

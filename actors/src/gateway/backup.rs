@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::stream;
-use janua_storage::backup::archive::Position;
-use janua_storage::codec;
-use janua_storage::engine::backup::{Archive, Part, PartChunk};
-use janua_storage::ids::ShardId;
+use janua_base::codec;
+use janua_base::ids::ShardId;
+use janua_engine::backup::archive::Position;
+use janua_engine::backup::{Archive, Part, PartChunk};
 use serde::{Deserialize, Serialize};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use janua_base::codec;
+use janua_base::password::Password;
 use janua_services::fair::Party;
 use janua_services::hashing::{PasswordCheck, Plaintext};
-use janua_storage::capability::passwords::Password;
-use janua_storage::codec;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroize;
 

@@ -4,10 +4,10 @@ use std::io;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use janua_storage::capability::cluster::NodeState;
-use janua_storage::engine::Shards;
-use janua_storage::engine::link::{Channel, Link, Stream as Connection, authority_of};
-use janua_storage::ids::ShardId;
+use janua_base::ids::ShardId;
+use janua_engine::Shards;
+use janua_engine::link::{Channel, Link, Stream as Connection, authority_of};
+use janua_state::capability::cluster::NodeState;
 use janua_storage::membership::Known;
 use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::AbortHandle;

@@ -30,7 +30,7 @@ use dashmap::DashMap;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use janua_storage::ids::ShardId;
+use janua_base::ids::ShardId;
 use parking_lot::Mutex;
 use ractor::{Actor, ActorRef, ActorStatus};
 use tokio::sync::{SetOnce, watch};

@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use janua_storage::codec;
-use janua_storage::command::{Outcome, Proposal};
-use janua_storage::ids::{ShardId, TenantNumber};
-use janua_storage::record::{self, Record};
-use janua_storage::records::Records;
+use janua_base::codec;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::records::Records;
+use janua_state::command::{Outcome, Proposal};
+use janua_state::record::{self, Record};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout_at};
 

@@ -346,7 +346,7 @@ async fn the_leader_hashes_while_the_receiving_node_is_unreachable() {
     let gateway = runtime.gateway().expect("a gateway").clone();
     let unreachable = ReceivingNode::new(gateway, 902, Duration::from_secs(10));
     let (node, password) = (runtime.node(), || Plaintext::new("a password"));
-    let party = Party::of_tenant(janua_storage::ids::TenantNumber::DEFAULT);
+    let party = Party::of_tenant(janua_base::ids::TenantNumber::DEFAULT);
     unreachable.clone().scope(node.hash_password(party, password())).await.expect("a hash");
     assert!(
         !unreachable

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use janua_storage::capability::limits::{ActionLimit, Bucket};
-use janua_storage::capability::organizations::InvitationLimits;
-use janua_storage::rate::Rate;
+use janua_base::rate::Rate;
+use janua_state::capability::limits::{ActionLimit, Bucket};
+use janua_state::capability::organizations::InvitationLimits;
 
 /// Limits for the mails that one address receives, by kind.
 #[derive(Debug, Clone)]

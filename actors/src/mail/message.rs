@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use janua_storage::email::EmailAddress;
-use janua_storage::outbox::{OutgoingMessage, TokenMail};
-use janua_storage::pkce::Challenge;
-use janua_storage::secret::{Purpose, Secret};
+use janua_base::email::EmailAddress;
+use janua_base::pkce::Challenge;
+use janua_base::secret::{Purpose, Secret};
+use janua_state::outbox::{OutgoingMessage, TokenMail};
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded::byte_serialize;
 

@@ -16,9 +16,9 @@ pub(crate) use message::{InvitationText, MailContent, MailKind};
 pub(crate) use render::Rendered;
 pub use stored::StoredMail;
 
+use janua_base::ids::TenantId;
 use janua_services::smtp::{Relay, is_sender};
-use janua_storage::ids::TenantId;
-use janua_storage::outbox::Channel;
+use janua_state::outbox::Channel;
 use parking_lot::RwLock;
 
 use crate::error::RequestError;

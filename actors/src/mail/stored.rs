@@ -8,12 +8,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use janua_storage::codec;
-use janua_storage::ids::{MessageId, ShardId, TenantId, TenantNumber};
-use janua_storage::outbox::{Channel, Content, Message};
-use janua_storage::page::{Cursor, Page, PageRequest};
-use janua_storage::timestamp::Timestamp;
-use janua_storage::view::View;
+use janua_base::codec;
+use janua_base::ids::{MessageId, ShardId, TenantId, TenantNumber};
+use janua_base::timestamp::Timestamp;
+use janua_state::outbox::{Channel, Content, Message};
+use janua_state::pagination::{Cursor, Page, PageRequest};
+use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
 use super::message::MailContent;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use janua_storage::ids::MessageId;
-use janua_storage::outbox::{Channel, Content, Message, OutgoingMessage};
-use janua_storage::seal::Key;
+use janua_base::ids::MessageId;
+use janua_base::seal::Key;
+use janua_state::outbox::{Channel, Content, Message, OutgoingMessage};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::ids::{ShardId, TenantNumber};
 use janua_services::smtp::{Connections, Mail, SmtpError};
-use janua_storage::ids::{ShardId, TenantNumber};
-use janua_storage::outbox::{Channel, Message, MessageAddress, Remove};
-use janua_storage::view::View;
+use janua_state::outbox::{Channel, Message, MessageAddress, Remove};
+use janua_state::view::View;
 use quick_cache::sync::Cache;
 
 use super::queue::SLOTS;

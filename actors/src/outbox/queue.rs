@@ -6,10 +6,10 @@ use std::collections::hash_map::Entry::Vacant;
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
+use janua_base::ids::TenantNumber;
+use janua_base::timestamp::Timestamp;
 use janua_services::fair::{FairQueue, Party};
-use janua_storage::ids::TenantNumber;
-use janua_storage::outbox::{Channel, MessageAddress};
-use janua_storage::timestamp::Timestamp;
+use janua_state::outbox::{Channel, MessageAddress};
 
 /// Number of slots for deliveries to one receiver. A tenant itself can hold eight, an organization five.
 pub const SLOTS: u32 = 24;
@@ -120,7 +120,7 @@ impl Queue {
 
 #[cfg(test)]
 mod tests {
-    use janua_storage::ids::{MessageId, UserId};
+    use janua_base::ids::{MessageId, UserId};
 
     use super::*;
 

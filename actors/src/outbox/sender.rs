@@ -8,9 +8,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::ids::{ShardId, TenantNumber};
-use janua_storage::outbox::{Channel, MessageAddress};
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::timestamp::Timestamp;
+use janua_state::outbox::{Channel, MessageAddress};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::task::JoinSet;
 

@@ -1,8 +1,9 @@
 //! Tests of the tenant settings.
 
-use super::*;
-use janua_storage::command::Rejection;
+use janua_state::command::Rejection;
 use serde_json::json;
+
+use super::*;
 
 #[test]
 fn a_patch_changes_what_it_names() {

@@ -5,7 +5,7 @@
 //! Invariant: an actor uses its state only with a lease that was obtained afterwards. An actor that
 //! is stopped late has therefore returned nothing outdated.
 
-use janua_storage::ids::ShardId;
+use janua_base::ids::ShardId;
 use ractor::ActorRef;
 
 use super::{State, SupervisorMessage};
@@ -34,7 +34,7 @@ impl State {
 
 #[cfg(test)]
 mod tests {
-    use janua_storage::ids::TenantNumber;
+    use janua_base::ids::TenantNumber;
 
     use crate::capability::tenants::Bootstrap;
     use crate::error::RequestError;

@@ -10,8 +10,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use janua_storage::ids::{ShardId, TenantNumber};
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::timestamp::Timestamp;
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
 

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use janua_storage::capability::users::Erasure;
-use janua_storage::command::EncodedCommand;
-use janua_storage::expiry::{self, RemoveExpired};
-use janua_storage::idempotency::RecordedOutcome;
-use janua_storage::ids::TenantNumber;
-use janua_storage::record::{self, Record};
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::TenantNumber;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::users::Erasure;
+use janua_state::command::EncodedCommand;
+use janua_state::expiry::{self, RemoveExpired};
+use janua_state::idempotency::RecordedOutcome;
+use janua_state::record::{self, Record};
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::capability::users::{Activity, RecordActivity};
-use janua_storage::ids::{SessionId, UserId};
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::users::{Activity, RecordActivity};
 
 use super::{TenantInner, TenantMessage, TenantRef};
 

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use janua_storage::capability::users::Activity;
+use janua_state::capability::users::Activity;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use janua_storage::capability::tenants::{SigningKey, Tenant};
-use janua_storage::command::Rejection;
-use janua_storage::engine::View as ShardView;
-use janua_storage::seal::Key;
+use janua_base::seal::Key;
+use janua_engine::View as ShardView;
+use janua_state::capability::tenants::{SigningKey, Tenant};
+use janua_state::command::Rejection;
 
 use super::TenantInner;
 use crate::error::RequestError;

@@ -126,7 +126,7 @@ impl TenantRef {
 
 #[cfg(test)]
 mod tests {
-    use janua_storage::ids::TenantNumber;
+    use janua_base::ids::TenantNumber;
 
     use super::*;
     use crate::capability::tenants::Bootstrap;

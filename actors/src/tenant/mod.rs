@@ -9,13 +9,13 @@ mod reading;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use janua_storage::command::Rejection;
-use janua_storage::engine::View as ShardView;
-use janua_storage::ids::{TenantId, TenantNumber};
-use janua_storage::one_time_token::{OneTimeToken, TokenPayload};
-use janua_storage::seal::Key;
-use janua_storage::secret::SecretHash;
-use janua_storage::view::View;
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::seal::Key;
+use janua_base::secret::SecretHash;
+use janua_engine::View as ShardView;
+use janua_state::command::Rejection;
+use janua_state::one_time_token::{OneTimeToken, TokenPayload};
+use janua_state::view::View;
 use parking_lot::RwLock;
 use ractor::ActorRef;
 

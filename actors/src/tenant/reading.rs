@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::ids::TenantNumber;
 use janua_services::fair::{Party, Pool, Threads};
-use janua_storage::authorization::{Authorization, Principal};
-use janua_storage::ids::TenantNumber;
+use janua_state::authorization::{Authorization, Principal};
 
 use super::TenantRef;
 use crate::error::RequestError;
@@ -76,8 +76,7 @@ mod tests {
     use std::sync::mpsc;
 
     use futures::FutureExt;
-    use janua_storage::capability::organizations::OrganizationId;
-    use janua_storage::ids::UserId;
+    use janua_base::ids::{OrganizationId, UserId};
 
     use super::*;
     use crate::capability::tenants::Bootstrap;

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use janua_storage::timestamp::Timestamp;
+use janua_base::timestamp::Timestamp;
 use parking_lot::RwLock;
 use sha2::{Digest as _, Sha256};
 

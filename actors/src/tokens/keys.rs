@@ -9,13 +9,13 @@ use aws_lc_rs::signature::{
 };
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::seal::Key;
+use janua_base::timestamp::Timestamp;
 use janua_services::clock::Clock;
-use janua_storage::capability::sessions::Claims;
-use janua_storage::capability::tenants::{Algorithm, SigningKey};
-use janua_storage::error::StorageError;
-use janua_storage::ids::TenantNumber;
-use janua_storage::seal::Key;
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::sessions::Claims;
+use janua_state::capability::tenants::{Algorithm, SigningKey};
 use jsonwebtoken::{DecodingKey, Header};
 use p256::ecdsa::signature::Signer as _;
 use p256::ecdsa::{Signature, SigningKey as RepeatableKey};
@@ -295,9 +295,9 @@ impl Signer {
 
 #[cfg(test)]
 mod tests {
+    use janua_base::ids::{SessionId, UserId};
     use janua_services::clock::SystemClock;
-    use janua_storage::capability::sessions::Method;
-    use janua_storage::ids::{SessionId, UserId};
+    use janua_state::capability::sessions::Method;
 
     use super::*;
     use crate::tokens::key_of;

@@ -8,9 +8,9 @@ mod organization;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_storage::capability::sessions::{Claims, Method};
-use janua_storage::ids::{SessionId, TenantNumber, UserId};
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::{SessionId, TenantNumber, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::sessions::{Claims, Method};
 use jsonwebtoken::{Algorithm, Validation};
 use serde::{Deserialize, Serialize};
 

@@ -1,9 +1,9 @@
 //! Claims about the organization in which a session acts.
 
-use janua_storage::capability::roles::RoleId;
-use janua_storage::capability::sessions::Claims;
-use janua_storage::error::StorageError;
-use janua_storage::view::View;
+use janua_base::error::StorageError;
+use janua_state::capability::roles::RoleId;
+use janua_state::capability::sessions::Claims;
+use janua_state::view::View;
 
 /// Maximum length of all permissions in a token, in bytes. Proxies reject requests with long headers.
 const LONGEST: usize = 4096;

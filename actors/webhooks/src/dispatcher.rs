@@ -8,8 +8,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::time::Duration;
 
-use janua_base::ids::{ShardId, TenantNumber};
-use janua_state::capability::organizations::OrganizationId;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::LocalNode;
+use janua_actors::shard::watch_leadership;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::{OrganizationId, ShardId, TenantNumber};
 use janua_state::view::View;
 use janua_webhooks_state::{Webhook, WebhookId};
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
@@ -17,10 +20,6 @@ use tokio::task::JoinSet;
 
 use crate::endpoint::{Arguments, Endpoint, EndpointMessage};
 use crate::{Deliveries, Reports, Webhooks};
-use janua_actors::error::RequestError;
-use janua_actors::runtime::LocalNode;
-use janua_actors::shard::watch_leadership;
-use janua_actors::tenant::TenantRef;
 
 /// Delay before a failed read of webhooks is repeated.
 const RETRY_DELAY: Duration = Duration::from_millis(250);

@@ -99,7 +99,10 @@ impl Webhooks {
     }
 
     /// Counts a request to a webhook, or rejects it.
-    fn count(&self, webhook: WebhookId) -> Result<Option<Level<&'static str>>, Exhausted<&'static str>> {
+    fn count(
+        &self,
+        webhook: WebhookId,
+    ) -> Result<Option<Level<&'static str>>, Exhausted<&'static str>> {
         let (Deliveries { counters, options, .. }, now) = (&*self.deliveries, self.now());
         if counters.len() > MANY_COUNTERS {
             counters.retain(|_, counter| counter.full_at() > now);

@@ -3,6 +3,7 @@
 use garde::Validate;
 use janua_actors::capability::email_verification::TokenHolder;
 use janua_actors::mail::PostLoginRedirect;
+use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
@@ -11,7 +12,6 @@ use janua_http::fields::{Email, FieldValue, Token};
 use janua_http::input::{Empty, Json};
 use janua_http::limits::counted::Counted;
 use janua_http::output::Done;
-use janua_storage::secret::Purpose;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

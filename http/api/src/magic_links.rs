@@ -12,6 +12,9 @@ use janua_actors::capability::magic_links::{LinkRequest, MagicLinkResult, TTL_SE
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::pkce;
+use janua_base::ids::UserId;
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -22,11 +25,8 @@ use janua_http::limits::counted::Counted;
 use janua_http::output::{Data, Output, Redirect, Response};
 use janua_http::query::Query;
 use janua_http::serialize;
-use janua_storage::capability::magic_links::MagicLinkId;
-use janua_storage::capability::users::Profile;
-use janua_storage::ids::UserId;
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::magic_links::MagicLinkId;
+use janua_state::capability::users::Profile;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

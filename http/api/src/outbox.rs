@@ -2,6 +2,8 @@
 
 use garde::Validate;
 use janua_actors::mail::StoredMail;
+use janua_base::ids::{MessageId, TenantId};
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
@@ -10,8 +12,6 @@ use janua_http::fields;
 use janua_http::output::Data;
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
-use janua_storage::ids::{MessageId, TenantId};
-use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -3,6 +3,8 @@
 use garde::Validate;
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::passkeys::PasskeyOwner;
+use janua_base::ids::{CredentialId, UserId};
+use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
@@ -15,8 +17,6 @@ use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
 use janua_http::{json, serialize};
-use janua_storage::ids::{CredentialId, UserId};
-use janua_storage::secret::Purpose;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -2,6 +2,7 @@
 
 use garde::Validate;
 use janua_actors::mail::PostLoginRedirect;
+use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
@@ -10,7 +11,6 @@ use janua_http::fields::{Email, FieldValue, Password, Token};
 use janua_http::input::Json;
 use janua_http::limits::counted::Counted;
 use janua_http::output::{Done, DoneWith};
-use janua_storage::secret::Purpose;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

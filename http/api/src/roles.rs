@@ -15,8 +15,8 @@ use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::{access, json, serialize};
-use janua_storage::capability::roles::{PermissionDefinition, RoleId, Source};
-use janua_storage::permission::Permission;
+use janua_state::capability::roles::{PermissionDefinition, RoleId, Source};
+use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

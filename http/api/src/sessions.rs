@@ -3,6 +3,8 @@
 use garde::Validate;
 use janua_actors::capability::sessions::Tokens;
 use janua_actors::error::RequestError;
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
@@ -14,11 +16,9 @@ use janua_http::output::{Data, Done};
 use janua_http::pagination::{ListId, PageInfo};
 use janua_http::resources::Session;
 use janua_http::serialize;
-use janua_storage::capability::sessions;
-use janua_storage::command::Rejection;
-use janua_storage::page::{Page, PageRequest};
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::sessions;
+use janua_state::command::Rejection;
+use janua_state::pagination::{Page, PageRequest};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -7,7 +7,7 @@ use janua_http::error::{Code, Error};
 use janua_http::language::Language;
 use janua_http::output::Response;
 use janua_http::request_head::RequestHead;
-use janua_storage::command::Rejection;
+use janua_state::command::Rejection;
 
 use super::form_errors;
 use super::frame::Frame;

@@ -7,12 +7,12 @@ use janua_actors::mail::PostLoginRedirect;
 use janua_actors::pkce;
 use janua_actors::redirect::{self, ReturnUrl};
 use janua_actors::settings::Settings;
+use janua_base::ids::TenantId;
+use janua_base::pkce::Challenge;
+use janua_base::secret::Secret;
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
 use janua_http::language::Language;
-use janua_storage::ids::TenantId;
-use janua_storage::pkce::Challenge;
-use janua_storage::secret::Secret;
 use url::{Url, form_urlencoded};
 
 use super::PREFIX;

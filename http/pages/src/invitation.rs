@@ -9,15 +9,15 @@ use http::StatusCode;
 use janua_actors::capability::organizations::{NewMember, ReceivedInvitation};
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
+use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
-use janua_storage::capability::roles::{RoleId, SystemRole};
-use janua_storage::command::Rejection;
-use janua_storage::secret::{Purpose, Secret};
+use janua_state::capability::roles::{RoleId, SystemRole};
+use janua_state::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -6,11 +6,11 @@ use janua_actors::capability::mfa::{LoginResult, MfaChallenge};
 use janua_actors::capability::sessions::Tokens;
 use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
+use janua_base::ids::{SessionId, UserId};
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
 use janua_http::output::{Raw, Response};
-use janua_storage::capability::mfa::SecondFactor;
-use janua_storage::ids::{SessionId, UserId};
+use janua_state::capability::mfa::SecondFactor;
 use url::Url;
 
 use super::cookies::Cookie;

@@ -12,13 +12,13 @@ use janua_actors::mail::PostLoginRedirect;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::settings::Registration;
 use janua_actors::tenant::TenantRef;
+use janua_base::secret::{Purpose, Secret};
 use janua_http::app::App;
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
 use janua_http::language::Language;
 use janua_http::output::{Raw, Response};
-use janua_storage::command::Rejection;
-use janua_storage::secret::{Purpose, Secret};
+use janua_state::command::Rejection;
 use url::Url;
 
 use super::cookies::Cookie;

@@ -14,7 +14,7 @@ use janua_http::output::{Data, Raw};
 use janua_http::webauthn::{
     AttestedCredential, CreationOptions, RequestOptions, Selection, SignedCredential,
 };
-use janua_storage::capability::passkeys::Passkey;
+use janua_state::capability::passkeys::Passkey;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use utoipa::ToSchema;

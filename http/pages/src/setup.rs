@@ -12,15 +12,15 @@ use janua_actors::capability::single_sign_on::{ConnectionUpdate, Setup, txt_name
 use janua_actors::capability::upstream::SETUP_PAGE;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
-use janua_storage::capability::scim::ScimClientRequest;
-use janua_storage::capability::single_sign_on::{Domain, TestLogin, TestResult};
-use janua_storage::command::Rejection;
-use janua_storage::secret::{Purpose, Secret};
+use janua_state::capability::scim::ScimClientRequest;
+use janua_state::capability::single_sign_on::{Domain, TestLogin, TestResult};
+use janua_state::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

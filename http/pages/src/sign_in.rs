@@ -7,13 +7,13 @@ use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::passwords::Credentials;
 use janua_actors::capability::upstream::ProviderInfo;
 use janua_actors::context::DeviceInfo;
+use janua_base::ids::ConnectionId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{Email, FieldValue, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
-use janua_storage::capability::organizations::ConnectionId;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

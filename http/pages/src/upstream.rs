@@ -15,16 +15,16 @@ use janua_actors::capability::upstream::{
     FlowParams, HOSTED_PAGE, ProviderInfo, ProviderLogin, StartedFlow,
 };
 use janua_actors::error::RequestError;
+use janua_base::ids::ConnectionId;
+use janua_base::pkce::{Challenge, Proof};
+use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::flow_cookie;
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_storage::capability::organizations::ConnectionId;
-use janua_storage::command::Rejection;
-use janua_storage::pkce::{Challenge, Proof};
-use janua_storage::secret::Secret;
+use janua_state::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -5,14 +5,14 @@
 use http::StatusCode;
 use janua_actors::capability::email_verification::TokenHolder;
 use janua_actors::error::RequestError;
+use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_storage::capability::email_verification::Confirmation;
-use janua_storage::command::Rejection;
-use janua_storage::secret::{Purpose, Secret};
+use janua_state::capability::email_verification::Confirmation;
+use janua_state::command::Rejection;
 
 use super::cookies::Cookie;
 use super::hosted_flow::{HostedFlow, parameter};

@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, HeaderName};
-use janua_storage::ids::TenantId;
+use janua_base::ids::TenantId;
 use serde::Deserialize;
 
 use crate::error::{Detail, Error};

@@ -7,8 +7,8 @@ use futures::future::BoxFuture;
 use http::HeaderMap;
 use janua_actors::error::VerifiedCredentials;
 use janua_actors::tenant::TenantRef;
-use janua_storage::authorization::Principal;
-use janua_storage::capability::organizations::OrganizationId;
+use janua_base::ids::OrganizationId;
+use janua_state::authorization::Principal;
 
 use super::{Caller, Claims, Credential};
 use crate::app::App;

@@ -1,6 +1,6 @@
 //! Access level and rate limit of an endpoint.
 
-use janua_storage::permission::Permission;
+use janua_state::permission::Permission;
 
 use crate::limits::Bucket;
 

@@ -7,8 +7,8 @@
 use std::borrow::Cow;
 
 use http::StatusCode as S;
-use janua_storage::command::Rejection;
-use janua_storage::state_machine::MAX_CHANGES;
+use janua_state::command::Rejection;
+use janua_state::state_machine::MAX_CHANGES;
 
 use super::code::{Row, Sample, catalogue, row};
 

@@ -1,7 +1,7 @@
 //! Email addresses and phone numbers.
 
 use janua_actors::phone::PhoneNumber;
-use janua_storage::email::EmailAddress;
+use janua_base::email::EmailAddress;
 use utoipa::openapi::Schema;
 
 use super::{Field, Rule, Violation, not_empty, string};

@@ -1,6 +1,6 @@
 //! Ids in bodies.
 
-use janua_storage::ids;
+use janua_base::ids;
 use utoipa::openapi::Schema;
 
 use super::{Field, Rule, Violation, not_empty, string};

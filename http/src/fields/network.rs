@@ -4,7 +4,7 @@ use std::marker::PhantomData;
 use std::net::IpAddr;
 
 use ipnet::IpNet;
-use janua_storage::email::EmailDomain;
+use janua_base::email::EmailDomain;
 use utoipa::openapi::{ArrayBuilder, RefOr, Schema};
 
 use super::{Field, Rule, Violation, string};

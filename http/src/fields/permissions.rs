@@ -1,7 +1,7 @@
 //! Roles and permissions.
 
-use janua_storage::capability::roles::RoleId;
-use janua_storage::permission::{self, Permission};
+use janua_state::capability::roles::RoleId;
+use janua_state::permission::{self, Permission};
 use utoipa::openapi::{ArrayBuilder, Schema};
 
 use super::{Field, Rule, Violation, not_empty, string};

@@ -1,7 +1,7 @@
 //! Passwords, tokens and codes.
 
+use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
-use janua_storage::secret::Secret;
 use utoipa::openapi::Schema;
 use utoipa::openapi::schema::{KnownFormat, SchemaFormat};
 

@@ -12,8 +12,8 @@ use janua_actors::context::Operation;
 use janua_actors::error::{NotLeader, VerifiedCredentials};
 use janua_actors::gateway::CallReply;
 use janua_actors::tokens::VerifiedToken;
-use janua_storage::ids::{SessionId, ShardId, TenantNumber, UserId};
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::{SessionId, ShardId, TenantNumber, UserId};
+use janua_base::timestamp::Timestamp;
 
 use super::worker;
 use crate::app::Listener;

@@ -25,7 +25,7 @@ use http::{Method, StatusCode};
 use janua_actors::error::NotLeader;
 use janua_actors::gateway::CallError;
 use janua_actors::routing::Leader;
-use janua_storage::ids::ShardId;
+use janua_base::ids::ShardId;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use crate::app::App;

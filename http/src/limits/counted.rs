@@ -1,8 +1,8 @@
 //! Rate limits of e-mail addresses. The replicated state counts the mails; this module only reports
 //! the limits.
 
-use janua_storage::capability::limits::{Bucket, Exhausted, Level};
-use janua_storage::command::Rejection;
+use janua_state::capability::limits::{Bucket, Exhausted, Level};
+use janua_state::command::Rejection;
 
 use super::RateLimitStatus;
 use crate::error::Error;

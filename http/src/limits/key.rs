@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use janua_storage::ids::{ApiKeyId, SessionId};
+use janua_base::ids::{ApiKeyId, SessionId};
 
 /// Client network that counts as one client: an IPv4 address or an IPv6 /64.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

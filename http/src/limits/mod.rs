@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use dashmap::DashMap;
 use governor::clock::Clock;
-pub use janua_storage::rate;
+pub use janua_base::rate;
 
 use crate::endpoint::Limit;
 use crate::error::Error;

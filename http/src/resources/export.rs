@@ -1,10 +1,10 @@
 //! Export of all personal data that is stored about a user.
 
 use janua_actors::capability::users::EventsPage;
-use janua_storage::capability::oauth::Identity;
-use janua_storage::capability::users::Device;
-use janua_storage::ids::DeviceId;
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::DeviceId;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::upstream::Identity;
+use janua_state::capability::users::Device;
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;

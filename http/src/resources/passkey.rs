@@ -1,8 +1,8 @@
 //! Representation of a passkey.
 
-use janua_storage::capability::passkeys;
-use janua_storage::ids::CredentialId;
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::CredentialId;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::passkeys;
 use serde::Serialize;
 use utoipa::ToSchema;
 

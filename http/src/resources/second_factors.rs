@@ -1,8 +1,8 @@
 //! Representation of the second factors of a user.
 
 use janua_actors::capability::mfa::SecondFactors;
-use janua_storage::capability::mfa::SecondFactor;
-use janua_storage::timestamp::Timestamp;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::mfa::SecondFactor;
 use serde::Serialize;
 use utoipa::ToSchema;
 

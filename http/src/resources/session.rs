@@ -1,9 +1,9 @@
 //! Representation of a session.
 
+use janua_base::ids::{DeviceId, SessionId};
+use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
-use janua_storage::capability::sessions;
-use janua_storage::ids::{DeviceId, SessionId};
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::sessions;
 use serde::Serialize;
 use utoipa::ToSchema;
 

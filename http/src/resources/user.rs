@@ -1,8 +1,8 @@
 //! Representations of a user: for the user, and for administrators.
 
-use janua_storage::capability::users;
-use janua_storage::ids::UserId;
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::users;
 use serde::{Serialize, Serializer};
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};

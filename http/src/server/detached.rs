@@ -11,7 +11,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use http::header::{CONNECTION, DATE};
 use http::response::Parts;
 use http_body_util::BodyExt;
-use janua_storage::timestamp::Timestamp;
+use janua_base::timestamp::Timestamp;
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::watch;

@@ -2,9 +2,9 @@
 
 use std::fmt;
 
+use janua_base::secret::Secret;
 use janua_http::fields::{Field, Rule, Violation, not_empty, string, string_or_integer};
 use janua_state::event_type::EventType;
-use janua_base::secret::Secret;
 use serde::Deserializer;
 use serde::de::Visitor;
 use utoipa::openapi::schema::Type;

@@ -5,7 +5,6 @@ mod fields;
 mod types;
 
 use http::StatusCode;
-use janua_webhooks_actors::{NewWebhook, SignedPayload, TestError, WebhookChanges};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
@@ -18,6 +17,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageQuery};
 use janua_http::query::Query;
 use janua_state::permission::Permission;
+use janua_webhooks_actors::{NewWebhook, SignedPayload, TestError, WebhookChanges};
 
 use self::types::{
     CreateWebhookRequest, CreatedWebhook, Deliveries, Delivery, ReplayRequest,

@@ -1,12 +1,12 @@
 //! Requests and responses of the endpoints for webhooks.
 
 use garde::Validate;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use janua_http::fields::{Name, Time};
 use janua_http::pagination::PageInfo;
 use janua_http::{json, serialize, validation};
 use janua_webhooks_state::{self as records, AttemptResult, DeliveryState};
-use janua_base::secret::Secret;
-use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;

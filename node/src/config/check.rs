@@ -5,12 +5,12 @@ use std::ffi::OsString;
 use std::fs::File;
 
 use janua_actors::redirect::is_listable;
+use janua_base::ids::TenantId;
 use janua_http::server::tls_expiry;
 use janua_http::settings::TlsFiles;
 use janua_services::clock::{Clock, SystemClock};
 use janua_services::smtp::{Relay, is_sender};
 use janua_services::upstream::is_built_in;
-use janua_storage::ids::TenantId;
 use tracing_subscriber::EnvFilter;
 use url::Url;
 

@@ -13,8 +13,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use ipnet::IpNet;
-use janua_storage::rate::Rate;
-use janua_storage::version;
+use janua_base::rate::Rate;
+use janua_base::version;
 use serde::Serialize;
 
 pub use self::check::warnings;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use ipnet::IpNet;
-use janua_storage::rate::Rate;
+use janua_base::rate::Rate;
 use serde::{Serialize, Serializer};
 use toml::Value;
 

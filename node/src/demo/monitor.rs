@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use janua_storage::secret::Secret;
+use janua_base::secret::Secret;
 use reqwest::Method;
 use serde_json::Value;
 use tokio::sync::watch;

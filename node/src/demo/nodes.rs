@@ -12,9 +12,9 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use janua_base::secret::Secret;
 use janua_services::clock::{Clock, SystemClock};
 use janua_storage::membership::node_identity::hex;
-use janua_storage::secret::Secret;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 use tempfile::TempDir;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use janua_storage::secret::Secret;
+use janua_base::secret::Secret;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;

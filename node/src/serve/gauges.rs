@@ -2,9 +2,9 @@
 
 use std::fs;
 
+use janua_engine::Shards;
 use janua_http::server::tls_expiry;
 use janua_http::settings::TlsFiles;
-use janua_storage::engine::Shards;
 use metrics::gauge;
 
 /// Sets all gauges that are not maintained elsewhere.

@@ -6,21 +6,21 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::node_clock::NodeClock;
+use janua_base::secret::{Secret, SecretHash};
+use janua_base::version::{DataVersions, OLDEST};
+use janua_engine::ClusterListener;
+use janua_engine::files::{RealDisk, write_durably};
+use janua_engine::link::{ProcessInfo, Secrets};
 use janua_services::clock::SharedClock;
-use janua_storage::capability::cluster::Join;
+use janua_state::capability::cluster::Join;
 use janua_storage::cluster_key;
-use janua_storage::engine::ClusterListener;
-use janua_storage::engine::files::{RealDisk, write_durably};
-use janua_storage::engine::link::{ProcessInfo, Secrets};
 use janua_storage::membership::check_in::CheckIn;
 use janua_storage::membership::join::{self, JoinError};
 use janua_storage::membership::lobby::{ExpectedNode, Lobby};
 use janua_storage::membership::node_identity::{NodeIdentity, hex};
 use janua_storage::membership::{self, StartError};
-use janua_storage::node_clock::NodeClock;
-use janua_storage::secret::{Secret, SecretHash};
 use janua_storage::secret_file::{CLUSTER_SECRET, SecretFileError, WrappingKeys};
-use janua_storage::version::{DataVersions, OLDEST};
 use tokio::time::timeout;
 use zeroize::Zeroizing;
 

@@ -5,8 +5,8 @@
 use std::fs;
 use std::path::Path;
 
-use janua_storage::engine::files::{RealDisk, write_durably};
-use janua_storage::engine::link::Refusal;
+use janua_engine::files::{RealDisk, write_durably};
+use janua_engine::link::Refusal;
 use janua_storage::membership::node_identity::NodeIdentity;
 
 use super::make_private;

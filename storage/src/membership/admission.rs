@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use janua_engine::link::wire::Hello;
+use janua_engine::link::{Admission, Channel, Refusal};
+use janua_state::capability::cluster::{Join, Node, NodeState};
+use janua_state::command::Rejection;
+
 use super::control::{ControlResponse, Joined};
 use super::node_identity::hex;
 use super::{Inner, ProposalError};
-use crate::capability::cluster::{Join, Node, NodeState};
-use crate::command::Rejection;
-use crate::engine::link::wire::Hello;
-use crate::engine::link::{Admission, Channel, Refusal};
 
 impl Inner {
     /// Returns the function that accepts or rejects other nodes.

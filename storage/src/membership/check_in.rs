@@ -5,15 +5,15 @@ use std::io;
 use std::time::Duration;
 
 use futures::future::join_all;
+use janua_base::timestamp::Timestamp;
+use janua_base::version::{OLDEST, TooOld};
+use janua_engine::link::wire::Hello;
+use janua_engine::link::{
+    self, Channel, Identity, IdentityError, ProcessInfo, Refusal, Rejected, Secrets,
+};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::node_identity::{NodeIdentity, hex};
-use crate::engine::link::wire::Hello;
-use crate::engine::link::{
-    self, Channel, Identity, IdentityError, ProcessInfo, Refusal, Rejected, Secrets,
-};
-use crate::timestamp::Timestamp;
-use crate::version::{OLDEST, TooOld};
 
 /// Time limit for members to respond, before a node starts without them.
 const RESPONSE: Duration = Duration::from_millis(500);

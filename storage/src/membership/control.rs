@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::ids::ShardId;
+use janua_base::seal::Key;
+use janua_engine::Members;
+use janua_state::capability::cluster::Join;
+use janua_state::command::{EncodedCommand, Outcome};
 use serde::{Deserialize, Serialize};
 
 use super::reset::Reset;
-use crate::capability::cluster::Join;
-use crate::command::{EncodedCommand, Outcome};
-use crate::engine::Members;
-use crate::ids::ShardId;
-use crate::seal::Key;
 
 /// Request on the control channel. Append-only.
 #[derive(Debug, Serialize, Deserialize)]

@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use std::io;
 use std::time::Duration;
 
+use janua_base::codec;
+use janua_base::version::{NEWEST, TooOld};
+use janua_engine::link::wire::Hello;
+use janua_engine::link::{self, Channel, Identity, IdentityError, Refusal, Rejected};
+use janua_state::capability::cluster::Join;
 use tokio::time::{Instant, sleep};
 
 use super::control::{ControlRequest, ControlResponse, Joined};
 use super::lobby::Lobby;
-use crate::capability::cluster::Join;
-use crate::codec;
-use crate::engine::link::wire::Hello;
-use crate::engine::link::{self, Channel, Identity, IdentityError, Refusal, Rejected};
-use crate::version::{NEWEST, TooOld};
 
 /// Minimum and maximum pause between rounds through the members.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));

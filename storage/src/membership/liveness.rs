@@ -7,14 +7,14 @@ use std::io;
 use std::time::Duration;
 
 use futures::future::join_all;
+use janua_base::timestamp::Timestamp;
+use janua_base::version::NEWEST;
+use janua_engine::link::wire::Hello;
+use janua_engine::link::{self, Channel, Identity, Refusal, Rejected, Secrets};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::node_identity::NodeIdentity;
-use crate::engine::link::wire::Hello;
-use crate::engine::link::{self, Channel, Identity, Refusal, Rejected, Secrets};
-use crate::timestamp::Timestamp;
-use crate::version::NEWEST;
 
 /// Time limit for a live system to accept a connection.
 const REACH: Duration = Duration::from_secs(2);

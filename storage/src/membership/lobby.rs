@@ -7,14 +7,13 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use janua_base::timestamp::Timestamp;
+use janua_engine::link::wire::{self, Hello, Welcome};
+use janua_engine::link::{Identity, Refusal, Secrets, expected_node};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::rustls::server::Acceptor;
-
-use crate::engine::link::wire::{self, Hello, Welcome};
-use crate::engine::link::{Identity, Refusal, Secrets, expected_node};
-use crate::timestamp::Timestamp;
 
 /// Time limit for one connection.
 const VISIT: Duration = Duration::from_secs(3);

@@ -34,16 +34,18 @@ use self::node_identity::NodeIdentity;
 pub use self::propose::ProposalError;
 pub use self::set_time::TimeNotSet;
 pub use self::version_agreement::{ClusterSettings, StartError, UnsupportedCommand};
-use crate::capability::cluster::{self, Announce, Drain, Node, NodeState, SetReplicas, Version};
-use crate::capability::tenants::Cluster;
-use crate::codec;
-use crate::engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
-use crate::engine::{Members, Shards};
-use crate::error::StorageError;
-use crate::ids::{ShardId, TenantNumber};
-use crate::seal::Key;
-use crate::timestamp::Timestamp;
-use crate::view::View;
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::seal::Key;
+use janua_base::timestamp::Timestamp;
+use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
+use janua_engine::{Members, Shards};
+use janua_state::capability::cluster::{
+    self, Announce, Drain, Node, NodeState, SetReplicas, Version,
+};
+use janua_state::capability::tenants::Cluster;
+use janua_state::view::View;
 
 /// Time limit for a node to report the shards that it leads.
 const REPORT_DEADLINE: Duration = Duration::from_millis(700);

@@ -7,8 +7,8 @@ use std::fmt::Write;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::engine::files::{RealDisk, read_all, write_durably};
-use crate::version::OLDEST;
+use janua_base::version::OLDEST;
+use janua_engine::files::{RealDisk, read_all, write_durably};
 
 const FILE: &str = "node";
 

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::capability::cluster::{Node, NodeState};
-use crate::engine::Members;
-use crate::ids::ShardId;
+use janua_base::ids::ShardId;
+use janua_engine::Members;
+use janua_state::capability::cluster::{Node, NodeState};
 
 /// Maximum number of missing entries with which a replica may vote and lead.
 const CLOSE: u64 = 512;
@@ -181,9 +181,10 @@ fn is_safe(me: u64, members: &Members, voters: &BTreeSet<u64>, view: &ClusterVie
 mod tests {
     use std::collections::BTreeMap;
 
+    use janua_base::timestamp::Timestamp;
+    use janua_state::capability::cluster::Version;
+
     use super::*;
-    use crate::capability::cluster::Version;
-    use crate::timestamp::Timestamp;
 
     fn node(id: u64, state: NodeState) -> Node {
         Node {

@@ -4,20 +4,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_engine::Unavailable;
+use janua_engine::link::Control;
+use janua_state::authorization::Principal;
+use janua_state::capability;
+use janua_state::command::{Command, EncodedCommand, Outcome, Proposal, Rejection};
+use janua_state::event::Origin;
+use janua_state::outbox::Channel;
 use tokio::time::{Instant, sleep};
 
 use super::control::{ControlRequest, ControlResponse};
 use super::{Inner, UnsupportedCommand};
-use crate::authorization::Principal;
-use crate::capability;
-use crate::codec;
-use crate::command::{Command, EncodedCommand, Outcome, Proposal, Rejection};
-use crate::engine::Unavailable;
-use crate::engine::link::Control;
-use crate::error::StorageError;
-use crate::event::Origin;
-use crate::ids::{ShardId, TenantNumber};
-use crate::outbox::Channel;
 use crate::replication;
 
 /// Time limit for a proposal, including changes of the leader.

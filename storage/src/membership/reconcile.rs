@@ -6,15 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
+use janua_base::ids::ShardId;
+use janua_engine::{Members, Shard, Unavailable};
+use janua_state::capability::cluster::Node;
 use tokio::time::{Instant, sleep};
 
 use super::Inner;
 use super::control::{ControlRequest, ControlResponse};
 use super::placement::{self, ClusterView, Placement, Step};
 use super::run::{NOW_AND_THEN, SOON};
-use crate::capability::cluster::Node;
-use crate::engine::{Members, Shard, Unavailable};
-use crate::ids::ShardId;
 
 /// Time until the next check, when something else has to happen first.
 const NEXT_CHECK: Duration = Duration::from_millis(250);

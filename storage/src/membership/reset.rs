@@ -2,18 +2,18 @@
 //! client has the cluster's secret, or no node would respond, and proves that it has the cluster's
 //! key.
 
+use janua_base::seal::Key;
+use janua_base::secret::{Secret, SecretHash};
+use janua_base::timestamp::Timestamp;
+use janua_base::version::NEWEST;
+use janua_engine::link::wire::Hello;
+use janua_engine::link::{Identity, IdentityError, Secrets};
+use janua_state::capability::tenants::ResetOperator;
+use janua_state::command::EncodedCommand;
 use serde::{Deserialize, Serialize};
 
 use super::control::{ControlRequest, ControlResponse};
 use super::{Inner, join};
-use crate::capability::tenants::ResetOperator;
-use crate::command::EncodedCommand;
-use crate::engine::link::wire::Hello;
-use crate::engine::link::{Identity, IdentityError, Secrets};
-use crate::seal::Key;
-use crate::secret::{Secret, SecretHash};
-use crate::timestamp::Timestamp;
-use crate::version::NEWEST;
 
 /// Label that binds the proof to its purpose.
 const PURPOSE: &[u8] = b"janua operator token reset 1";

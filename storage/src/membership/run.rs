@@ -7,15 +7,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_state::capability::cluster::{Node, NodeState, Remove};
+use janua_state::effect::Effect;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::reconcile::reconcile;
 use super::version_agreement::agree;
 use super::{Inner, set_time};
-use crate::capability::cluster::{Node, NodeState, Remove};
-use crate::effect::Effect;
-use crate::ids::{ShardId, TenantNumber};
 use crate::replication;
 
 /// Time until the next check, while something is in progress and otherwise.

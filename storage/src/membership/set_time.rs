@@ -8,16 +8,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::try_join_all;
+use janua_base::ids::ShardId;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::cluster::SetTime;
+use janua_state::command::EncodedCommand;
+use janua_state::state_machine::ShardTime;
 use tokio::time::sleep;
 
 use super::Inner;
 use super::control::{ControlRequest, ControlResponse};
-use crate::capability::cluster::SetTime;
-use crate::command::EncodedCommand;
-use crate::ids::ShardId;
 use crate::replication;
-use crate::state_machine::ShardTime;
-use crate::timestamp::Timestamp;
 
 /// Maximum difference between the time of a shard and the clock of a node that is not reported.
 const TOLERANCE: Duration = Duration::from_secs(10);

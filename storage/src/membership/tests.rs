@@ -3,6 +3,15 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::UNIX_EPOCH;
 
+use janua_base::node_clock::NodeClock;
+use janua_base::secret::{Secret, SecretHash};
+use janua_base::version::{NEWEST, OLDEST, TooNew, TooOld};
+use janua_engine::link::ProcessInfo;
+use janua_engine::{ClusterListener, Components, Options};
+use janua_state::capability::cluster::Join;
+use janua_state::command::{ApplyError, Command};
+use janua_state::expiry::RemoveExpired;
+use janua_state::state_machine::ApplyContext;
 use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
 
@@ -11,17 +20,7 @@ use super::control::Joined;
 use super::join::{JoinError, join};
 use super::lobby::{ExpectedNode, Lobby};
 use super::*;
-use crate::capability::cluster::Join;
-use crate::command::ApplyError;
-use crate::command::Command;
-use crate::engine::link::ProcessInfo;
-use crate::engine::{ClusterListener, Components, Options};
-use crate::expiry::RemoveExpired;
-use crate::node_clock::NodeClock;
 use crate::replication::StateMachine;
-use crate::secret::{Secret, SecretHash};
-use crate::state_machine::ApplyContext;
-use crate::version::{NEWEST, OLDEST, TooNew, TooOld};
 
 const CLUSTER: [u8; 16] = [1; 16];
 /// The version of `LaterCommand`.

@@ -6,16 +6,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+use janua_base::version::{OLDEST, TooNew, TooOld};
+use janua_engine::Unavailable;
+use janua_state::capability::cluster::{self, AgreeOnVersion, Node, NodeState, SetReplicas};
+use janua_state::command::{Command, EncodedCommand, Outcome};
 use tokio::time::sleep;
 
 use super::Inner;
 use super::run::{NOW_AND_THEN, SOON};
-use crate::capability::cluster::{self, AgreeOnVersion, Node, NodeState, SetReplicas};
-use crate::command::{Command, EncodedCommand, Outcome};
-use crate::engine::Unavailable;
-use crate::error::StorageError;
-use crate::ids::ShardId;
-use crate::version::{OLDEST, TooNew, TooOld};
 
 /// Pause after a failed proposal.
 const RETRY_DELAY: Duration = Duration::from_secs(1);

@@ -6,21 +6,21 @@
 
 use std::net::IpAddr;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{ApiKeyId, OrganizationId, SessionId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::api_keys::ApiKey;
-use crate::capability::organizations::{self, OrganizationId, access};
+use crate::capability::organizations::{self, access};
 use crate::capability::scim::ScimToken;
 use crate::capability::sessions;
 use crate::capability::single_sign_on::{SETUP_PERMISSIONS, require_setup_link};
 use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
-use crate::ids::{ApiKeyId, SessionId, UserId};
 use crate::permission::{Permission, Permissions};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
-use crate::transaction::Transaction;
 use crate::view::View;
 
 /// The party that acts.

@@ -2,22 +2,22 @@
 
 use std::time::Duration;
 
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::{TenantNumber, UserId};
+use janua_base::seal::Sealed;
+use janua_base::timestamp::Timestamp;
+use janua_base::version::OLDEST;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::authorization::Authorization;
 use crate::capability::limits::Level;
-use crate::codec;
-use crate::error::StorageError;
 use crate::event::Origin;
 use crate::idempotency::IdempotencyKey;
-use crate::ids::{TenantNumber, UserId};
 use crate::outbox::Channel;
 use crate::permission::Permission;
-use crate::seal::Sealed;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
-use crate::version::OLDEST;
 
 /// One operation on the records of a tenant. Its capability registers it.
 pub trait Command: Serialize + DeserializeOwned {

@@ -1,8 +1,8 @@
 //! Effects: actions of actors that follow from a written batch. The shard reports them after the
 //! batch is written and before any caller receives the reply.
 
-use crate::capability::organizations::OrganizationId;
-use crate::ids::{TenantNumber, UserId};
+use janua_base::ids::{OrganizationId, TenantNumber, UserId};
+
 use crate::outbox::MessageAddress;
 
 /// A change that may invalidate the memory of an actor.

@@ -1,13 +1,13 @@
 //! Events. An event is written in the entry of its cause. It exists if and only if its cause has
 //! happened.
 
+use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::audit::Visibility;
-use crate::capability::organizations::OrganizationId;
 pub use crate::event_type::EventType;
-use crate::ids::{EventId, UserId};
-use crate::timestamp::Timestamp;
+use janua_base::ids::{EventId, UserId};
+use janua_base::timestamp::Timestamp;
 
 /// Detail that identifies the party that has caused an event about another user.
 pub const ACTOR: &str = "actor";

@@ -1,10 +1,11 @@
 //! Types of events. Each capability declares the events that it causes. The audit log, webhooks, event streams and the
 //! documents derive from these declarations.
 
+use janua_base::ids::{EventId, UserId};
+use janua_base::timestamp::Timestamp;
+
 use crate::capability;
 use crate::event::{Detail, Event, PERSONAL_DETAILS, Personal};
-use crate::ids::{EventId, UserId};
-use crate::timestamp::Timestamp;
 
 /// A type of event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -90,7 +91,7 @@ impl EventType {
             sequence: 1042,
             name: self.audit_name.into(),
             user: self.concerns_user().then(|| UserId::new(TIME.0, 2)),
-            organization: Some(capability::organizations::OrganizationId::new(TIME.0, 3)),
+            organization: Some(janua_base::ids::OrganizationId::new(TIME.0, 3)),
             audience: Vec::new(),
             time: TIME,
             ip_address: None,

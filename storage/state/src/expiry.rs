@@ -5,17 +5,17 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::{self, Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command};
-use crate::error::StorageError;
-use crate::ids::TenantNumber;
 use crate::record::{self, Record};
-use crate::records::Records;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
-use crate::transaction::Transaction;
 
 /// Registration of the index.
 pub const CAPABILITY: Capability = Capability {

@@ -9,16 +9,16 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::seal::Sealed;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::{Capability, EncodedReply, RecordType};
 use crate::command::{ApplyError, Outcome, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::record::{self, Record};
-use crate::seal::Sealed;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Registration of the records.

@@ -23,8 +23,3 @@ pub mod view;
 pub mod golden;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
-
-// Former paths.
-use janua_base::{
-    codec, error, ids, pkce, rate, records, seal, secret, timestamp, transaction, version,
-};

@@ -4,14 +4,14 @@
 
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, MessageId, OrganizationId};
 use janua_base::rate::Rate;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::limits::{ActionLimit, Bucket};
-use crate::capability::organizations::{ConnectionId, Organization, OrganizationId};
+use crate::capability::organizations::Organization;
 use crate::command::ApplyError;
-use crate::error::StorageError;
-use crate::ids::MessageId;
 use crate::outbox::{self, Content};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;

@@ -3,21 +3,21 @@
 //! A record remains after its use until its expiry. It distinguishes a used token (`token_used`)
 //! from one that never existed (`invalid_token`).
 
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::pkce::Challenge;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::sessions::Session;
 use crate::capability::{Capability, RecordType};
-use crate::codec;
 use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
-use crate::ids::{SessionId, UserId};
-use crate::pkce::Challenge;
 use crate::record::Record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
-use crate::timestamp::Timestamp;
 
 /// Registration of the records.
 pub const CAPABILITY: Capability =

@@ -3,23 +3,23 @@
 //!
 //! Without a mail server, a mail is stored for a while so that the operator can read it.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{MessageId, OrganizationId, TenantNumber, UserId};
+use janua_base::key_part::KeyPart;
+use janua_base::seal::Sealed;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::limits::Level;
 use crate::capability::magic_links::MagicLinkId;
-use crate::capability::organizations::OrganizationId;
 use crate::capability::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
-use crate::ids::{MessageId, TenantNumber, UserId};
 use crate::notice::Notice;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::record::{self, KeyPart, Record};
-use crate::seal::Sealed;
-use crate::secret::SecretHash;
+use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
-use crate::timestamp::Timestamp;
 
 /// Registration of the outbox.
 pub const CAPABILITY: Capability = Capability {

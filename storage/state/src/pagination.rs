@@ -10,11 +10,12 @@ use std::str::FromStr;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::key_part::KeyPart;
 use serde::{Deserialize, Serialize};
 
-use crate::codec;
-use crate::error::StorageError;
-use crate::record::{self, KeyPart, Record};
+use crate::record::{self, Record};
 use crate::view::View;
 
 /// The most records that one request reads besides those that its offset skips. The next page continues where it has stopped.

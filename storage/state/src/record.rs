@@ -3,18 +3,16 @@
 //! A key is `tenant number · kind · rest`. A tenant is one range of its shard, and the records of one type
 //! are one range of the tenant.
 
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::key_part::KeyPart;
+use janua_base::timestamp::Timestamp;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::codec;
 use crate::command::ApplyError;
-use crate::error::StorageError;
-use crate::ids::TenantNumber;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
-
-// Former paths.
-pub use janua_base::key_part::KeyPart;
 
 /// A type of record.
 pub trait Record: Serialize + DeserializeOwned {

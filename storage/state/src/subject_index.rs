@@ -7,20 +7,20 @@
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, SessionId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::organizations::{Invitation, OrganizationId};
+use crate::capability::organizations::Invitation;
 use crate::capability::users::{Profile, User};
 use crate::capability::{self, Capability, Hooks, RecordType};
 use crate::command::ApplyError;
-use crate::error::StorageError;
-use crate::ids::{SessionId, UserId};
 use crate::one_time_token::{Grant, OneTimeToken};
 use crate::outbox::Message;
 use crate::record::{self, Record};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 /// Registration of the index.
 pub const CAPABILITY: Capability = Capability {

@@ -2,10 +2,12 @@
 
 use std::ops::ControlFlow;
 
-use crate::error::StorageError;
-use crate::ids::TenantNumber;
-use crate::record::{self, KeyPart, Record};
-use crate::records::Records;
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::key_part::KeyPart;
+use janua_base::records::Records;
+
+use crate::record::{self, Record};
 
 /// The records of one tenant.
 #[derive(Clone, Copy)]

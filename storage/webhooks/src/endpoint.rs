@@ -1,21 +1,21 @@
 //! The endpoints themselves: create, change and delete them.
 
-use serde::{Deserialize, Serialize};
-
-use crate::delivery::{self, Cursor};
-use crate::history::allows_history;
-use crate::{CREATED, DELETED, DISABLED, Ordering, UPDATED, WebhookId};
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
+use janua_base::ids::{OrganizationId, UserId};
 use janua_base::seal::Sealed;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::{self, OrganizationId, Withdrawal};
+use janua_state::capability::organizations::{self, Withdrawal};
 use janua_state::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::event::{Event, PendingEvent};
 use janua_state::event_type::EventType;
 use janua_state::notice::Item;
 use janua_state::record::{self, Record};
 use janua_state::state_machine::ApplyContext;
+use serde::{Deserialize, Serialize};
+
+use crate::delivery::{self, Cursor};
+use crate::history::allows_history;
+use crate::{CREATED, DELETED, DISABLED, Ordering, UPDATED, WebhookId};
 
 /// A webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
-use janua_state::capability::organizations::OrganizationId;
+use janua_base::ids::OrganizationId;
 use janua_state::pagination::{Page, PageRequest};
 use janua_state::view::View;
 

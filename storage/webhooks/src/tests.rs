@@ -1,9 +1,9 @@
 //! Webhooks: their cursors, deliveries and limits.
 
-use janua_base::ids::{EventId, TenantNumber};
+use janua_base::ids::{EventId, OrganizationId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_state::authorization::{Authorization, Principal};
-use janua_state::capability::organizations::{self, Leave, Organization, OrganizationId};
+use janua_state::capability::organizations::{self, Leave, Organization};
 use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::command::{EncodedCommand, Rejection};
 use janua_state::golden;

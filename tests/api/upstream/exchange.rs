@@ -2,7 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_storage::secret::SecretHash;
+use janua_base::secret::SecretHash;
 use janua_tests::browser::{location, parameter};
 use janua_tests::users::PASSWORD;
 use janua_tests::visitor::Visitor;

@@ -1,12 +1,12 @@
 //! Export of a user's data, and its erasure with the account.
 
-use janua_storage::capability::audit;
-use janua_storage::capability::users::Erasure;
-use janua_storage::engine::{Components, Options, Shards};
-use janua_storage::event::Event;
-use janua_storage::ids::TenantNumber;
+use janua_base::ids::TenantNumber;
+use janua_engine::{Components, Options, Shards};
+use janua_state::capability::audit;
+use janua_state::capability::users::Erasure;
+use janua_state::event::Event;
+use janua_state::view::View;
 use janua_storage::replication::StateMachine;
-use janua_storage::view::View;
 use janua_tests::Node;
 use janua_tests::response::has_exactly;
 use janua_tests::wait;

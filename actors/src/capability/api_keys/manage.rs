@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use janua_storage::capability::api_keys::{
+use janua_base::ids::ApiKeyId;
+use janua_base::rate::Rate;
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::api_keys::{
     ApiKey, ApiKeyKind, Create, Revoke, Rotate, Update, Usage,
 };
-use janua_storage::command::Rejection;
-use janua_storage::ids::ApiKeyId;
-use janua_storage::page::{Page, PageRequest};
-use janua_storage::permission::{Permission, Permissions};
-use janua_storage::rate::Rate;
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::timestamp::Timestamp;
+use janua_state::command::Rejection;
+use janua_state::pagination::{Page, PageRequest};
+use janua_state::permission::{Permission, Permissions};
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -7,15 +7,15 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use janua_storage::authorization::{Authorization, Principal};
-use janua_storage::capability::audit::{EventBatch, EventFilter};
-use janua_storage::capability::tenants::SigningKey;
-use janua_storage::codec;
-use janua_storage::command::Rejection;
-use janua_storage::engine::View as ShardView;
-use janua_storage::event::{Event, EventType};
-use janua_storage::ids::{ShardId, TenantNumber};
-use janua_storage::view::View;
+use janua_base::codec;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_engine::View as ShardView;
+use janua_state::authorization::{Authorization, Principal};
+use janua_state::capability::audit::{EventBatch, EventFilter};
+use janua_state::capability::tenants::SigningKey;
+use janua_state::command::Rejection;
+use janua_state::event::{Event, EventType};
+use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 

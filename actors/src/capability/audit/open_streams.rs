@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use dashmap::DashMap;
-use janua_storage::command::Rejection;
-use janua_storage::ids::SessionId;
+use janua_base::ids::SessionId;
+use janua_state::command::Rejection;
 
 use crate::error::{Detail, RequestError};
 

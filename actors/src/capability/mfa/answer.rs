@@ -1,10 +1,10 @@
 //! Completion of a login with a second factor.
 
-use janua_storage::capability::mfa::{Disown, Factors, FirstFactor, Proof, VerifySecondFactor};
-use janua_storage::capability::passkeys::CeremonyPurpose;
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
-use janua_storage::secret::{Secret, SecretHash};
+use janua_base::ids::UserId;
+use janua_base::secret::{Secret, SecretHash};
+use janua_state::capability::mfa::{Disown, Factors, FirstFactor, Proof, VerifySecondFactor};
+use janua_state::capability::passkeys::CeremonyPurpose;
+use janua_state::command::Rejection;
 
 use super::codes::hash_of_backup_code;
 use crate::capability::passkeys::{AssertionResponse, VerifiedAssertion};

@@ -5,10 +5,10 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use janua_base::ids::UserId;
+use janua_base::secret::{Secret, SecretHash};
+use janua_base::timestamp::Timestamp;
 use janua_services::clock::Clock;
-use janua_storage::ids::UserId;
-use janua_storage::secret::{Secret, SecretHash};
-use janua_storage::timestamp::Timestamp;
 use qrcode::render::svg;
 use qrcode::{EcLevel, QrCode};
 use totp_rs::{Builder, TotpError};

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
+use janua_base::ids::UserId;
+use janua_base::secret::{Secret, SecretHash};
+use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
-use janua_storage::capability::mfa::{
+use janua_state::capability::mfa::{
     Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, Totp, VERIFICATION_TTL,
 };
-use janua_storage::capability::passkeys::Passkey;
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
-use janua_storage::secret::{Secret, SecretHash};
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::passkeys::Passkey;
+use janua_state::command::Rejection;
 use zeroize::Zeroizing;
 
 use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, letters_of, qr_code};

@@ -7,10 +7,10 @@ mod enrolment;
 pub use answer::Factor;
 pub use enrolment::{Enrolment, SecondFactors};
 
-use janua_storage::capability::mfa::{LoginOutcome, NewLogin, SecondFactor};
-use janua_storage::capability::users::Profile;
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::timestamp::Timestamp;
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::mfa::{LoginOutcome, NewLogin, SecondFactor};
+use janua_state::capability::users::Profile;
 use zeroize::Zeroizing;
 
 use crate::capability::sessions::LoggedIn;

@@ -3,23 +3,22 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use janua_base::email::EmailAddress;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::{Secret, SecretHash};
+use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
-use janua_storage::capability::limits::Level;
-use janua_storage::capability::organizations::{
+use janua_state::capability::limits::Level;
+use janua_state::capability::organizations::{
     self as storage, AcceptInvitation, Invitation, InvitationId, InvitationToken, Invite,
-    ListFilter, Organization, OrganizationId, RegisterByInvitation, ResendInvitation,
-    RevokeInvitation,
+    ListFilter, Organization, RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
-use janua_storage::capability::roles::RoleId;
-use janua_storage::capability::users::{NewUser, Profile};
-use janua_storage::command::Rejection;
-use janua_storage::email::EmailAddress;
-use janua_storage::ids::UserId;
-use janua_storage::outbox::TokenMail;
-use janua_storage::page::{Page, PageRequest};
-use janua_storage::permission::Permissions;
-use janua_storage::secret::{Secret, SecretHash};
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::roles::RoleId;
+use janua_state::capability::users::{NewUser, Profile};
+use janua_state::command::Rejection;
+use janua_state::outbox::TokenMail;
+use janua_state::pagination::{Page, PageRequest};
+use janua_state::permission::Permissions;
 
 use crate::capability::passwords::Rules;
 use crate::capability::sessions::LoggedIn;

@@ -2,15 +2,14 @@
 
 use std::ops::ControlFlow;
 
-use janua_storage::capability::organizations::{
-    Changes, Create, Delete, Leave, ListFilter, Organization, OrganizationId, Settings, Transfer,
-    Update,
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::organizations::{
+    Changes, Create, Delete, Leave, ListFilter, Organization, Settings, Transfer, Update,
 };
-use janua_storage::capability::roles::{RoleId, SystemRole};
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
-use janua_storage::page::{Page, PageRequest};
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::roles::{RoleId, SystemRole};
+use janua_state::command::Rejection;
+use janua_state::pagination::{Page, PageRequest};
 use unicode_normalization::UnicodeNormalization;
 
 use super::{MembershipInfo, OrganizationInfo};

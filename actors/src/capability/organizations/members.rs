@@ -1,14 +1,14 @@
 //! Members of organizations.
 
-use janua_storage::capability::organizations::{
-    AddMember, ListFilter, Member, OrganizationId, RemoveMember, SetRole,
+use janua_base::ids::{OrganizationId, UserId};
+use janua_state::capability::organizations::{
+    AddMember, ListFilter, Member, RemoveMember, SetRole,
 };
-use janua_storage::capability::roles::RoleId;
-use janua_storage::capability::users::User;
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
-use janua_storage::page::{Page, PageRequest};
-use janua_storage::permission::{Permission, Permissions};
+use janua_state::capability::roles::RoleId;
+use janua_state::capability::users::User;
+use janua_state::command::Rejection;
+use janua_state::pagination::{Page, PageRequest};
+use janua_state::permission::{Permission, Permissions};
 
 use super::MembershipInfo;
 use crate::context::Context;

@@ -5,11 +5,11 @@ mod lifecycle;
 mod members;
 mod selection;
 
-use janua_storage::capability::organizations::{Member, Organization};
-use janua_storage::capability::roles::RoleId;
-use janua_storage::error::StorageError;
-use janua_storage::permission::Permission;
-use janua_storage::view::View;
+use janua_base::error::StorageError;
+use janua_state::capability::organizations::{Member, Organization};
+use janua_state::capability::roles::RoleId;
+use janua_state::permission::Permission;
+use janua_state::view::View;
 
 pub use invitations::{AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation};
 pub use lifecycle::NewOrganization;

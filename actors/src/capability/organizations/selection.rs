@@ -2,12 +2,13 @@
 
 use std::net::IpAddr;
 
-use janua_storage::capability::organizations::access::{self, SessionRequest};
-use janua_storage::capability::organizations::{Organization, OrganizationId, select};
-use janua_storage::capability::sessions::SelectOrganization;
-use janua_storage::command::Rejection;
-use janua_storage::permission::Permission;
-use janua_storage::timestamp::Timestamp;
+use janua_base::ids::OrganizationId;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::organizations::access::{self, SessionRequest};
+use janua_state::capability::organizations::{Organization, select};
+use janua_state::capability::sessions::SelectOrganization;
+use janua_state::command::Rejection;
+use janua_state::permission::Permission;
 
 use crate::context::Context;
 use crate::error::RequestError;

@@ -1,11 +1,11 @@
 //! Login by passkey.
 
-use janua_storage::capability::passkeys::{
+use janua_base::email::EmailAddress;
+use janua_base::secret::Secret;
+use janua_state::capability::passkeys::{
     AllowedUser, Assertion, CeremonyPurpose, LogIn, POSSIBLE_CLONE, Passkey,
 };
-use janua_storage::command::Rejection;
-use janua_storage::email::EmailAddress;
-use janua_storage::secret::Secret;
+use janua_state::command::Rejection;
 use serde::{Deserialize, Serialize};
 
 use super::relying_party::{ClientData, TIMEOUT, VerificationError, decoy_credentials};

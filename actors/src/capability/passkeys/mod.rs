@@ -4,12 +4,12 @@ mod authentication;
 mod registration;
 mod relying_party;
 
-use janua_storage::capability::passkeys::{
+use janua_base::ids::{CredentialId, UserId};
+use janua_base::secret::{Secret, SecretHash};
+use janua_state::capability::passkeys::{
     Begin, Ceremony, CeremonyPurpose, Passkey, RecordInvalidSignature, Remove, Rename,
 };
-use janua_storage::command::Rejection;
-use janua_storage::ids::{CredentialId, UserId};
-use janua_storage::secret::{Secret, SecretHash};
+use janua_state::command::Rejection;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

@@ -1,9 +1,9 @@
 //! Registration of passkeys.
 
+use janua_base::ids::{CredentialId, UserId};
 use janua_services::hashing::Plaintext;
-use janua_storage::capability::passkeys::{CeremonyPurpose, MOST, Passkey, Register};
-use janua_storage::command::Rejection;
-use janua_storage::ids::{CredentialId, UserId};
+use janua_state::capability::passkeys::{CeremonyPurpose, MOST, Passkey, Register};
+use janua_state::command::Rejection;
 use serde::{Deserialize, Serialize};
 
 use super::options;

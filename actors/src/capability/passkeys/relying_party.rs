@@ -3,14 +3,15 @@
 //! The library checks origin, relying party id, user presence and verification, signature and
 //! counter. This module checks the rest.
 
+use std::time::Duration;
+
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_storage::capability::passkeys::{POSSIBLE_CLONE, Passkey};
-use janua_storage::ids::UserId;
-use janua_storage::seal::Key;
+use janua_base::ids::UserId;
+use janua_base::seal::Key;
+use janua_state::capability::passkeys::{POSSIBLE_CLONE, Passkey};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::time::Duration;
 use url::Url;
 use webauthn_rs::fake::{FakePasskeyDistribution, WebauthnFakeCredentialGenerator};
 use webauthn_rs::prelude::{

@@ -2,15 +2,13 @@
 
 use std::net::IpAddr;
 
-use janua_storage::capability::organizations::{
-    Member, Organization, OrganizationId, access, select,
-};
-use janua_storage::capability::roles::Source;
-use janua_storage::capability::users::{Status, User};
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
-use janua_storage::permission::Permission;
-use janua_storage::view::View;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_state::capability::organizations::{Member, Organization, access, select};
+use janua_state::capability::roles::Source;
+use janua_state::capability::users::{Status, User};
+use janua_state::command::Rejection;
+use janua_state::permission::Permission;
+use janua_state::view::View;
 
 use crate::capability::organizations::SELECTOR;
 use crate::error::RequestError;

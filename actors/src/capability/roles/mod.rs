@@ -2,15 +2,14 @@
 
 mod check;
 
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::capability::roles::{
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::roles::{
     AssignRole, CreateRole, CustomRoleId, DefinePermission, DeleteRole, Grants,
     PermissionDefinition, Role, RoleId, SystemRole, UnassignRole, UpdateRole,
 };
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
-use janua_storage::permission::{self, Permission, Permissions};
-use janua_storage::timestamp::Timestamp;
+use janua_state::command::Rejection;
+use janua_state::permission::{self, Permission, Permissions};
 
 pub use check::{DenialReason, PermissionCheck, PermissionResult};
 

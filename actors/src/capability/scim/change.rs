@@ -1,14 +1,14 @@
 //! Computation of the change that one operation requests.
 
+use janua_base::ids::UserId;
 use janua_scim::budget::{self, MAX_RESOURCE_BYTES, Size};
 use janua_scim::normalize;
 use janua_scim::patch::{self, PatchOperation};
 use janua_scim::path::Attributes;
 use janua_scim::schema::{Mutability, ResourceType};
-use janua_storage::capability::scim::{Change, GroupId, ScimGroup, UserData};
-use janua_storage::capability::users::User;
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
+use janua_state::capability::scim::{Change, GroupId, ScimGroup, UserData};
+use janua_state::capability::users::User;
+use janua_state::command::Rejection;
 use serde_json::json;
 
 use super::members::{WantedMembers, is_members};

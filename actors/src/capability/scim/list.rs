@@ -4,17 +4,17 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
 use janua_scim::budget::{self, Size};
 use janua_scim::filter;
 use janua_scim::path::{Attributes, Location};
 use janua_scim::projection::Projection;
 use janua_scim::schema::ResourceType;
 use janua_scim::sort::SortKey;
-use janua_storage::capability::organizations::Member;
-use janua_storage::capability::scim::{IndexedAttribute, ScimGroup, Scope};
-use janua_storage::capability::users::{EmailOwner, User};
-use janua_storage::email::EmailAddress;
-use janua_storage::ids::UserId;
+use janua_state::capability::organizations::Member;
+use janua_state::capability::scim::{IndexedAttribute, ScimGroup, Scope};
+use janua_state::capability::users::{EmailOwner, User};
 use scim_v2::filter::{AttrExp, AttrPath, CompValue, CompareOp, Filter, ValFilter};
 use serde_json::Value;
 

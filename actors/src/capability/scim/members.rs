@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::ids::UserId;
 use janua_scim::budget::Budget;
 use janua_scim::normalize;
 use janua_scim::patch::{self, Operator, PatchOperation};
 use janua_scim::path::Attributes;
 use janua_scim::schema::ResourceType;
-use janua_storage::capability::scim::{GroupId, GroupMember};
-use janua_storage::ids::UserId;
+use janua_state::capability::scim::{GroupId, GroupMember};
 use scim_v2::filter::{AttrExp, CompValue, CompareOp, PatchPath, ValFilter};
 use serde_json::Value;
 

@@ -12,14 +12,14 @@ mod tests;
 mod tokens;
 pub mod write;
 
+use janua_base::ids::OrganizationId;
+use janua_base::records::Records;
 use janua_scim::budget::Budget;
 use janua_scim::projection::Projection;
 use janua_services::fair::Party;
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::capability::scim::Scope;
-use janua_storage::command::Rejection;
-use janua_storage::records::Records;
-use janua_storage::view::View;
+use janua_state::capability::scim::Scope;
+use janua_state::command::Rejection;
+use janua_state::view::View;
 use serde_json::Value;
 
 use self::resource::{Members, Reader, ResourceId};

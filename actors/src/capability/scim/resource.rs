@@ -2,20 +2,20 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use janua_scim::budget::{self, Budget, MAX_RESOURCE_BYTES};
 use janua_scim::error::UNIQUENESS;
 use janua_scim::normalize::{invalid, is_primary};
 use janua_scim::path::Attributes;
 use janua_scim::schema::ResourceType;
-use janua_storage::capability::scim::{
+use janua_state::capability::scim::{
     GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues, ScimAccount, ScimGroup,
     Scope, UserData,
 };
-use janua_storage::command::Rejection;
-use janua_storage::email::EmailAddress;
-use janua_storage::ids::UserId;
-use janua_storage::timestamp::Timestamp;
-use janua_storage::view::View;
+use janua_state::command::Rejection;
+use janua_state::view::View;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 

@@ -1,9 +1,9 @@
 //! Conversion of resources and operations into the data of commands.
 
+use janua_base::ids::UserId;
 use janua_scim::budget::Budget;
 use janua_scim::patch;
 use janua_scim::path::Attributes;
-use janua_storage::ids::UserId;
 use serde_json::{Value, json};
 
 use super::members::WantedMembers;

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::capability::scim::{
+use janua_base::ids::OrganizationId;
+use janua_base::secret::{Purpose, Secret, SecretHash};
+use janua_state::capability::scim::{
     IssueToken, IssuedToken, RecordRequest, RevokeToken, ScimToken,
 };
-use janua_storage::capability::single_sign_on::SetupLink;
-use janua_storage::secret::{Purpose, Secret, SecretHash};
-use janua_storage::view::View;
+use janua_state::capability::single_sign_on::SetupLink;
+use janua_state::view::View;
 
 use crate::context::Context;
 use crate::error::RequestError;

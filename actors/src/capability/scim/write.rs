@@ -10,15 +10,15 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::ids::UserId;
+use janua_base::records::Records;
 use janua_scim::budget::{self, Budget, Size};
 use janua_scim::patch::PatchOperation;
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
-use janua_storage::authorization::Authorization;
-use janua_storage::capability::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
-use janua_storage::records::Records;
+use janua_state::authorization::Authorization;
+use janua_state::capability::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
+use janua_state::command::Rejection;
 use serde_json::Value;
 
 use super::error::is_bound;

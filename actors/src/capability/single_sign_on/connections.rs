@@ -2,18 +2,17 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::seal::Sealed;
+use janua_base::secret::Secret;
 use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider, UpstreamError};
-use janua_storage::capability::organizations::{ConnectionId, OrganizationId};
-use janua_storage::capability::roles::RoleId;
-use janua_storage::capability::single_sign_on::{
+use janua_state::capability::roles::RoleId;
+use janua_state::capability::single_sign_on::{
     Connection, ConnectionChanges, CreateConnection, DeleteConnection, SetupChange,
     UpdateConnection, check_authority,
 };
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
-use janua_storage::page::{Page, PageRequest};
-use janua_storage::seal::Sealed;
-use janua_storage::secret::Secret;
+use janua_state::command::Rejection;
+use janua_state::pagination::{Page, PageRequest};
 
 use crate::context::Context;
 use crate::error::RequestError;

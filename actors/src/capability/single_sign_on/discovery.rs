@@ -1,7 +1,7 @@
 //! Discovery of the connection with which the owner of an address signs in.
 
-use janua_storage::capability::organizations::ConnectionId;
-use janua_storage::email::EmailAddress;
+use janua_base::email::EmailAddress;
+use janua_base::ids::ConnectionId;
 
 use crate::error::RequestError;
 use crate::runtime::SessionCaller;

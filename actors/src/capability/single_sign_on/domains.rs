@@ -4,14 +4,14 @@ use std::ops::ControlFlow;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::email::{EmailDomain, ascii_domain};
+use janua_base::ids::OrganizationId;
 use janua_services::dns;
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::capability::single_sign_on::{
+use janua_state::capability::single_sign_on::{
     AddDomain, Domain, RemoveDomain, SetupChange, VerifyDomain,
 };
-use janua_storage::command::Rejection;
-use janua_storage::email::{EmailDomain, ascii_domain};
-use janua_storage::page::{Page, PageRequest};
+use janua_state::command::Rejection;
+use janua_state::pagination::{Page, PageRequest};
 
 use crate::context::Context;
 use crate::error::RequestError;

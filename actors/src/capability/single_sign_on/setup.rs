@@ -2,18 +2,19 @@
 
 use std::time::Duration;
 
-use janua_storage::authorization::{Authorization, Principal};
-use janua_storage::capability::oauth::Purpose as FlowPurpose;
-use janua_storage::capability::organizations::{ConnectionId, Organization, OrganizationId};
-use janua_storage::capability::scim::{ScimClientRequest, ScimClientRequests};
-use janua_storage::capability::single_sign_on::{
+use janua_base::email::EmailAddress;
+use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
+use janua_state::authorization::{Authorization, Principal};
+use janua_state::capability::organizations::Organization;
+use janua_state::capability::scim::{ScimClientRequest, ScimClientRequests};
+use janua_state::capability::single_sign_on::{
     CompleteSetup, Connection, CreateSetupLink, Domain, RevokeSetupLinks, SetupToken, TestLogin,
 };
-use janua_storage::command::Rejection;
-use janua_storage::email::EmailAddress;
-use janua_storage::permission::Permission;
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::upstream::Purpose as FlowPurpose;
+use janua_state::command::Rejection;
+use janua_state::permission::Permission;
 
 use super::ConnectionUpdate;
 use crate::capability::upstream::{FlowParams, SETUP_PAGE, StartedFlow};

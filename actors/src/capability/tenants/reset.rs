@@ -4,15 +4,15 @@
 //! one-time tokens and signing keys may have ended since, so none remains valid. Every session
 //! ends, every one-time token is revoked, and no earlier key signs or verifies.
 
-use janua_storage::capability::sessions::{EndAll, EndReason};
-use janua_storage::capability::tenants::{
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::secret::{Purpose, Secret};
+use janua_state::capability::sessions::{EndAll, EndReason};
+use janua_state::capability::tenants::{
     Cause, IncompleteTenant, RemoveIncomplete, ResetClusterId, ResetOperator, ResetTenantKeys,
     Unpublish,
 };
-use janua_storage::command::Rejection;
-use janua_storage::ids::{TenantId, TenantNumber};
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::view::View;
+use janua_state::command::Rejection;
+use janua_state::view::View;
 
 use crate::context::Context;
 use crate::error::RequestError;

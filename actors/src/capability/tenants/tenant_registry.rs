@@ -7,17 +7,17 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_storage::capability::api_keys::ApiKeyKind;
-use janua_storage::capability::tenants::{
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::seal::Key;
+use janua_base::secret::{Purpose, Secret};
+use janua_state::capability::api_keys::ApiKeyKind;
+use janua_state::capability::tenants::{
     Create, Erase, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, Tenant,
     TenantRegistryEntry, Unpublish,
 };
-use janua_storage::command::{Command, EncodedCommand, Rejection};
-use janua_storage::ids::{TenantId, TenantNumber};
-use janua_storage::page::{Page, PageRequest};
-use janua_storage::seal::Key;
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::view::View;
+use janua_state::command::{Command, EncodedCommand, Rejection};
+use janua_state::pagination::{Page, PageRequest};
+use janua_state::view::View;
 use serde_json::Value;
 use zeroize::Zeroizing;
 

@@ -6,15 +6,16 @@
 //! links that log a user in to another person's account (login CSRF, RFC 9700 §4.7). A link is
 //! completed only in the session that requested it: with its access token, or with the cookie.
 
+use janua_base::pkce::Proof;
+use janua_base::secret::{self, Secret};
+use janua_base::upstream_account::Account;
 use janua_services::upstream::{CodeExchange, Provider};
-use janua_storage::capability::oauth::{
-    Account, Claim, Flow, FlowOutcome, LinkIdentity, NextStep, OfferLink, Purpose, Release,
+use janua_state::capability::single_sign_on::RecordTestLogin;
+use janua_state::capability::upstream::{
+    Claim, Flow, FlowOutcome, LinkIdentity, NextStep, OfferLink, Purpose, Release,
 };
-use janua_storage::capability::single_sign_on::RecordTestLogin;
-use janua_storage::command::Rejection;
-use janua_storage::one_time_token::OneTimeToken;
-use janua_storage::pkce::Proof;
-use janua_storage::secret::{self, Secret};
+use janua_state::command::Rejection;
+use janua_state::one_time_token::OneTimeToken;
 use sha2::{Digest, Sha256};
 
 use super::ProviderLogin;

@@ -1,15 +1,16 @@
 //! Result of a login through a provider, returned directly or for a one-time code.
 
-use janua_storage::capability::oauth::{
-    Account, CompleteLink, CompleteProviderLogin, FlowOutcome, Identity, LinkedIdentity, NextStep,
+use janua_base::ids::UserId;
+use janua_base::pkce::Proof;
+use janua_base::secret::Secret;
+use janua_base::upstream_account::Account;
+use janua_state::capability::upstream::{
+    CompleteLink, CompleteProviderLogin, FlowOutcome, Identity, LinkedIdentity, NextStep,
     PendingLink, RedeemCode,
 };
-use janua_storage::capability::users::Profile;
-use janua_storage::command::Rejection;
-use janua_storage::ids::UserId;
-use janua_storage::one_time_token::OneTimeToken;
-use janua_storage::pkce::Proof;
-use janua_storage::secret::Secret;
+use janua_state::capability::users::Profile;
+use janua_state::command::Rejection;
+use janua_state::one_time_token::OneTimeToken;
 
 use crate::capability::mfa::LoginResult;
 use crate::context::{Context, DeviceInfo};

@@ -15,7 +15,7 @@ pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, SETUP_PAGE, StartedFlow};
 use std::collections::BTreeSet;
 
 use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};
-use janua_storage::command::Rejection;
+use janua_state::command::Rejection;
 
 use super::tenants::decrypt_setting;
 use crate::error::RequestError;

@@ -2,12 +2,12 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::pkce::Challenge;
+use janua_base::secret::{self, Secret};
 use janua_services::hashing::Plaintext;
 use janua_services::upstream::{AuthorizationRequest, Provider};
-use janua_storage::capability::oauth::{Begin, Flow, Purpose};
-use janua_storage::command::Rejection;
-use janua_storage::pkce::Challenge;
-use janua_storage::secret::{self, Secret};
+use janua_state::capability::upstream::{Begin, Flow, Purpose};
+use janua_state::command::Rejection;
 use zeroize::Zeroizing;
 
 use crate::context::Context;

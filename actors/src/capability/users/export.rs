@@ -3,14 +3,14 @@
 use std::ops::ControlFlow;
 
 use janua_services::fair::Party;
-use janua_storage::capability::audit;
-use janua_storage::capability::oauth::Identity;
-use janua_storage::capability::passkeys::Passkey;
-use janua_storage::capability::sessions::Session;
-use janua_storage::capability::users::{Device, ManagedUser, User};
-use janua_storage::command::Rejection;
-use janua_storage::event::{ACTOR, Event};
-use janua_storage::page::PageRequest;
+use janua_state::capability::audit;
+use janua_state::capability::passkeys::Passkey;
+use janua_state::capability::sessions::Session;
+use janua_state::capability::upstream::Identity;
+use janua_state::capability::users::{Device, ManagedUser, User};
+use janua_state::command::Rejection;
+use janua_state::event::{ACTOR, Event};
+use janua_state::pagination::PageRequest;
 use serde_json::Value;
 
 use crate::capability::mfa::SecondFactors;

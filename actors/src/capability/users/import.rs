@@ -10,13 +10,13 @@
 //! Decision: an import writes to the shard's leader, on any node. Its body arrives once, so the
 //! request cannot be repeated when leadership moves.
 
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
+use janua_base::seal::mac;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use janua_services::hashing;
-use janua_storage::capability::users::{self as storage, Import, NewUser};
-use janua_storage::email::EmailAddress;
-use janua_storage::ids::UserId;
-use janua_storage::seal::mac;
-use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::users::{self as storage, Import, NewUser};
 
 use crate::context::Context;
 use crate::error::RequestError;

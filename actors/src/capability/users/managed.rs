@@ -1,13 +1,13 @@
 //! Management of accounts by administrators.
 
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
 use janua_services::hashing::Plaintext;
-use janua_storage::capability::users::{
+use janua_state::capability::users::{
     self as storage, Action, Changes, Create, Delete, EndSessions, Manage, ManagedUser,
     UpdateAccount, User,
 };
-use janua_storage::command::Rejection;
-use janua_storage::email::EmailAddress;
-use janua_storage::ids::UserId;
+use janua_state::command::Rejection;
 
 use crate::capability::passwords::Rules;
 use crate::context::Context;

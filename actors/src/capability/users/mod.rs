@@ -5,20 +5,20 @@ mod import;
 mod managed;
 mod search;
 
-use janua_storage::capability::email_verification::Register;
-use janua_storage::capability::users::{
+use janua_base::ids::{SessionId, UserId};
+use janua_state::capability::email_verification::Register;
+use janua_state::capability::users::{
     self as storage, Changes, DeleteOwnAccount, Profile, RegisteredUser, Update,
 };
-use janua_storage::command::Rejection;
-use janua_storage::ids::{SessionId, UserId};
+use janua_state::command::Rejection;
 
 pub use export::{EventsPage, Export, MOST_EVENTS};
 pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
 pub use managed::{NewUser, UserUpdate};
 pub use search::Search;
 
+use janua_base::email::EmailAddress;
 use janua_services::hashing::Plaintext;
-use janua_storage::email::EmailAddress;
 
 use super::passwords;
 use super::sessions::{LoggedIn, Tokens};

@@ -2,11 +2,11 @@
 
 use std::ops::ControlFlow;
 
-use janua_storage::capability::users::{ManagedUser, Status, User};
-use janua_storage::email::EmailAddress;
-use janua_storage::ids::UserId;
-use janua_storage::page::{Cursor, Page, PageBuilder, PageRequest};
-use janua_storage::timestamp::Timestamp;
+use janua_base::email::EmailAddress;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::users::{ManagedUser, Status, User};
+use janua_state::pagination::{Cursor, Page, PageBuilder, PageRequest};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::error::RequestError;
@@ -102,7 +102,7 @@ fn plain(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use janua_storage::capability::users::Profile;
+    use janua_state::capability::users::Profile;
 
     use super::*;
 

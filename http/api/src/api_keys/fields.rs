@@ -1,9 +1,9 @@
 //! Field types of API keys.
 
+use janua_base::timestamp::Timestamp;
 use janua_http::fields::{Field, Rule, Violation, string, string_or_integer};
 use janua_http::limits::rate::Rate;
-use janua_storage::permission;
-use janua_storage::timestamp::Timestamp;
+use janua_state::permission;
 use serde_json::Value;
 use utoipa::openapi::schema::{KnownFormat, SchemaFormat, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Schema};

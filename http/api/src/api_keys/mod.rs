@@ -4,6 +4,7 @@ mod fields;
 
 use garde::Validate;
 use janua_actors::capability::api_keys::{ApiKeyChanges, ApiKeyInfo, CreatedApiKey, NewApiKey};
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
@@ -16,9 +17,8 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::{json, serialize};
-use janua_storage::capability::api_keys::ApiKeyKind;
-use janua_storage::permission::Permission;
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::api_keys::ApiKeyKind;
+use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

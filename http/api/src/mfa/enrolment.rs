@@ -2,6 +2,7 @@
 
 use garde::Validate;
 use janua_actors::capability::mfa::Enrolment;
+use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error, REAUTHENTICATION};
@@ -10,7 +11,6 @@ use janua_http::input::{Empty, Json, OptionalJson};
 use janua_http::output::{Data, Done};
 use janua_http::resources::SecondFactorStatus;
 use janua_http::serialize;
-use janua_storage::secret::Secret;
 use serde::{Deserialize, Serialize, Serializer};
 use utoipa::ToSchema;
 

@@ -4,6 +4,9 @@ use garde::Validate;
 use janua_actors::capability::organizations::{
     AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation,
 };
+use janua_base::ids::OrganizationId;
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
@@ -13,11 +16,9 @@ use janua_http::limits::counted::Counted;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
-use janua_storage::capability::organizations::{self as storage, InvitationId, OrganizationId};
-use janua_storage::capability::roles::{RoleId, SystemRole};
-use janua_storage::permission::Permission;
-use janua_storage::secret::{Purpose, Secret};
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::organizations::{self as storage, InvitationId};
+use janua_state::capability::roles::{RoleId, SystemRole};
+use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

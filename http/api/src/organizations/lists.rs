@@ -3,7 +3,7 @@
 use garde::Validate;
 use janua_http::error::Error;
 use janua_http::fields::{FieldValue, Role};
-use janua_storage::capability::organizations::ListFilter;
+use janua_state::capability::organizations::ListFilter;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -2,6 +2,8 @@
 
 use garde::Validate;
 use janua_actors::capability::organizations::MemberInfo;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error};
@@ -11,10 +13,8 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::resources::UserStatus;
 use janua_http::serialize;
-use janua_storage::capability::roles::{RoleId, SystemRole};
-use janua_storage::ids::UserId;
-use janua_storage::permission::Permission;
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::roles::{RoleId, SystemRole};
+use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -7,6 +7,8 @@ mod requests;
 
 use garde::Validate;
 use janua_actors::capability::organizations::{AccessToken, OrganizationInfo};
+use janua_base::ids::OrganizationId;
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, put};
@@ -17,10 +19,9 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
-use janua_storage::capability::organizations::{self as storage, OrganizationId};
-use janua_storage::capability::roles::RoleId;
-use janua_storage::permission::Permission;
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::organizations as storage;
+use janua_state::capability::roles::RoleId;
+use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -7,7 +7,7 @@ use janua_http::fields::{
     self, Domain, Domains, FieldValue, HttpsUrl, IpRanges, Name, RequiredName, Slug,
 };
 use janua_http::json;
-use janua_storage::capability::organizations::{Changes, Settings, SettingsChanges};
+use janua_state::capability::organizations::{Changes, Settings, SettingsChanges};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -29,7 +29,7 @@ use janua_http::query::Query;
 use janua_scim::patch;
 use janua_scim::projection::Projection;
 use janua_scim::schema::ResourceType;
-use janua_storage::permission::Permission;
+use janua_state::permission::Permission;
 
 use self::message::{Scim, ScimBody};
 pub use self::protocol::ScimProtocol;

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use janua_actors::capability::scim::{SERVICE_PATH, ScimCaller};
+use janua_base::ids::OrganizationId;
+use janua_base::secret::Secret;
 use janua_http::caller::{Caller, Client, ClientRequest};
 use janua_http::endpoint::Endpoint;
 use janua_http::error::{Code, Error};
@@ -12,9 +14,7 @@ use janua_http::openapi::{self, ClientScheme};
 use janua_http::output::Response;
 use janua_http::protocol::Protocol;
 use janua_http::request_head::RequestHead;
-use janua_storage::authorization::Principal;
-use janua_storage::capability::organizations::OrganizationId;
-use janua_storage::secret::Secret;
+use janua_state::authorization::Principal;
 use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 
 use super::{MEDIA_TYPE, error};

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use garde::Validate;
 use janua_actors::capability::scim::GRACE;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, OptionalJson};
 use janua_http::output::{Created, Done};
 use janua_http::serialize;
-use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -11,7 +11,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::validation;
-use janua_storage::capability::single_sign_on;
+use janua_state::capability::single_sign_on;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

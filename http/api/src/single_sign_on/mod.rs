@@ -5,6 +5,7 @@ mod domains;
 mod setup_links;
 
 use garde::Validate;
+use janua_base::ids::ConnectionId;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -14,8 +15,7 @@ use janua_http::input::Json;
 use janua_http::output::{Data, Redirect};
 use janua_http::query::Query;
 use janua_http::serialize;
-use janua_storage::capability::organizations::ConnectionId;
-use janua_storage::permission::Permission;
+use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use url::form_urlencoded;
 use utoipa::ToSchema;

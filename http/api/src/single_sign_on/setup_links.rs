@@ -1,6 +1,8 @@
 //! Links by which a customer's administrator sets up single sign-on.
 
 use garde::Validate;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::endpoint::{Endpoint, Limit, delete, post};
 use janua_http::error::{Code, Error};
@@ -9,8 +11,6 @@ use janua_http::input::{Empty, OptionalJson};
 use janua_http::limits::counted::Counted;
 use janua_http::output::{Created, Done};
 use janua_http::serialize;
-use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -2,12 +2,12 @@
 
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::upstream::ProviderLogin;
+use janua_base::ids::UserId;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
 use janua_http::serialize;
-use janua_storage::capability::oauth::Identity;
-use janua_storage::capability::users::Profile;
-use janua_storage::ids::UserId;
-use janua_storage::secret::Secret;
-use janua_storage::timestamp::Timestamp;
+use janua_state::capability::upstream::Identity;
+use janua_state::capability::users::Profile;
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -3,13 +3,13 @@
 
 use garde::Validate;
 use janua_actors::pkce;
+use janua_base::secret::Purpose;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error, RESTRICTED_SESSION};
 use janua_http::fields::{FieldValue, Token};
 use janua_http::input::Json;
 use janua_http::output::Data;
-use janua_storage::secret::Purpose;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

@@ -13,6 +13,7 @@ use janua_actors::capability::upstream::{
     CallbackParams, CallbackRedirect, FlowOwner, FlowParams, Outcome, ProviderResponse,
 };
 use janua_actors::pkce;
+use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::cookies;
@@ -23,7 +24,6 @@ use janua_http::flow_cookie;
 use janua_http::input::Empty;
 use janua_http::output::{Data, Redirect};
 use janua_http::query::Query;
-use janua_storage::secret::{Purpose, Secret};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -12,8 +12,8 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, UserStatus};
-use janua_storage::capability::users::{Action, Changes, Status};
-use janua_storage::permission::Permission;
+use janua_state::capability::users::{Action, Changes, Status};
+use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -3,13 +3,13 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
+use janua_base::ids::ConnectionId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_storage::capability::oauth::Identity;
-use janua_storage::capability::organizations::ConnectionId;
+use janua_state::capability::upstream::Identity;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

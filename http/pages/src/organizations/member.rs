@@ -4,13 +4,13 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::organizations::MemberInfo;
+use janua_base::ids::UserId;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{FieldValue, Role};
 use janua_http::output::{Raw, Response};
-use janua_storage::capability::roles::RoleId;
-use janua_storage::ids::UserId;
-use janua_storage::permission::Permission;
+use janua_state::capability::roles::RoleId;
+use janua_state::permission::Permission;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

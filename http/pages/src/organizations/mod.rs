@@ -15,17 +15,18 @@ use janua_actors::capability::organizations::{NewOrganization, OrganizationInfo}
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::settings::Creation;
+use janua_base::ids::OrganizationId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{self, FieldValue, RequiredName};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
-use janua_storage::capability::organizations::{ListFilter, Organization, OrganizationId};
-use janua_storage::capability::roles::{RoleId, SystemRole};
-use janua_storage::command::Rejection;
-use janua_storage::page::PageRequest;
-use janua_storage::permission::{Permission, Permissions};
+use janua_state::capability::organizations::{ListFilter, Organization};
+use janua_state::capability::roles::{RoleId, SystemRole};
+use janua_state::command::Rejection;
+use janua_state::pagination::PageRequest;
+use janua_state::permission::{Permission, Permissions};
 use serde::Deserialize;
 use utoipa::ToSchema;
 

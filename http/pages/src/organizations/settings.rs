@@ -3,13 +3,13 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
+use janua_base::secret::Secret;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Detail, Error};
 use janua_http::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
 use janua_http::output::{Raw, Response};
-use janua_storage::capability::organizations::{Changes, Settings, SettingsChanges};
-use janua_storage::permission::Permission;
-use janua_storage::secret::Secret;
+use janua_state::capability::organizations::{Changes, Settings, SettingsChanges};
+use janua_state::permission::Permission;
 use serde::Deserialize;
 use utoipa::ToSchema;
 

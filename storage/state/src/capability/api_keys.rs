@@ -2,23 +2,23 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{ApiKeyId, UserId};
+use janua_base::rate::Rate;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, RecordType};
 use crate::authorization::Principal;
 use crate::capability::tenants::Tenant;
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
-use crate::ids::{ApiKeyId, UserId};
 use crate::pagination::{Page, PageRequest};
 use crate::permission::Permissions;
-use crate::rate::Rate;
 use crate::record::Record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Registration of the capability.

@@ -28,20 +28,21 @@ pub use retention::Checkpoint;
 pub(crate) use retention::configure as configure_retention;
 pub use tree::Proof;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{EventId, TenantNumber};
+use janua_base::records::Records;
+use janua_base::seal;
+use janua_base::timestamp::Timestamp;
+
 use self::canonical::Form;
 use self::index::{AddressEntry, ListBounds, ListEntry};
 use self::retention::Retention;
 use self::tree::MerkleNode;
 use super::{Capability, RecordType};
 use crate::effect::Topic;
-use crate::error::StorageError;
 use crate::event::{Detail, Event, Origin, PendingEvent, Personal};
-use crate::ids::{EventId, TenantNumber};
 use crate::record::Record;
-use crate::records::Records;
-use crate::seal;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Registration of the capability.

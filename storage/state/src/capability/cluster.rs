@@ -8,18 +8,18 @@ mod settings;
 
 use serde::{Deserialize, Serialize};
 
+use janua_base::error::StorageError;
+use janua_base::ids::{TenantNumber, UserId};
+use janua_base::records::Records;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 pub use settings::{AgreeOnVersion, REPLICAS, SetReplicas, agreed, replicas};
 use settings::{AgreedVersion, ReplicaCount};
 
 use super::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
-use crate::ids::{TenantNumber, UserId};
 use crate::record::Record;
-use crate::records::Records;
-use crate::secret::SecretHash;
 use crate::state_machine::{ApplyContext, ShardTime};
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Registration of the capability.

@@ -9,16 +9,17 @@ pub(crate) use change::end_undo_links;
 pub use change::{EarlierEmail, RequestChange};
 pub(crate) use ownership::{claim, remove_access, verify};
 
+use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
+
 use super::{Capability, CommandType, TokenType};
 use crate::capability::limits::ActionLimit;
 use crate::capability::users::{EmailOwner, RegisteredUser, Registration, Status, User};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
 use crate::event_type::details::{EMAIL, PROVIDER};
-use crate::ids::UserId;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::{self, MailRequested, OutgoingMessage, TokenMail};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 

@@ -3,12 +3,13 @@
 //! A hook runs in the log entry of its cause, and is as deterministic as `apply`. It has no loop without a limit: see
 //! [`ApplyContext::has_room`].
 
+use janua_base::error::StorageError;
+
 use super::organizations::{Member, Withdrawal};
 use super::registry;
 use super::sessions::{EndReason, Session};
 use super::users::User;
 use crate::command::ApplyError;
-use crate::error::StorageError;
 use crate::notice::Item;
 use crate::state_machine::ApplyContext;
 

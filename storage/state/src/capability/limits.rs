@@ -4,17 +4,17 @@
 //! Decision: the algorithm (GCRA) is implemented here in a few lines. `apply` must not read a
 //! clock, and the library that the rest of the program uses reads one.
 
-use janua_base::rate::Rate;
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::rate::Rate;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, RecordType};
 use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Registration of the counters.
@@ -129,7 +129,12 @@ impl ActionLimit {
     ) -> Result<Option<Level>, ApplyError> {
         let key = (self.bucket as u8, address);
         let mut counter = context.get::<Counter>(key)?.unwrap_or_default();
-        let level = self.take_in_memory(&mut counter, context.now).map_err(|Exhausted { retry_after, level }| Rejection::LimitReached { retry_after, level: Some(level) })?;
+        let level = self.take_in_memory(&mut counter, context.now).map_err(
+            |Exhausted { retry_after, level }| Rejection::LimitReached {
+                retry_after,
+                level: Some(level),
+            },
+        )?;
         if level.is_some() {
             context.put::<Counter>(key, &counter)?;
         }

@@ -1,5 +1,8 @@
 //! Login by a mailed link.
 
+use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, TokenType};
@@ -9,13 +12,10 @@ use crate::capability::sessions::Method;
 use crate::capability::upstream::{CompletedLogin, FlowOutcome, NextStep};
 use crate::capability::users::{NewUser, Status};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::ids::UserId;
 use crate::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::outbox::{self, MailRequested, OutgoingMessage, TokenMail};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
-use crate::timestamp::Timestamp;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

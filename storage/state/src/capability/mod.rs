@@ -90,6 +90,3 @@ impl Capability {
         hooks: Hooks::NONE,
     };
 }
-
-// Former paths.
-pub use self::upstream as oauth;

@@ -1,5 +1,7 @@
 //! Reset of a forgotten password by a mailed token.
 
+use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, TokenType};
@@ -10,10 +12,8 @@ use crate::capability::sessions::{self, EndReason};
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
-use crate::ids::UserId;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::{self, MailRequested, OutgoingMessage, TokenMail};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 

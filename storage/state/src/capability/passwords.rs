@@ -3,6 +3,10 @@
 
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::password::Password;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, Hooks, RecordType};
@@ -10,19 +14,13 @@ use crate::capability::mfa::{self, LoginOutcome, NewLogin};
 use crate::capability::sessions::{self, EndReason, LOGIN_FAILED, Method};
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
 use crate::event_type::details::{EMAIL, METHOD, REASON};
-use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
-use crate::timestamp::Timestamp;
 use crate::view::View;
-
-// Former paths.
-pub use janua_base::password::Password;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -1,18 +1,18 @@
 //! Phone numbers, and the codes that verify them.
 
+use janua_base::ids::UserId;
 use janua_base::rate::Rate;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, Hooks, RecordType, users};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::outbox::OutgoingMessage;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
-use crate::timestamp::Timestamp;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

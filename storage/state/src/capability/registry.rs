@@ -7,8 +7,9 @@ use std::collections::{BTreeSet, HashMap};
 use std::fmt::Debug;
 use std::sync::OnceLock;
 
+use janua_base::error::StorageError;
+
 use super::{CORE, Capability, CommandType, RecordType};
-use crate::error::StorageError;
 use crate::event::EventType;
 use crate::permission::CatalogueEntry;
 
@@ -127,10 +128,11 @@ fn assert_unique<T: Ord + Copy + Debug>(kind: &str, values: impl Iterator<Item =
 
 #[cfg(test)]
 mod tests {
+    use janua_base::version::NEWEST;
+
     use super::*;
     use crate::capability::Hooks;
     use crate::capability::users::User;
-    use crate::version::NEWEST;
 
     #[test]
     #[should_panic = "the kind of record"]

@@ -5,6 +5,11 @@ mod tenant_registry;
 
 use serde::{Deserialize, Serialize};
 
+use janua_base::error::StorageError;
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::seal::Sealed;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 pub use reset::{Cause, Erase, RESTORED, ResetClusterId, ResetOperator, ResetTenantKeys};
 pub use tenant_registry::{
     BackupRecipient, IncompleteTenant, Publish, RemoveIncomplete, Reserve, SetRecoveryKey,
@@ -15,16 +20,11 @@ use tenant_registry::{LastTenantNumber, SlugOwner};
 use super::{Capability, CommandType, RecordType, audit};
 use crate::capability::api_keys::ApiKey;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
 use crate::event_type::details::FIELDS;
-use crate::ids::{TenantId, TenantNumber};
 use crate::record::Record;
-use crate::seal::Sealed;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Registration of the capability.

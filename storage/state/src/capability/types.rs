@@ -1,15 +1,17 @@
 //! Declarations of commands, records and tokens, with their types erased.
 
-use crate::codec;
+use janua_base::codec;
+use janua_base::error::StorageError;
+
 use crate::command::{ApplyError, Command, Reply};
-use crate::error::StorageError;
 #[cfg(any(test, feature = "testing"))]
 use crate::golden;
-use crate::ids::UserId;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+
 use crate::one_time_token::TokenPayload;
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 /// A registered command.
 pub struct CommandType {

@@ -7,13 +7,13 @@
 mod hostile;
 mod sampler;
 
+use janua_base::codec;
+use janua_base::error::StorageError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::capability::Capability;
-use crate::codec;
 use crate::command::Command;
-use crate::error::StorageError;
 use crate::record::{self, Record};
 
 #[cfg(test)]

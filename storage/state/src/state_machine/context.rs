@@ -3,23 +3,25 @@
 use std::net::IpAddr;
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, SessionId, TenantNumber, UserId};
+use janua_base::key_part::KeyPart;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+
 use crate::authorization::{Authorization, Principal};
 use crate::capability::audit::{self, Relations};
+use crate::capability::organizations::Organization;
 use crate::capability::organizations::access::SessionRequest;
-use crate::capability::organizations::{Organization, OrganizationId};
 use crate::capability::sessions::Session;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
 use crate::effect::{Effect, Topic};
-use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::expiry;
-use crate::ids::{SessionId, TenantNumber, UserId};
 use crate::outbox::{Channel, MessageAddress};
-use crate::record::{self, KeyPart, Record};
-use crate::records::Records;
-use crate::timestamp::Timestamp;
-use crate::transaction::Transaction;
+use crate::record::{self, Record};
 use crate::view::View;
 
 /// The records of one tenant, the shard's time, and the party that acts.

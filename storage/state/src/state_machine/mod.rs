@@ -12,15 +12,16 @@ pub use context::ApplyContext;
 pub use shard_time::ShardTime;
 pub use size::MAX_CHANGES;
 
+use janua_base::error::StorageError;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+
 use crate::authorization::Authorization;
 use crate::capability::{self, audit};
 use crate::command::{ApplyError, EncodedCommand, Outcome, Proposal};
-use crate::error::StorageError;
 use crate::event::Origin;
 use crate::idempotency::{self, CommandResult};
 use crate::record::Record;
-use crate::timestamp::Timestamp;
-use crate::transaction::Transaction;
 
 /// Applies one proposal. A rejected command leaves only its idempotency record. A storage error leaves no
 /// change and must stop the shard.

@@ -5,15 +5,15 @@
 //! operator sets it. If it is ahead of the proposers, it runs at half their speed. Otherwise
 //! nothing would expire until they have caught up.
 
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::cluster::SetTime;
 use crate::command::{Command, Proposal};
-use crate::error::StorageError;
-use crate::ids::TenantNumber;
 use crate::record::{self, Record};
-use crate::records::Records;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The largest difference between the clocks of two proposers, in milliseconds.

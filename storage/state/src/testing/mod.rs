@@ -9,10 +9,16 @@ mod values;
 pub use commands::{CAPABILITY, Register, take_hook_calls};
 pub use values::*;
 
-use crate::capability::{self, Capability};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::time::Duration;
+
+use janua_base::ids::{DeviceId, SessionId, TenantNumber, UserId};
+use janua_base::key_part::KeyPart;
+use janua_base::seal::{Key, Sealed};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::{Changes, Transaction};
 
 use crate::authorization::{Authorization, Principal};
 use crate::capability::audit;
@@ -22,19 +28,15 @@ use crate::capability::sessions::{
     AccessGrant, NewSession, Refresh, RefreshedSession, StartedSession,
 };
 use crate::capability::users::{NewUser, Registration, User};
+use crate::capability::{self, Capability};
 use crate::command::{ApplyError, Command, EncodedCommand, Outcome, Proposal, Rejection, Reply};
 use crate::event::{Event, Origin};
 use crate::expiry::{self, RemoveExpired};
 use crate::idempotency::IdempotencyKey;
-use crate::ids::{DeviceId, SessionId, TenantNumber, UserId};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::Channel;
-use crate::record::{self, KeyPart, Record};
-use crate::seal::{Key, Sealed};
-use crate::secret::SecretHash;
+use crate::record::{self, Record};
 use crate::state_machine::{ApplyContext, apply};
-use crate::timestamp::Timestamp;
-use crate::transaction::{Changes, Transaction};
 use crate::view::View;
 
 /// A command of any type, and the party that proposes it.
@@ -49,7 +51,9 @@ pub fn request<C: Command>(principal: Principal, command: &C) -> Request {
 }
 
 pub fn decode_reply<R: Reply>(outcome: Outcome) -> Result<R, Rejection> {
-    outcome.result.map(|content| crate::codec::decode(&content).expect("a reply of the command"))
+    outcome
+        .result
+        .map(|content| janua_base::codec::decode(&content).expect("a reply of the command"))
 }
 
 /// The records of one shard in memory, and its time.

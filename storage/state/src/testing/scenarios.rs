@@ -2,9 +2,9 @@
 
 use super::*;
 use crate::capability::magic_links::{MagicLink, MagicLinkId, Redeem};
-use crate::capability::upstream::NextStep;
 use crate::capability::organizations::{AddMember, Create, Member};
 use crate::capability::roles::RoleId;
+use crate::capability::upstream::NextStep;
 use crate::notice::Notice;
 use crate::outbox::{Content, Message};
 use crate::permission::Permissions;

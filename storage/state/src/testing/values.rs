@@ -1,8 +1,9 @@
 //! Ids, secrets and commands for tests. Each derives from a small number.
 
+use janua_base::ids::{MessageId, OrganizationId};
+
 use super::*;
-use crate::capability::organizations::{Organization, OrganizationId, Settings};
-use crate::ids::MessageId;
+use crate::capability::organizations::{Organization, Settings};
 use crate::outbox::{OutgoingMessage, TokenMail};
 
 pub const TENANT: TenantNumber = TenantNumber(1);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use janua_storage::ids::EventId;
+use janua_base::ids::EventId;
 use janua_tests::cluster::{Cluster, OPERATOR_TOKEN};
 use janua_tests::node::{Api, answer, send};
 use janua_tests::users::PASSWORD;

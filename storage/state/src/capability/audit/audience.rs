@@ -3,14 +3,14 @@
 //! Invariant: `of` alone decides this, when the event is written. A removed domain or an ended membership therefore
 //! concerns later events only. The audit log, event lists, streams and webhooks all read through `Event::shown_to`.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use crate::authorization::Principal;
-use crate::capability::organizations::{Admission, Member, OrganizationId};
+use crate::capability::organizations::{Admission, Member};
 use crate::capability::users::{self, User};
-use crate::error::StorageError;
 use crate::event::{Detail, Event, PendingEvent};
-use crate::ids::UserId;
 use crate::state_machine::ApplyContext;
 
 /// The fields of an account that the list of members has, and whose changes `user.updated` reports.

@@ -4,14 +4,14 @@
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::error::StorageError;
+use janua_base::ids::TenantId;
+use janua_base::seal::Key;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{Head, hash_text};
-use crate::error::StorageError;
-use crate::ids::TenantId;
-use crate::seal::Key;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The key that signs the heads of a tenant (Ed25519).

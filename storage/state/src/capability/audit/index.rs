@@ -5,15 +5,14 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::organizations::OrganizationId;
 use crate::effect::Topic;
-use crate::error::StorageError;
 use crate::event::{ACTOR, Detail, Event, Personal};
-use crate::ids::UserId;
 use crate::record::Record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 

@@ -2,14 +2,14 @@
 
 use std::ops::{ControlFlow, Range};
 
+use janua_base::error::StorageError;
+use janua_base::ids::{EventId, OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+
 use super::index::{Criterion, EventList, first_position};
 use super::{Head, chain_hash};
-use crate::capability::organizations::OrganizationId;
-use crate::error::StorageError;
 use crate::event::{Event, EventType};
-use crate::ids::{EventId, UserId};
 use crate::pagination::{Cursor, Page, PageRequest};
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Maximum number of events that one read of a stream inspects.

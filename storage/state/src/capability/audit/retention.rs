@@ -3,16 +3,16 @@
 
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::index;
 use super::tree::BLOCK;
 use crate::command::ApplyError;
-use crate::error::StorageError;
 use crate::event::Event;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 const HOUR: Duration = Duration::from_secs(3600);

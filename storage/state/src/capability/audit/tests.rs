@@ -2,16 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::ids::{TenantId, UserId};
+use janua_base::seal::Key;
+use janua_base::transaction::Transaction;
+
 use super::*;
 use crate::authorization::Principal;
 use crate::capability::sessions::{LOGGED_IN, LOGGED_OUT};
 use crate::capability::users;
 use crate::event::EventType;
-use crate::ids::{TenantId, UserId};
 use crate::pagination::{Page, PageRequest};
 use crate::record;
-use crate::seal::Key;
-use crate::transaction::Transaction;
 
 pub(super) type Memory = BTreeMap<Vec<u8>, Vec<u8>>;
 const TENANT: TenantNumber = TenantNumber(1);

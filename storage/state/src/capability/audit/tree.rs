@@ -4,10 +4,10 @@
 //! Only complete subtrees of at least `BLOCK` leaves are stored. Smaller ones are computed from the events.
 
 use ct_merkle::{indices_for_consistency_proof, indices_for_inclusion_proof};
+use janua_base::error::StorageError;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::error::StorageError;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -121,10 +121,10 @@ fn leaves_below(node: u64) -> (u64, u64) {
 mod tests {
     use ct_merkle::mem_backed_tree::MemoryBackedTree;
     use ct_merkle::{ConsistencyProof, InclusionProof, RootHash};
+    use janua_base::ids::TenantNumber;
 
     use super::super::tests::chain_of;
     use super::*;
-    use crate::ids::TenantNumber;
 
     fn root(view: &View<'_>, size: u64) -> RootHash<Sha256> {
         RootHash::new(view.audit_root(size).expect("a root").into(), size)

@@ -1,15 +1,15 @@
 //! Settings of the whole cluster: the data version that its nodes have agreed on, and the number of replicas.
 
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_base::records::Records;
+use janua_base::version::OLDEST;
 use serde::{Deserialize, Serialize};
 
 use super::{NodeState, nodes};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
-use crate::ids::TenantNumber;
 use crate::record::Record;
-use crate::records::Records;
 use crate::state_machine::ApplyContext;
-use crate::version::OLDEST;
 use crate::view::View;
 
 /// Permitted numbers of replicas of a shard.

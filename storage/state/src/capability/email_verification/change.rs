@@ -1,6 +1,8 @@
 //! Change of a user's address. The reader of the new address confirms it in a session of the account, and
 //! the reader of the old one can undo it.
 
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{VERIFIED, Verification, ownership};
@@ -9,12 +11,10 @@ use crate::capability::organizations::{self, search};
 use crate::capability::users::{self, EmailOwner, PendingEmail, Profile, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::one_time_token::TokenPayload;
 use crate::outbox::{self, OutgoingMessage, TokenMail};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
-use crate::timestamp::Timestamp;
 
 /// Payload of the token that restores an earlier address of a user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

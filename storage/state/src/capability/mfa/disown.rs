@@ -6,6 +6,7 @@
 //! unnoticed. The app is required. An owner who does not have it removes it explicitly, which is
 //! possible until a code was presented.
 
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::enrolment::disable;
@@ -15,7 +16,6 @@ use super::verification::{find_first_factor, unlock};
 use crate::capability::sessions::{NewSession, StartedSession};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 

@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::seal::Sealed;
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::factors::{Factors, Totp};
@@ -11,10 +14,7 @@ use crate::capability::passwords::{LockoutPolicy, confirmed_user};
 use crate::capability::sessions::Method;
 use crate::capability::users::{self, User};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
 use crate::event::PendingEvent;
-use crate::seal::Sealed;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 
 /// Time within which a new app must present its first code.

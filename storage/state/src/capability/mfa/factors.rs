@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use janua_base::ids::{SessionId, UserId};
+use janua_base::seal::Sealed;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{SessionId, UserId};
 use crate::record::Record;
-use crate::seal::Sealed;
-use crate::secret::SecretHash;
-use crate::timestamp::Timestamp;
 
 /// Time for which a second factor counts as recently verified.
 pub const VERIFICATION_TTL: Duration = Duration::from_secs(15 * 60);
@@ -102,8 +102,9 @@ impl Totp {
 
 #[cfg(test)]
 mod tests {
+    use janua_base::seal::Key;
+
     use super::*;
-    use crate::seal::Key;
 
     #[test]
     fn a_code_is_taken_once_also_after_the_time_was_set_back() {

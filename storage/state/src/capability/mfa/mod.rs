@@ -13,22 +13,22 @@ pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
 pub(crate) use verification::{FailedCodes, unlock};
 pub use verification::{GUESSES, Proof, StepUp, VerifySecondFactor};
 
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::access::{self, Authentication};
-use crate::capability::organizations::{ConnectionId, OrganizationId};
 use crate::capability::passkeys::Passkey;
 use crate::capability::sessions::{self, LOGGED_IN, Method, NewSession, StartedSession};
 use crate::capability::users::{Profile, Status, User};
 use crate::command::{ApplyError, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::details::METHOD;
-use crate::ids::UserId;
 use crate::one_time_token::{Grant, OneTimeToken, TokenPayload};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Registration of the capability.

@@ -6,23 +6,22 @@
 //! passwords. An attacker who guesses codes already has the password, and a valid password must not
 //! reset the count. While codes are locked, a passkey works.
 
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::factors::Factors;
 use super::{FirstFactor, start_session};
-use crate::capability::organizations::OrganizationId;
 use crate::capability::passkeys::{Assertion, CeremonyPurpose};
 use crate::capability::passwords::{ACCOUNT_LOCKED, Lockout, LockoutPolicy};
 use crate::capability::sessions::{LOGIN_FAILED, Method, NewSession, StartedSession};
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::one_time_token::OneTimeToken;
 use crate::record::{self, Record};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 /// The number of wrong codes that use up a temporary token.
 pub const GUESSES: u32 = 5;

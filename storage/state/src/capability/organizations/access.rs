@@ -9,17 +9,17 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 
 use super::timeouts::Timeout;
-use super::{ConnectionId, Member, Organization, OrganizationId, select};
+use super::{Member, Organization, select};
 use crate::capability::sessions::{Method, Session};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::permission::Permission;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The part of a login that the rules of organizations concern.

@@ -3,21 +3,21 @@
 //! Invariant: such a credential works only while its author could issue it again. Each use checks this with
 //! `View::is_backed`. `withdrawal` removes the credential, so that it stays invalid if the author returns.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::members::OWNER;
 use super::withdrawal::Withdrawal;
-use super::{Invitation, InvitationId, Member, OrganizationId};
+use super::{Invitation, InvitationId, Member};
 use crate::authorization::Principal;
 use crate::capability::scim::ScimToken;
 use crate::capability::single_sign_on::SetupLink;
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::permission::{Permission, Permissions};
 use crate::record::Record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::{Member, OrganizationId};
+use super::Member;
 use crate::capability::roles::RoleId;
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 

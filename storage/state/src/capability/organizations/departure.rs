@@ -1,15 +1,15 @@
 //! End of the memberships of a deleted account, in steps of limited size.
 
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::member_changes::is_locked_out;
 use super::{MEMBER_REMOVED, Member, Organization, event, lifecycle, search, suspensions};
 use crate::capability::users::{Profile, User};
 use crate::command::ApplyError;
-use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 /// A deleted account that still has memberships. The record expires at once: each removal is one step, and the last one
 /// removes the record.

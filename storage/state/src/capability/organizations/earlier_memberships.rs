@@ -3,15 +3,15 @@
 //! Decision: they stay, because most are the owner's own. An organization with other members keeps the account as it was
 //! before the proof, until the user selects the organization. Its lists and counts therefore do not change.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Member, OrganizationId, search};
+use super::{Member, search};
 use crate::capability::users::{Profile, Status, User};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Origin of a membership, as far as a proof of the address concerns it. Append-only.

@@ -4,16 +4,16 @@
 
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::OrganizationId;
 use janua_base::rate::Rate;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::OrganizationId;
 use crate::authorization::Principal;
 use crate::capability::limits::{ActionLimit, Bucket, Level};
 use crate::command::ApplyError;
-use crate::error::StorageError;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Limits that apply to each organization and to each inviting user.

@@ -2,30 +2,30 @@
 //!
 //! Invariant: an invitation is accepted in one entry, together with the account, the membership and the session.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::access::{self, Authentication};
 use super::authors::{self, AuthoredInvitation, Credential};
 use super::{
     INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
-    MemberCounts, Organization, OrganizationId, event, find, withdrawal,
+    MemberCounts, Organization, event, find, withdrawal,
 };
 use crate::capability::email_verification;
 use crate::capability::roles::{self, RoleId};
 use crate::capability::sessions::{self, Method, NewSession, StartedSession};
 use crate::capability::users::{EmailOwner, NewUser, Profile};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
-use crate::ids::UserId;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::TokenMail;
 use crate::permission::Permissions;
 use crate::record::Record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
-use crate::timestamp::Timestamp;
 
 /// The most invitations of an organization that wait for an answer.
 const MOST_WAITING: u32 = 10_000;

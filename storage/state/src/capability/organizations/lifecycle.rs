@@ -1,5 +1,6 @@
 //! Creation, changes and deletion of organizations.
 
+use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -10,7 +11,6 @@ use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::scim;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::ids::UserId;
 use crate::state_machine::ApplyContext;
 
 /// The most organizations of which one user is a member.

@@ -1,16 +1,16 @@
 //! Commands that change the members of an organization.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::counts::RoleHolder;
 use super::members::{OWNER, member};
-use super::{Member, Organization, OrganizationId, access, find};
+use super::{Member, Organization, access, find};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::capability::scim::{ScimUser, Scope};
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::permission::Permissions;
 use crate::state_machine::ApplyContext;
 

@@ -5,26 +5,23 @@
 
 use std::collections::BTreeSet;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::counts::{MemberCounts, RoleHolder};
 use super::earlier_memberships::{self, Admission};
 use super::lifecycle::MOST_PER_USER;
-use super::{
-    MEMBER_ADDED, MEMBER_REMOVED, Organization, OrganizationId, ROLE_CHANGED, event, search,
-    withdrawal,
-};
+use super::{MEMBER_ADDED, MEMBER_REMOVED, Organization, ROLE_CHANGED, event, search, withdrawal};
 use crate::capability::roles::{Role, RoleId, SystemRole};
 use crate::capability::users::{Profile, User};
 use crate::capability::{sessions, upstream};
 use crate::command::{ApplyError, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::permission::Permissions;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 pub(super) const OWNER: RoleId = RoleId::System(SystemRole::Owner);

@@ -16,6 +16,7 @@ pub(crate) mod suspensions;
 mod timeouts;
 pub(crate) mod withdrawal;
 
+use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
 pub use authors::Credential;
@@ -38,19 +39,17 @@ pub use search::{ListFilter, SearchEntry};
 pub use timeouts::Timeouts;
 pub use withdrawal::Withdrawal;
 
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+
 use super::single_sign_on::domain_of;
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
 use crate::event_type::details::{EMAIL, FIELDS};
-use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
-
-// Former paths.
-pub use janua_base::ids::{ConnectionId, OrganizationId};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -1,13 +1,14 @@
 //! Removal of the records of a deleted organization, in steps of limited size.
 
+use janua_base::ids::OrganizationId;
+use janua_base::key_part::KeyPart;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::OrganizationId;
 use crate::capability;
 use crate::command::ApplyError;
-use crate::record::{self, KeyPart, Record};
+use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 /// The number of records that one command removes, so that others do not wait long.
 const REMOVED_AT_ONCE: usize = 200;

@@ -2,14 +2,14 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::counts::RoleHolder;
-use super::{FrozenAccount, Member, OrganizationId};
+use super::{FrozenAccount, Member};
 use crate::capability::roles::RoleId;
 use crate::capability::users::{Profile, User};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::pagination::{Page, PageBuilder, PageRequest};
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;

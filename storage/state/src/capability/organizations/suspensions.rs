@@ -2,12 +2,12 @@
 //!
 //! Invariant: a suspension outlives the membership. A guest who leaves and joins again is still suspended.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::{Member, OrganizationId};
+use super::Member;
 use crate::command::ApplyError;
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 

@@ -1,12 +1,13 @@
 //! The setting `sessionTimeout`. It ends the session of a managed member. The session of a guest continues, and loses
 //! access to the organization.
 
-use super::{Member, Organization, OrganizationId};
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
+
+use super::{Member, Organization};
 use crate::capability::sessions::Session;
 use crate::command::Rejection;
-use crate::error::StorageError;
-use crate::ids::UserId;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Maximum age of the recorded activity of a session in use, in milliseconds.

@@ -5,23 +5,23 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::authors::{AuthoredInvitation, Credential};
 use super::counts::RoleHolder;
 use super::members::OWNER;
-use super::{Invitation, InvitationId, Member, Organization, OrganizationId};
+use super::{Invitation, InvitationId, Member, Organization};
 use crate::capability::scim;
 use crate::capability::single_sign_on::SetupLink;
 use crate::capability::users::{Status, User};
 use crate::command::ApplyError;
-use crate::error::StorageError;
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::notice::{Item, Notice, NoticeKind};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The number of invitations that one step reads.

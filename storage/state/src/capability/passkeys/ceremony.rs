@@ -1,5 +1,8 @@
 //! Challenges of authenticators, and the signatures that answer them.
 
+use janua_base::ids::{CredentialId, SessionId, UserId};
+use janua_base::seal::Sealed;
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::Passkey;
@@ -7,10 +10,7 @@ use crate::capability::sessions::LOGIN_FAILED;
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Rejection};
 use crate::event::PendingEvent;
-use crate::ids::{CredentialId, SessionId, UserId};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::seal::Sealed;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 

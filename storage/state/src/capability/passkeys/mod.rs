@@ -9,21 +9,22 @@ pub use ceremony::{
     AllowedUser, Assertion, CHALLENGE_TTL_MS, Ceremony, CeremonyPurpose, POSSIBLE_CLONE,
 };
 
+use janua_base::error::StorageError;
+use janua_base::ids::{CredentialId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::mfa::{self, LoginOutcome, NewLogin};
 use crate::capability::sessions::Method;
 use crate::capability::users::{self, User};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
-use crate::ids::{CredentialId, UserId};
 use crate::one_time_token::OneTimeToken;
 use crate::record::Record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Registration of the capability.

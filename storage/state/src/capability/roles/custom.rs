@@ -1,17 +1,17 @@
 //! Custom roles of organizations.
 
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::definitions::require_known;
 use super::{CREATED, CustomRoleId, DELETED, RoleId, UPDATED, require_grantable};
-use crate::capability::organizations::{self, Member, OrganizationId, RoleHolder, SetRole};
+use crate::capability::organizations::{self, Member, RoleHolder, SetRole};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
-use crate::ids::UserId;
 use crate::permission::Permissions;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 /// The most custom roles of an organization.
 const MOST_ROLES: usize = 100;

@@ -1,12 +1,12 @@
 //! Permissions that a tenant defines for its own application.
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
 use super::PERMISSION_CREATED;
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::permission::{Permission, Permissions};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;

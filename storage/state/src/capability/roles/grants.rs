@@ -1,13 +1,14 @@
 //! Permissions of a principal in an organization.
 
+use janua_base::error::StorageError;
+use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
 use super::{Role, RoleId, SystemRole};
 use crate::authorization::Principal;
-use crate::capability::organizations::{Member, OrganizationId};
+use crate::capability::organizations::Member;
 use crate::capability::scim::ScimToken;
 use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
 use crate::permission::{Permission, Permissions};
 use crate::state_machine::ApplyContext;
 use crate::view::View;

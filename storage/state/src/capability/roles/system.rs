@@ -3,11 +3,11 @@
 use std::fmt;
 use std::str::FromStr;
 
+use janua_base::ids::InvalidId;
+use janua_base::key_part::KeyPart;
 use serde::{Deserialize, Serialize};
 
-use crate::ids::InvalidId;
 use crate::permission::Permission;
-use crate::record::KeyPart;
 
 janua_base::declare_ids! {
     /// A role that an organization has created.

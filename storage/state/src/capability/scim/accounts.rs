@@ -1,11 +1,12 @@
 //! Effect of a directory on the accounts of managed members.
 
+use janua_base::ids::UserId;
+
 use super::{Scope, UserData, authority};
 use crate::capability::email_verification;
 use crate::capability::organizations::Member;
 use crate::capability::users::{Changes, EmailOwner, NewUser, Profile, UpdateAccount, User};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::ids::UserId;
 use crate::permission::Permission;
 use crate::state_machine::ApplyContext;
 

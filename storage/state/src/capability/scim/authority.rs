@@ -5,16 +5,17 @@
 //!
 //! Invariant: a token does nothing that its author could not do. The present permissions of the author count.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+
 use super::{ScimToken, Scope};
 use crate::authorization::Principal;
-use crate::capability::organizations::{Member, OrganizationId};
+use crate::capability::organizations::Member;
 use crate::capability::roles;
 use crate::capability::users::{SuspendedBy, User};
 use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::permission::Permission;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 
 const REMOVE_MEMBERS: Permission = Permission::new("members:write");

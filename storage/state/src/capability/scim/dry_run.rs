@@ -1,14 +1,15 @@
 //! Dry runs of changes before they are proposed.
 
+use janua_base::ids::TenantNumber;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+
 use super::group_members::Pace;
 use super::{Change, Scope};
 use crate::authorization::Authorization;
 use crate::command::ApplyError;
-use crate::ids::TenantNumber;
-use crate::records::Records;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
-use crate::transaction::Transaction;
 use crate::view::View;
 
 /// A copy of the records to which changes are applied one after the other. Nothing is stored.

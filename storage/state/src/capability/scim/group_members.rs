@@ -2,6 +2,9 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{GroupId, ScimGroup, Scope, roles};
@@ -9,11 +12,8 @@ use crate::capability::organizations::Member;
 use crate::capability::roles::RoleId;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The number of members that one step reads, and the usual number in one record of pending changes.

@@ -1,5 +1,6 @@
 //! Groups of a directory.
 
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::group_members::GroupUpdate;
@@ -10,7 +11,6 @@ use crate::command::{ApplyError, Rejection};
 use crate::event::EventType;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 janua_base::declare_ids! {
     /// A group of a directory.

@@ -1,14 +1,15 @@
 //! Index of the attributes by which directories search. The entries have digests of the values, so that keys are short.
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::key_part::KeyPart;
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::Scope;
 use crate::capability::users::EmailOwner;
 use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
-use crate::record::{KeyPart, Record};
-use crate::secret::SecretHash;
+use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 

@@ -31,15 +31,15 @@ pub(crate) use users::remove_user;
 pub use users::{ScimAccount, ScimUser, UserData};
 pub use write::{Change, ResourceIds, Write};
 
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::key_part::KeyPart;
+
 use super::{Capability, CommandType, Hooks, RecordType};
-use crate::capability::organizations::Member;
-use crate::capability::organizations::{AUTHOR_ID, OrganizationId};
+use crate::capability::organizations::{AUTHOR_ID, Member};
 use crate::capability::users::User;
 use crate::command::ApplyError;
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
-use crate::ids::UserId;
-use crate::record::KeyPart;
 use crate::state_machine::ApplyContext;
 
 /// Registration of the capability.

@@ -1,13 +1,13 @@
 //! Latest requests of directories. The page of a set-up link shows them to the administrator of the directory.
 
+use janua_base::ids::OrganizationId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::organizations::OrganizationId;
 use crate::capability::single_sign_on::SetupLink;
 use crate::command::{ApplyError, Command};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 /// The number of requests that are kept for each organization.
 const KEPT: usize = 10;

@@ -3,11 +3,12 @@
 //! Decision: the role of a group is determined when the directory writes the group, and is part of its record. A check of
 //! permissions then reads the member alone.
 
+use janua_base::ids::UserId;
+
 use super::Scope;
 use crate::capability::organizations::Member;
 use crate::capability::roles::{self, DELETE_ORGANIZATION, Role, RoleId, SystemRole};
 use crate::command::ApplyError;
-use crate::ids::UserId;
 use crate::permission::Permissions;
 use crate::state_machine::ApplyContext;
 

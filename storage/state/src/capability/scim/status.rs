@@ -1,10 +1,11 @@
 //! The attribute `active`: suspension of the account of a managed member, or of the membership of a guest.
 
+use janua_base::ids::UserId;
+
 use super::{Scope, authority};
 use crate::capability::organizations::Member;
 use crate::capability::users::{self, User};
 use crate::command::{ApplyError, Rejection};
-use crate::ids::UserId;
 use crate::state_machine::ApplyContext;
 
 /// Suspends a user, or ends the suspensions that the principal may end. Returns true if this is a change.

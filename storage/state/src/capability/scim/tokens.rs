@@ -1,19 +1,19 @@
 //! Bearer tokens of directories. An organization has one, and for a while the one before it.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::TOKEN_REVOKED;
 use crate::capability::api_keys;
-use crate::capability::organizations::{self, Credential, Member, OrganizationId, withdrawal};
+use crate::capability::organizations::{self, Credential, Member, withdrawal};
 use crate::capability::roles::Grants;
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::permission::{Permission, Permissions};
 use crate::record::Record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// A token of a directory.

@@ -1,5 +1,8 @@
 //! Users in a directory, and the effect of its changes on their accounts.
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::index::{self, IndexedValues};
@@ -9,12 +12,9 @@ use crate::capability::organizations::Member;
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::users::{Delete, EndSessions, Status, UPDATED, User};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::permission::Permission;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 const DELETE_USERS: Permission = Permission::new("users:delete");

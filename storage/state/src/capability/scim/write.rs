@@ -1,11 +1,11 @@
 //! The command with which a directory changes users and groups.
 
+use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
 use super::group_members::{self, Pace};
 use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, users};
 use crate::command::{ApplyError, Command, Reply};
-use crate::ids::UserId;
 use crate::state_machine::ApplyContext;
 
 /// A change of one resource. `expected` is the version from which the change was computed.

@@ -1,22 +1,22 @@
 //! End of sessions. A marker remains until the tokens of the session would have expired. It
 //! distinguishes them from tokens that never existed.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::refresh::RefreshToken;
 use super::{LOGGED_OUT, REVOKED, Session};
 use crate::capability;
-use crate::capability::organizations::{ConnectionId, OrganizationId, Timeouts, access};
+use crate::capability::organizations::{Timeouts, access};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
 use crate::event::PendingEvent;
-use crate::ids::{SessionId, UserId};
 use crate::record::{self, Record};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The number of refresh tokens that are removed at once, so that other commands do not wait long.

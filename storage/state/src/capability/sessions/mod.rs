@@ -13,21 +13,22 @@ pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshToken, RefreshedSession};
 pub use selection::SelectOrganization;
 pub use transfer::{SessionTransfer, Transfer};
 
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, DeviceId, OrganizationId, SessionId, UserId};
+use janua_base::seal::Sealed;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
+use crate::capability::organizations::Timeouts;
 use crate::capability::organizations::access::{self, Authentication};
-use crate::capability::organizations::{ConnectionId, OrganizationId, Timeouts};
 use crate::capability::roles::Grants;
 use crate::capability::users::{Profile, Status, User};
 use crate::command::{ApplyError, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::{EventType, Origin, PendingEvent};
 use crate::event_type::details::{EMAIL, METHOD, PROVIDER, REASON, SESSION_ID, SUCCESS};
-use crate::ids::{DeviceId, SessionId, UserId};
 use crate::record::Record;
-use crate::seal::Sealed;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {

@@ -3,6 +3,10 @@
 
 use std::time::Duration;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::seal::Sealed;
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::end::{self, EndReason};
@@ -11,12 +15,8 @@ use crate::capability::organizations::Timeouts;
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::PendingEvent;
-use crate::ids::{SessionId, UserId};
 use crate::record::Record;
-use crate::seal::Sealed;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 
 /// Time for which the previous token still returns the current one, for two concurrent tabs or a
@@ -119,7 +119,8 @@ impl Refresh {
             successor: self.sealed.clone(),
         });
         if let Some(ttl) = self.sliding_ttl_ms {
-            session.expires = session.expires.max(crate::timestamp::Timestamp(context.now.0 + ttl));
+            session.expires =
+                session.expires.max(janua_base::timestamp::Timestamp(context.now.0 + ttl));
         }
         session.save(context)
     }

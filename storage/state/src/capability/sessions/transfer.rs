@@ -1,6 +1,10 @@
 //! Transfer of a session from a hosted page to an application, by a one-time code. Tokens never travel in a
 //! URL.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::pkce::Challenge;
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::end;
@@ -8,11 +12,7 @@ use super::{EndReason, NewSession, Session, StartedSession};
 use crate::capability::upstream::CODE_TTL_MS;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
-use crate::ids::{SessionId, UserId};
 use crate::one_time_token::{Grant, OneTimeToken, TokenPayload};
-use crate::pkce::Challenge;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 

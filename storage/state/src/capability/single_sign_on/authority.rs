@@ -3,12 +3,13 @@
 //! Invariant: whoever changes a connection can sign in as every managed member, also as an owner. Therefore only
 //! owners, their setup links and servers change single sign-on.
 
+use janua_base::timestamp::Timestamp;
+
 use crate::authorization::{Authorization, Principal};
 use crate::capability::organizations;
 use crate::command::{ApplyError, Rejection};
 use crate::permission::Permission;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The scope of a secret key that can sign in as users.

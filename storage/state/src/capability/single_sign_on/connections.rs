@@ -2,24 +2,23 @@
 //!
 //! Decision: a connection is a provider like any other one (`capability/upstream`). Its id is the name of the provider.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::seal::Sealed;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::authority::{SetupChange, require_authority};
 use super::{CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, TestLogin};
 use crate::authorization::Principal;
-use crate::capability::organizations::Withdrawal;
-use crate::capability::organizations::{self, ConnectionId, OrganizationId};
+use crate::capability::organizations::{self, Withdrawal};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::EventType;
-use crate::ids::UserId;
 use crate::notice::Item;
 use crate::permission::Permissions;
 use crate::record::Record;
-use crate::seal::Sealed;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The most connections of an organization.

@@ -2,18 +2,18 @@
 //!
 //! Invariant: a verified domain belongs to one organization of a tenant.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::authority::{SetupChange, require_authority};
 use super::{DOMAIN_REMOVED, DOMAIN_VERIFIED};
-use crate::capability::organizations::{self, Organization, OrganizationId};
+use crate::capability::organizations::{self, Organization};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::EventType;
-use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The most domains of an organization.

@@ -1,13 +1,14 @@
 //! Rules for logins with a connection: the addresses that it may prove, and the membership that a login creates.
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::upstream_account::Account;
+
 use super::Connection;
 use crate::capability::organizations::{self, Member};
 use crate::capability::roles::{self, RoleId, SystemRole};
-use crate::capability::upstream::Account;
 use crate::capability::users::Profile;
 use crate::command::{ApplyError, Rejection};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 

@@ -1,6 +1,10 @@
 //! Set-up links, by which a customer's administrator proves domains and connects an identity provider without an
 //! account. A link is valid until the set-up is completed, the link is revoked, or it expires.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::authority::{SetupChange, require_authority};
@@ -9,21 +13,15 @@ use super::{
     TestLogin, TestResult,
 };
 use crate::authorization::{Authorization, Principal};
-use crate::capability::organizations::{
-    self, ConnectionId, Credential, InvitationLimits, OrganizationId, withdrawal,
-};
+use crate::capability::organizations::{self, Credential, InvitationLimits, withdrawal};
 use crate::capability::{api_keys, roles};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
-use crate::ids::UserId;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::OutgoingMessage;
 use crate::permission::{Permission, Permissions};
 use crate::record::Record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// The most links of an organization that can be used at the same time.

@@ -1,17 +1,18 @@
 //! Test logins with a connection. They create neither an account nor a session.
 
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::timestamp::Timestamp;
+use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
 use super::Connection;
-use crate::capability::organizations::{ConnectionId, OrganizationId};
 use crate::capability::roles::RoleId;
-use crate::capability::upstream::{Account, FlowOutcome};
+use crate::capability::upstream::FlowOutcome;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
-use crate::timestamp::Timestamp;
 
 /// The number of test logins that are kept for each connection.
 const KEPT: usize = 10;

@@ -1,6 +1,8 @@
 //! Commands after a restore, and the erasure of a tenant. A restored cluster gets another id and other signing
 //! keys, and its audit chains continue in another epoch.
 
+use janua_base::ids::TenantNumber;
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::{Cluster, SigningKey, TENANT_ID, Tenant};
@@ -8,9 +10,7 @@ use crate::capability::audit::Epoch;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::EventType;
 use crate::event_type::DetailType;
-use crate::ids::TenantNumber;
 use crate::record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 
 /// A tenant was restored from an earlier state.

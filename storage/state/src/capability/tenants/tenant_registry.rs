@@ -5,17 +5,17 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::error::StorageError;
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::seal::Sealed;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::BootstrapKey;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
-use crate::ids::{TenantId, TenantNumber};
 use crate::record::{self, Record};
-use crate::seal::Sealed;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Number of a tenant, by its id.

@@ -1,6 +1,9 @@
 //! Continuation of a login that a redirect has completed: with a session, or with a one-time code for the page to
 //! which the browser returns. Tokens never travel in a URL.
 
+use janua_base::ids::UserId;
+use janua_base::pkce::{Challenge, Proof};
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::{Identity, LinkedIdentity};
@@ -9,10 +12,7 @@ use crate::capability::sessions::{LOGGED_IN, LOGIN_FAILED, Method, SessionTransf
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::one_time_token::{Grant, OneTimeToken, TokenPayload};
-use crate::pkce::{Challenge, Proof};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 

@@ -1,12 +1,12 @@
 //! Redirects to providers, from the start until the browser returns.
 
+use janua_base::ids::{SessionId, UserId};
+use janua_base::seal::Sealed;
+use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{ApplyError, Command, Rejection};
-use crate::ids::{SessionId, UserId};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::seal::Sealed;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 

@@ -1,21 +1,22 @@
 //! Accounts at providers that are linked to users. The subject identifies an account: names and addresses change,
 //! subjects do not (OpenID Connect Core §5.7).
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
-use super::{Account, LINKED, UNLINKED};
+use super::{LINKED, UNLINKED};
 use crate::capability::organizations::Member;
 use crate::capability::single_sign_on::ConnectionOwner;
 use crate::capability::users::{Profile, User};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::error::StorageError;
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::record::Record;
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// A linked account at a provider. A user has at most one for each provider.

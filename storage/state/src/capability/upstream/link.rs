@@ -1,16 +1,17 @@
 //! Linking an account at a provider to the user who acts.
 
+use janua_base::ids::{SessionId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
 use super::identity::IdentityOwner;
 use super::login::adopt_verification;
-use super::{Account, CODE_TTL_MS, FlowOutcome, Identity};
+use super::{CODE_TTL_MS, FlowOutcome, Identity};
 use crate::capability::single_sign_on;
 use crate::capability::users::{Profile, Status};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::ids::{SessionId, UserId};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::secret::SecretHash;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 

@@ -9,6 +9,7 @@
 //! An organization that has proven a domain decides about its addresses. Its connection therefore also logs in to an
 //! account whose address was not verified yet, and makes each user a member.
 
+use janua_base::ids::UserId;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +21,6 @@ use crate::capability::single_sign_on;
 use crate::capability::users::{self, NewUser, Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::outbox::OutgoingMessage;
 use crate::state_machine::ApplyContext;
 

@@ -18,9 +18,6 @@ use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::event::EventType;
 use crate::event_type::details::PROVIDER;
 
-// Former paths.
-pub use janua_base::upstream_account::Account;
-
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
     commands: &[

@@ -1,5 +1,8 @@
 //! Administration of accounts by other principals.
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::erasure;
@@ -12,12 +15,9 @@ use crate::capability::passwords::{self, Lockout};
 use crate::capability::sessions::{self, EndReason};
 use crate::capability::{email_verification, mfa, phones, upstream};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Creates an account.

@@ -4,6 +4,9 @@
 //! Invariant: an account that never verified an address removes no invitation of that address, and erases no event of
 //! one. Anyone can register an address and delete the account.
 
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{DELETED, EmailOwner, Profile, User};
@@ -13,14 +16,11 @@ use crate::capability::organizations::{INVITE_CREATED, INVITE_REVOKED};
 use crate::capability::sessions::{self, EndReason};
 use crate::capability::{audit, passwords};
 use crate::command::ApplyError;
-use crate::error::StorageError;
 use crate::event::{Event, PendingEvent};
 use crate::idempotency;
-use crate::ids::UserId;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
-use crate::timestamp::Timestamp;
 
 /// The number of events that one command changes, so that others do not wait long.
 const ERASED_AT_ONCE: usize = 100;

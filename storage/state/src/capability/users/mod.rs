@@ -19,19 +19,21 @@ pub use registration::{NewUser, RegisteredUser, Registration};
 pub use suspension::SuspendedBy;
 pub(crate) use suspension::{reactivate, suspend};
 
+use janua_base::error::StorageError;
+use janua_base::ids::{DeviceId, SessionId, UserId};
+use janua_base::password::Password;
+use janua_base::timestamp::Timestamp;
+
 use super::{Capability, CommandType, RecordType};
 use crate::capability::organizations::{self, search};
 use crate::capability::passkeys::Passkey;
-use crate::capability::passwords::{Password, confirmed_user};
+use crate::capability::passwords::confirmed_user;
 use crate::capability::{phones, sessions};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::error::StorageError;
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::details::{EMAIL, FIELDS, METHOD, PROVIDER};
-use crate::ids::{DeviceId, SessionId, UserId};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 use crate::view::View;
 
 /// Registration of the capability.

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use janua_base::ids::UserId;
+use janua_base::password::Password;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{CREATED, EmailOwner, Profile, Status, User};
-use crate::capability::passwords::Password;
 use crate::capability::sessions::{self, Method, NewSession, StartedSession};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::PendingEvent;
-use crate::ids::UserId;
 use crate::state_machine::ApplyContext;
-use crate::timestamp::Timestamp;
 
 /// A new account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,10 +2,11 @@
 //!
 //! Invariant: a suspension belongs to its author. A directory ends only its own; a server ends all.
 
+use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
 use super::{REACTIVATED, SUSPENDED, Status, UPDATED, User};
-use crate::capability::organizations::{OrganizationId, withdrawal};
+use crate::capability::organizations::withdrawal;
 use crate::capability::sessions::{self, EndReason};
 use crate::command::ApplyError;
 use crate::event::PendingEvent;

@@ -2,9 +2,11 @@
 
 use std::ops::Range;
 
+use janua_base::ids::OrganizationId;
+
 use super::*;
 use crate::capability::magic_links::{MagicLink, MagicLinkId};
-use crate::capability::organizations::{self, Member, Organization, OrganizationId};
+use crate::capability::organizations::{self, Member, Organization};
 use crate::capability::roles::{CustomRoleId, RoleId, SystemRole};
 use crate::capability::scim::{
     Change, ContinueGroup, GroupData, GroupId, GroupMember, Scope, UserGroup, Write,

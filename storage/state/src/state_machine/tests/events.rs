@@ -2,14 +2,15 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use janua_base::error::StorageError;
+use janua_base::records::Visit;
+
 use super::fixtures::update_account;
 use super::*;
 use crate::capability::audit::{EventFilter, index};
 use crate::capability::sessions::LOGIN_FAILED;
 use crate::capability::users::{Changes, DeleteOwnAccount, Erasure, Update};
-use crate::error::StorageError;
 use crate::pagination::PageRequest;
-use crate::records::Visit;
 
 /// Records that count how many of them are read.
 struct Counted<'a> {

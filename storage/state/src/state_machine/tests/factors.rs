@@ -1,5 +1,7 @@
 //! Second factors and passkeys.
 
+use janua_base::ids::CredentialId;
+
 use super::*;
 use crate::capability::mfa::{
     Disable, Enable, Enroll, Factors, FailedCodes, GUESSES, Proof, StepUp, VerifySecondFactor,
@@ -9,7 +11,6 @@ use crate::capability::passkeys::{
     CredentialOwner, Passkey,
 };
 use crate::capability::users::DeleteOwnAccount;
-use crate::ids::CredentialId;
 
 const CODE: SecretHash = SecretHash([77; 32]);
 const WRONG: Proof = Proof::Totp { generation: 1, time_step: None };

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use janua_base::ids::{CredentialId, MessageId};
 use janua_base::rate::Rate;
+use janua_base::upstream_account::Account;
 
 use super::*;
 use crate::capability::email_verification::{Confirm, Verification};
@@ -13,11 +15,10 @@ use crate::capability::passwords::SetPassword;
 use crate::capability::phones::SendCode;
 use crate::capability::sessions::{Method, Transfer};
 use crate::capability::upstream::{
-    self, Account, CompleteLink, CompleteProviderLogin, Flow, NextStep, OfferLink, Purpose,
+    self, CompleteLink, CompleteProviderLogin, Flow, NextStep, OfferLink, Purpose,
 };
 use crate::capability::users::{Changes, Update, UpdateAccount};
 use crate::capability::{magic_links, password_reset};
-use crate::ids::{CredentialId, MessageId};
 use crate::outbox::{Channel, Length, OutgoingMessage};
 
 /// Numbers of the tokens of `with_all_pending`.

@@ -1,10 +1,12 @@
 //! Tests of hidden accounts: only a reader of its mail learns that an address has an account.
 
+use janua_base::upstream_account::Account;
+
 use super::fixtures::{account, update_account};
 use super::mails::{confirm_as, register};
 use super::*;
 use crate::capability::email_verification::Confirmation;
-use crate::capability::upstream::{Account, CompleteProviderLogin, FlowOutcome, NextStep};
+use crate::capability::upstream::{CompleteProviderLogin, FlowOutcome, NextStep};
 
 impl World {
     fn register_hidden(&mut self) {

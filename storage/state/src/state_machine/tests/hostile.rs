@@ -11,19 +11,19 @@ mod stranger;
 
 use std::collections::BTreeSet;
 
+use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::rate::Rate;
+use janua_base::upstream_account::Account;
 
 use super::fixtures::account;
 use super::*;
 use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::magic_links::{self, MagicLinkId};
-use crate::capability::organizations::{
-    self, ConnectionId, Invitation, InvitationId, InvitationLimits, Invite, OrganizationId,
-};
+use crate::capability::organizations::{self, Invitation, InvitationId, InvitationLimits, Invite};
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::scim::{IndexedValues, IssueToken, UserData};
 use crate::capability::single_sign_on::{AddDomain, Connection, CreateConnection};
-use crate::capability::upstream::{Account, CompleteProviderLogin, FlowOutcome, NextStep};
+use crate::capability::upstream::{CompleteProviderLogin, FlowOutcome, NextStep};
 use crate::permission::Permissions;
 
 /// The number of steps of a sequence.

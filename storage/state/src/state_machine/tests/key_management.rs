@@ -1,12 +1,13 @@
 //! Limits of what an API key can do to API keys, itself included.
 
+use janua_base::ids::ApiKeyId;
+
 use super::*;
 use crate::capability::api_keys::{
     ApiKey, ApiKeyKind, Create, CurrentSecret, MOST_KEYS, RecordUse, Revoke, Rotate, Update, Usage,
 };
 use crate::capability::tenants::Tenant;
 use crate::event::{ACTOR, Detail};
-use crate::ids::ApiKeyId;
 use crate::permission::Permissions;
 
 fn id(number: u8) -> ApiKeyId {

@@ -1,5 +1,6 @@
 //! The outbox, and the tokens in mails: used once, for one address, before their expiry.
 
+use janua_base::ids::MessageId;
 use janua_base::rate::Rate;
 
 use super::*;
@@ -8,7 +9,6 @@ use crate::capability::limits::{ActionLimit, Bucket, Counter, Level};
 use crate::capability::upstream::{FlowOutcome, NextStep};
 use crate::capability::users::DeleteOwnAccount;
 use crate::capability::{email_verification, magic_links, password_reset};
-use crate::ids::MessageId;
 use crate::outbox::{
     Channel, Length, MOST_STORED, MOST_WAITING, MailRequested, Message, OutgoingMessage, Remove,
     TokenMail,

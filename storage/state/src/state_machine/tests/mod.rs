@@ -32,6 +32,12 @@ use std::fmt::Debug;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use janua_base::ids::{TenantNumber, UserId};
+use janua_base::records::Records;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_base::transaction::Transaction;
+
 use super::apply;
 use crate::authorization::{Authorization, Principal};
 use crate::capability::audit;
@@ -43,13 +49,8 @@ use crate::command::{ApplyError, Command, EncodedCommand, Outcome, Proposal, Rej
 use crate::event::{Event, Origin};
 use crate::expiry::{self, RemoveExpired};
 use crate::idempotency::IdempotencyKey;
-use crate::ids::{TenantNumber, UserId};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::Channel;
 use crate::record::{self, Record};
-use crate::records::Records;
-use crate::secret::SecretHash;
 use crate::testing::*;
-use crate::timestamp::Timestamp;
-use crate::transaction::Transaction;
 use crate::view::View;

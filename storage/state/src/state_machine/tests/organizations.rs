@@ -7,12 +7,14 @@ mod lists;
 mod rules;
 mod strangers;
 
+use janua_base::ids::OrganizationId;
+
 use super::*;
 use crate::capability::organizations::{
     AcceptInvitation, AddMember, Changes, Create, Delete, Invitation, InvitationId, Invite, Leave,
-    ListFilter, Member, MemberCounts, Memberships, Organization, OrganizationId,
-    RegisterByInvitation, Removal, RemoveMember, ResendInvitation, RevokeInvitation, RoleHolder,
-    SearchEntry, SetRole, SlugOwner, Transfer, Update,
+    ListFilter, Member, MemberCounts, Memberships, Organization, RegisterByInvitation, Removal,
+    RemoveMember, ResendInvitation, RevokeInvitation, RoleHolder, SearchEntry, SetRole, SlugOwner,
+    Transfer, Update,
 };
 use crate::capability::roles::{
     AssignRole, CreateRole, CustomRoleId, DefinePermission, DeleteRole, DeletedRole,

@@ -2,16 +2,16 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use janua_base::error::StorageError;
+use janua_base::ids::MessageId;
 use janua_base::rate::Rate;
+use janua_base::records::Visit;
 
 use super::fixtures::text_message;
 use super::*;
 use crate::capability::phones::SendCode;
 use crate::capability::users::{Changes, DeleteOwnAccount, Update};
-use crate::error::StorageError;
-use crate::ids::MessageId;
 use crate::outbox::{Channel, Message, Remove};
-use crate::records::Visit;
 use crate::subject_index::SubjectEntry;
 
 /// Records that count the entries that are visited.

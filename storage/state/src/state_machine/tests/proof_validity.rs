@@ -1,5 +1,7 @@
 //! A proof is valid while nothing about its user has changed, and a session authorizes commands while it lasts.
 
+use janua_base::pkce::{Challenge, Proof};
+
 use super::fixtures::{
     FIRST_FACTOR, MAGIC_LINK, TRANSFER, confirm, enable, enroll, link, log_in_with_provider,
     passkey, register_passkey, reset, set_password, update_account,
@@ -13,7 +15,6 @@ use crate::capability::sessions::{
 use crate::capability::upstream::{FlowOutcome, RedeemCode, Unlink};
 use crate::capability::users::{Action, Changes, DeleteOwnAccount, EndSessions, Manage, Update};
 use crate::outbox::Channel;
-use crate::pkce::{Challenge, Proof};
 
 /// The pending tokens that grant access.
 const GRANTS: [u8; 3] = [MAGIC_LINK, FIRST_FACTOR, TRANSFER];

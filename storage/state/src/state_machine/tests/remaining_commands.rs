@@ -1,5 +1,6 @@
 //! Commands that no other test runs. `World` checks that each change of a tenant's state has an event.
 
+use janua_base::ids::TenantId;
 use janua_base::rate::Rate;
 
 use super::fixtures::passkey;
@@ -13,7 +14,6 @@ use crate::capability::tenants::{
 use crate::capability::upstream::{Claim, Release};
 use crate::capability::users::{Activity, RecordActivity};
 use crate::capability::{email_verification, passkeys, phones, tenants, users};
-use crate::ids::TenantId;
 use crate::outbox::Channel;
 
 #[test]

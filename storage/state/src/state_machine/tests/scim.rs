@@ -2,8 +2,10 @@
 
 mod authority;
 
+use janua_base::ids::OrganizationId;
+
 use super::*;
-use crate::capability::organizations::{self, AddMember, Member, OrganizationId};
+use crate::capability::organizations::{self, AddMember, Member};
 use crate::capability::roles::{CreateRole, CustomRoleId, Role, RoleId, SystemRole};
 use crate::capability::scim::{
     Change, GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues, IssueToken,

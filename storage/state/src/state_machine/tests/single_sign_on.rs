@@ -5,11 +5,13 @@ mod former_members;
 mod guests;
 mod setup_links;
 
+use janua_base::ids::{ConnectionId, OrganizationId};
+use janua_base::pkce::Proof;
+use janua_base::upstream_account::Account;
+
 use super::fixtures::account;
 use super::*;
-use crate::capability::organizations::{
-    self, ConnectionId, Member, OrganizationId, SettingsChanges, Update,
-};
+use crate::capability::organizations::{self, Member, SettingsChanges, Update};
 use crate::capability::passwords::LogIn;
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::sessions;
@@ -18,10 +20,9 @@ use crate::capability::single_sign_on::{
     RemoveDomain, UpdateConnection, VerifyDomain,
 };
 use crate::capability::upstream::{
-    Account, CompleteProviderLogin, FlowOutcome, Identity, NextStep, RedeemCode,
+    CompleteProviderLogin, FlowOutcome, Identity, NextStep, RedeemCode,
 };
 use crate::permission::Permission;
-use crate::pkce::Proof;
 
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
 const MEMBER: RoleId = RoleId::System(SystemRole::Member);

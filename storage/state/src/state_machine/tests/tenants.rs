@@ -1,11 +1,12 @@
 //! Tenants: their directory, their erasure, and the end of their sessions after a restore.
 
+use janua_base::ids::TenantId;
+
 use super::*;
 use crate::capability::sessions::{EndAll, EndReason, Session};
 use crate::capability::tenants::{
     Erase, IncompleteTenant, Publish, RemoveIncomplete, Reserve, Unpublish,
 };
-use crate::ids::TenantId;
 
 const CLUSTER: TenantNumber = TenantNumber::CLUSTER;
 

@@ -2,13 +2,15 @@
 
 use std::net::IpAddr;
 
+use janua_base::ids::ConnectionId;
+use janua_base::pkce::Proof;
+
 use super::*;
 use crate::capability::organizations::access::{self, SessionRequest};
-use crate::capability::organizations::{ConnectionId, SettingsChanges, select};
+use crate::capability::organizations::{SettingsChanges, select};
 use crate::capability::sessions::{Expire, Method, SelectOrganization, Session, SessionTransfer};
 use crate::capability::single_sign_on::{AddDomain, Connection};
 use crate::capability::upstream::RedeemCode;
-use crate::pkce::Proof;
 
 pub(super) fn configure(world: &mut World, change: impl FnOnce(&mut SettingsChanges)) {
     let mut changes = Changes::default();

@@ -41,7 +41,7 @@ impl World {
     fn issue_credentials(&mut self, by: u8) {
         self.act(acting(by), invite(9, ADMIN, 50)).expect("an invitation");
         let limit = InvitationLimits::default();
-        let connection = crate::capability::organizations::ConnectionId::new(1, 1);
+        let connection = janua_base::ids::ConnectionId::new(1, 1);
         let link = CreateSetupLink { token: LINK, connection, ttl_ms: WEEK_MS, mail: None, limit };
         self.act(acting(by), link).expect("a link");
         self.act(acting(by), IssueToken { token: SCIM, grace_ms: 0 }).expect("a token");

@@ -1,10 +1,11 @@
 //! The first proof of an address ends the things that a stranger has attached to its account.
 
+use janua_base::ids::ConnectionId;
 use janua_base::rate::Rate;
 
 use super::*;
 use crate::capability::limits::{ActionLimit, Bucket};
-use crate::capability::organizations::{ConnectionId, FrozenAccount, select};
+use crate::capability::organizations::{FrozenAccount, select};
 use crate::capability::sessions::SelectOrganization;
 use crate::capability::single_sign_on::{Connection, CreateConnection};
 
