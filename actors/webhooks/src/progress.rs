@@ -248,7 +248,7 @@ mod tests {
     use janua_webhooks_state::AttemptResult;
 
     use super::*;
-    use janua_actors::capability::webhooks::DeliveryOptions;
+    use crate::DeliveryOptions;
 
     const NOW: Timestamp = Timestamp(1_736_937_000_000);
     const MINUTE: Duration = Duration::from_secs(60);

@@ -103,10 +103,7 @@ impl Principal {
     }
 
     /// The permissions that the principal holds now.
-    pub(crate) fn permissions(
-        &self,
-        context: &ApplyContext<'_, '_>,
-    ) -> Result<Permissions, StorageError> {
+    pub fn permissions(&self, context: &ApplyContext<'_, '_>) -> Result<Permissions, StorageError> {
         Ok(match self {
             Self::ApiKey { secret, .. } => {
                 let key: Option<ApiKey> = context.get::<ApiKey>(*secret)?;
