@@ -1,7 +1,7 @@
 //! Backups: the recovery key that encrypts them, and the archive of the cluster.
 
+use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
-use janua_base::seal::Key;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_engine::backup::{Archive, BackupOptions};
 use janua_state::capability::cluster::agreed;
@@ -34,7 +34,7 @@ impl Runtime {
         replace: bool,
     ) -> Result<(), RequestError> {
         let (node, key) = (self.node(), recipient.authentication.expose());
-        let authentication = node.cluster_key.seal(node.clock.random(), AUTHENTICATION, key)?;
+        let authentication = node.cluster_key.encrypt(node.clock.random(), AUTHENTICATION, key)?;
         let recipient = BackupRecipient { public: recipient.public.0, authentication };
         let set = SetRecoveryKey { recipient, replace };
         match self.cluster(&context.for_step(), &set).await {
@@ -82,7 +82,7 @@ impl Runtime {
     }
 
     fn decrypt_recipient(&self, recipient: &BackupRecipient) -> Result<Recipient, RequestError> {
-        let key = self.node().cluster_key.open(AUTHENTICATION, &recipient.authentication)?;
+        let key = self.node().cluster_key.decrypt(AUTHENTICATION, &recipient.authentication)?;
         let key = Zeroizing::new(key);
         let wrong = |_| RequestError::unavailable("an authentication key of the wrong length");
         let authentication = key.as_slice().try_into().map(Key::new).map_err(wrong)?;

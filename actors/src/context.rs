@@ -11,7 +11,7 @@ use crate::runtime::SessionCaller;
 /// The party that makes a request, its origin, and its identity for retries.
 #[derive(Debug, Clone)]
 pub struct Context {
-    /// The party that acts, and the permission that the request requires.
+    /// The principal, and the permission that the request requires.
     pub authorization: Authorization,
     /// The request id, as returned in `X-Request-ID`, if this cluster generated it.
     pub request: Option<RequestId>,
@@ -75,7 +75,7 @@ pub struct DeviceInfo {
 }
 
 /// Maximum length of a stored header value.
-const LONGEST: usize = 512;
+const MAX_LENGTH: usize = 512;
 
 impl Context {
     /// Creates the context of a background job of the cluster.
@@ -130,5 +130,5 @@ impl Context {
 }
 
 fn shortened(text: &str) -> String {
-    text.chars().take(LONGEST).collect()
+    text.chars().take(MAX_LENGTH).collect()
 }

@@ -138,7 +138,6 @@ pub enum RequestError {
     /// fail.
     #[error("unknown outcome in shard {shard}")]
     OutcomeUnknown {
-        /// The shard.
         shard: ShardId,
         /// Reason for the operator. It is never returned to clients.
         reason: String,

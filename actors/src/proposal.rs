@@ -4,8 +4,8 @@
 use std::marker::PhantomData;
 use std::sync::Arc;
 
+use janua_base::encryption::Key;
 use janua_base::ids::{SessionId, TenantNumber, UserId};
-use janua_base::seal::Key;
 use janua_base::secret::Secret;
 use janua_state::authorization::Principal;
 use janua_state::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
@@ -24,7 +24,7 @@ pub struct PreparedCommand<R> {
     permit: Option<Permit>,
     forward_if_not_leader: bool,
     on_any_leader: bool,
-    /// The party that acts, if the context does not contain it.
+    /// The principal, if the context does not contain it.
     principal: Option<Principal>,
     reply: PhantomData<fn() -> R>,
 }
@@ -202,7 +202,7 @@ impl TenantRef {
             let (nonce, text) = (node.clock.random(), secrets.expose().as_bytes());
             // Every replica has the key.
             let cached = self.cached().await.or_else(|_| self.0.follow())?;
-            proposal.secrets = Some(cached.key.seal(nonce, &idempotency_key.digest, text)?);
+            proposal.secrets = Some(cached.key.encrypt(nonce, &idempotency_key.digest, text)?);
         }
         if on_any_leader {
             let reply = node.write_anywhere(proposal).await?.reply()?;
@@ -291,8 +291,8 @@ fn accepted<R: Reply>(
     proposed: Option<Secret>,
 ) -> Result<AcceptedCommand<R>, RequestError> {
     let recorded = match (&outcome.secrets, idempotency_keys.first()) {
-        (Some(sealed), Some(idempotency_key)) => {
-            Some(text(key.open(&idempotency_key.digest, sealed)?)?)
+        (Some(encrypted), Some(idempotency_key)) => {
+            Some(text(key.decrypt(&idempotency_key.digest, encrypted)?)?)
         }
         _ => None,
     };
@@ -336,5 +336,5 @@ pub fn text(bytes: Vec<u8>) -> Result<Secret, RequestError> {
     let bytes = zeroize::Zeroizing::new(bytes);
     std::str::from_utf8(&bytes)
         .map(Secret::given)
-        .map_err(|_| RequestError::unavailable("a sealed secret is not text"))
+        .map_err(|_| RequestError::unavailable("an encrypted secret is not text"))
 }

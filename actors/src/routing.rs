@@ -44,14 +44,14 @@ pub enum Leader {
 const RETRY_DELAY: Duration = Duration::from_millis(25);
 
 /// Maximum number of remote tenants whose keys are cached.
-const MOST_FOLLOWED: usize = 1000;
+const MAX_REMOTE_TENANTS: usize = 1000;
 
 /// Keys of tenants that other nodes lead. They verify tokens before a request is forwarded.
 pub(crate) struct RemoteTenants(Cache<TenantNumber, Arc<CachedTenant>>);
 
 impl Default for RemoteTenants {
     fn default() -> Self {
-        Self(Cache::new(MOST_FOLLOWED))
+        Self(Cache::new(MAX_REMOTE_TENANTS))
     }
 }
 

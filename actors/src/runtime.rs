@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use dashmap::DashMap;
 use futures::future::join_all;
+use janua_base::encryption::Key;
 use janua_base::ids::{SessionId, TenantId, TenantNumber, UserId};
 use janua_base::rate::Rate;
-use janua_base::seal::Key;
 use janua_engine::Shards;
 use janua_services::breaches::BreachClient;
 use janua_services::clock::SharedClock;
@@ -75,7 +75,7 @@ pub struct Options {
     pub geoip: Option<PathBuf>,
     /// Name server for the verification of domains; `None` for those of the system.
     pub dns: Option<SocketAddr>,
-    /// True for a command that opens a data folder. It runs no background job, and therefore sends nothing.
+    /// True for a command that opens a data directory. It runs no background job, and therefore sends nothing.
     pub is_offline: bool,
 }
 
@@ -172,7 +172,6 @@ struct Inner {
 /// An authenticated user and session, as of the current request.
 #[derive(Clone)]
 pub struct SessionCaller {
-    /// The tenant.
     pub tenant: TenantRef,
     /// The session and its user.
     pub active: Arc<ActiveSession>,

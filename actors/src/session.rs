@@ -17,9 +17,7 @@ use crate::tenant::{TenantMessage, TenantRef};
 /// A session and its user, as of the current request.
 #[derive(Debug, Clone)]
 pub struct ActiveSession {
-    /// The user of the session.
     pub user: User,
-    /// The session.
     pub session: Session,
     /// The only organization in which the session can act, if it is restricted.
     pub restriction: Option<OrganizationId>,

@@ -15,7 +15,7 @@ use crate::error::{Detail, RequestError};
 const MAX_BYTES: usize = 262_144;
 
 /// Maximum lifetime of an access token, in seconds.
-pub const LONGEST_ACCESS_TTL: u64 = 24 * 3600;
+pub const MAX_ACCESS_TTL: u64 = 24 * 3600;
 
 /// Policy for the creation of accounts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,7 +103,6 @@ pub struct Tokens {
 
 /// Name of a signature algorithm, as in the `alg` header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(missing_docs, reason = "the names are those of RFC 7518 §3.1 and RFC 8037")]
 pub enum AlgorithmName {
     ES256,
     EdDSA,
@@ -131,7 +130,6 @@ pub struct Lockout {
     pub attempts: u32,
     /// Time within which the failures are counted.
     pub window: u64,
-    /// Duration of the lockout.
     pub duration: u64,
 }
 
@@ -290,8 +288,9 @@ impl Settings {
             0 => CODES_A_DAY,
             configured => configured.min(CODES_A_DAY),
         };
-        let least = Duration::from_secs(24 * 3600) * attempts / CODES_A_DAY;
-        let (window, duration) = (configured.window.max(least), configured.duration.max(least));
+        let min_window = Duration::from_secs(24 * 3600) * attempts / CODES_A_DAY;
+        let (window, duration) =
+            (configured.window.max(min_window), configured.duration.max(min_window));
         LockoutPolicy { attempts, window, duration }
     }
 }

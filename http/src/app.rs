@@ -55,7 +55,6 @@ pub enum Listener {
 
 /// The state that all requests share.
 pub struct App {
-    /// The settings.
     pub settings: Settings,
     /// The services that the program provides.
     pub services: Services,

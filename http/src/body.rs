@@ -8,10 +8,10 @@ use http::HeaderMap;
 use http::header::{CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, EXPECT};
 use http_body_util::BodyExt;
 use hyper::body::Body;
-use janua_actors::gateway::{Pieces, Source};
+use janua_actors::gateway::{Chunks, Source};
 
 use crate::error::{Code, Detail, Error};
-use crate::lines::PieceSender;
+use crate::lines::ChunkSender;
 use crate::settings::Settings;
 
 /// Maximum time to discard the rest of a rejected body.
@@ -27,8 +27,8 @@ pub(crate) struct OutgoingBody<'a, B>(pub &'a mut RequestBody<B>, pub &'a Settin
 
 impl<B: Stream> Source for OutgoingBody<'_, B> {
     async fn next(&mut self) -> (u8, Bytes) {
-        match self.0.next_piece(self.1).await {
-            Ok(Some(piece)) => (PIECE, piece),
+        match self.0.next_chunk(self.1).await {
+            Ok(Some(chunk)) => (CHUNK, chunk),
             Ok(None) => (END, Bytes::new()),
             Err(fault) => (fault.code(), Bytes::new()),
         }
@@ -61,10 +61,10 @@ impl BodyError {
         [Self::TooLarge, Self::Late, Self::Broken].into_iter().find(|fault| fault.code() == code)
     }
 
-    fn error(self, most: u64) -> Error {
+    fn error(self, max: u64) -> Error {
         let (code, message) = match self {
             Self::TooLarge => {
-                let message = format!("The body is larger than {most} bytes");
+                let message = format!("The body is larger than {max} bytes");
                 (Code::PayloadTooLarge, Cow::from(message))
             }
             Self::Late => {
@@ -87,12 +87,12 @@ pub(crate) enum RequestBody<B> {
     /// The body is being streamed. The number is the remaining size limit in bytes.
     Streaming(B, u64),
     /// The body is being streamed from the node that received the request.
-    Remote(Pieces),
+    Remote(Chunks),
 }
 
-/// First byte of a message with a chunk from another node. `PIECE` marks a chunk and `END` the end
+/// First byte of a message with a chunk from another node. `CHUNK` marks a chunk and `END` the end
 /// of the body. Every other value is the code of a fault.
-pub(crate) const PIECE: u8 = 0;
+pub(crate) const CHUNK: u8 = 0;
 pub(crate) const END: u8 = 255;
 
 impl<B: Stream> RequestBody<B> {
@@ -153,30 +153,30 @@ impl<B: Stream> RequestBody<B> {
         &mut self,
         headers: &HeaderMap,
         settings: &Settings,
-        mut pieces: PieceSender,
+        mut chunks: ChunkSender,
     ) {
-        if !pieces.is_wanted().await {
+        if !chunks.is_wanted().await {
             return;
         }
         if !self.is_empty()
             && let Err(error) = check_lines_type(headers)
         {
-            pieces.send(Err(error)).await;
+            chunks.send(Err(error)).await;
             return;
         }
         loop {
-            let piece = self.next_piece(settings).await;
-            let piece = piece.map_err(|fault| fault.error(settings.sizes.import)).transpose();
-            let Some(piece) = piece else { return };
-            let is_last = piece.is_err();
+            let chunk = self.next_chunk(settings).await;
+            let chunk = chunk.map_err(|fault| fault.error(settings.sizes.import)).transpose();
+            let Some(chunk) = chunk else { return };
+            let is_last = chunk.is_err();
             // A receiver that is gone has already sent its response.
-            if !pieces.send(piece).await || is_last {
+            if !chunks.send(chunk).await || is_last {
                 return;
             }
         }
     }
 
-    async fn next_piece(&mut self, settings: &Settings) -> Result<Option<Bytes>, BodyError> {
+    async fn next_chunk(&mut self, settings: &Settings) -> Result<Option<Bytes>, BodyError> {
         if let Self::Unread(_) = self {
             let over = Self::Buffered(Ok(Bytes::new()));
             if let Self::Unread(body) = std::mem::replace(self, over) {
@@ -185,9 +185,9 @@ impl<B: Stream> RequestBody<B> {
         }
         match self {
             Self::Streaming(body, left) => next_frame(body, left, settings).await,
-            Self::Remote(pieces) => match pieces.next().await {
-                Some(mut piece) if !piece.is_empty() => match piece.get_u8() {
-                    PIECE => Ok(Some(piece)),
+            Self::Remote(chunks) => match chunks.next().await {
+                Some(mut chunk) if !chunk.is_empty() => match chunk.get_u8() {
+                    CHUNK => Ok(Some(chunk)),
                     END => Ok(None),
                     code => Err(BodyError::from_code(code).unwrap_or(BodyError::Broken)),
                 },
@@ -207,40 +207,40 @@ async fn next_frame<B: Stream>(
     loop {
         let frame = tokio::time::timeout(settings.timeouts.body, body.frame()).await;
         let Some(frame) = frame.map_err(|_| BodyError::Late)? else { return Ok(None) };
-        let Ok(piece) = frame.map_err(|_| BodyError::Broken)?.into_data() else { continue };
-        let Some(rest) = left.checked_sub(piece.len() as u64) else {
+        let Ok(chunk) = frame.map_err(|_| BodyError::Broken)?.into_data() else { continue };
+        let Some(rest) = left.checked_sub(chunk.len() as u64) else {
             drain(body, usize::try_from(settings.sizes.import).unwrap_or(usize::MAX)).await;
             return Err(BodyError::TooLarge);
         };
         *left = rest;
-        return Ok(Some(piece));
+        return Ok(Some(chunk));
     }
 }
 
 async fn receive<B: Stream>(
     headers: &HeaderMap,
     body: &mut B,
-    most: usize,
+    max: usize,
     within: Duration,
 ) -> Result<Bytes, BodyError> {
     let announced = headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok());
-    if announced.and_then(|length| length.parse::<u64>().ok()).is_some_and(|n| n > most as u64) {
+    if announced.and_then(|length| length.parse::<u64>().ok()).is_some_and(|n| n > max as u64) {
         if !headers.contains_key(EXPECT) {
-            drain(body, most).await;
+            drain(body, max).await;
         }
         return Err(BodyError::TooLarge);
     }
-    tokio::time::timeout(within, collect(body, most)).await.unwrap_or(Err(BodyError::Late))
+    tokio::time::timeout(within, collect(body, max)).await.unwrap_or(Err(BodyError::Late))
 }
 
-async fn collect<B: Stream>(body: &mut B, most: usize) -> Result<Bytes, BodyError> {
+async fn collect<B: Stream>(body: &mut B, max: usize) -> Result<Bytes, BodyError> {
     let mut first = Bytes::new();
     let mut all = BytesMut::new();
     while let Some(frame) = body.frame().await {
         let data = frame.map_err(|_| BodyError::Broken)?.into_data();
         let Ok(data) = data else { continue };
-        if first.len() + all.len() + data.len() > most {
-            drain(body, most).await;
+        if first.len() + all.len() + data.len() > max {
+            drain(body, max).await;
             return Err(BodyError::TooLarge);
         }
         // Fast path: nearly every body is one frame, which needs no copy.
@@ -259,23 +259,23 @@ async fn collect<B: Stream>(body: &mut B, most: usize) -> Result<Bytes, BodyErro
 pub(crate) async fn discard_rest<B: Stream>(
     body: &mut B,
     expects_continue: bool,
-    most: usize,
+    max: usize,
 ) -> bool {
     let rest = body.size_hint().exact().unwrap_or(0);
     if rest == 0 {
         return true;
     }
-    if !expects_continue && rest <= most as u64 {
-        drain(body, most).await;
+    if !expects_continue && rest <= max as u64 {
+        drain(body, max).await;
     }
     body.is_end_stream()
 }
 
 /// Reads and discards the rest of a body for a short time. If the connection closed while the
 /// client still sends, the client would receive a reset instead of the response.
-async fn drain<B: Stream>(body: &mut B, most: usize) {
+async fn drain<B: Stream>(body: &mut B, max: usize) {
     let discard = async {
-        let mut left = most.saturating_mul(4);
+        let mut left = max.saturating_mul(4);
         while let Some(Ok(frame)) = body.frame().await {
             let length = frame.data_ref().map_or(0, Bytes::len);
             let Some(rest) = left.checked_sub(length) else { return };

@@ -19,7 +19,7 @@ use parking_lot::Mutex;
 use crate::app::App;
 use crate::caller::{self, Caller, Credential};
 use crate::error::{Code, Error};
-use crate::lines::Pieces;
+use crate::lines::Chunks;
 use crate::router::Parameters;
 
 /// A request that has passed the pipeline.
@@ -40,10 +40,9 @@ pub struct Call {
     pub query: String,
     /// The client's address.
     pub client: IpAddr,
-    /// The request's id.
     pub request_id: HeaderValue,
     /// The body, for handlers that read it as a stream.
-    pub(crate) pieces: Mutex<Option<Pieces>>,
+    pub(crate) chunks: Mutex<Option<Chunks>>,
     /// The `Idempotency-Key` of a `POST`, or the key that replaces it between nodes.
     pub idempotency: Option<ClientIdempotencyKey>,
     /// Cluster-wide unique id of the request, if there are several nodes.

@@ -3,7 +3,7 @@
 //!
 //! ```ignore
 //! post("/auth/login", Access::Public, Limit::Authentication, log_in)
-//!     .describes("Authenticate with e-mail and password")
+//!     .describes("Authenticate with email and password")
 //!     .errors(&[Code::InvalidCredentials, Code::AccountLocked])
 //! ```
 //!

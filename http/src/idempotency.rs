@@ -12,7 +12,7 @@ use crate::error::{Detail, Error};
 use crate::request_head::RequestHead;
 
 const HEADER: HeaderName = HeaderName::from_static("idempotency-key");
-const LONGEST: usize = 255;
+const MAX_LENGTH: usize = 255;
 
 /// True if the client has sent a key.
 pub fn is_given(headers: &HeaderMap) -> bool {
@@ -32,7 +32,7 @@ pub fn of(
     }
     let mut given = request.headers.get_all(HEADER).iter();
     let Some(key) = given.next() else { return Ok(None) };
-    let formed = |key: &&str| (1..=LONGEST).contains(&key.len());
+    let formed = |key: &&str| (1..=MAX_LENGTH).contains(&key.len());
     let key = key.to_str().ok().filter(formed).filter(|_| given.next().is_none());
     let Some(key) = key else {
         let message = "must occur only once, as 1 to 255 printable ASCII characters";

@@ -6,9 +6,7 @@ use http::header::ACCEPT_LANGUAGE;
 /// A language in which pages and the errors of forms are available.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
-    /// English.
     English,
-    /// Spanish.
     Spanish,
 }
 

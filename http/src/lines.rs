@@ -18,23 +18,23 @@ const AHEAD: usize = 4;
 
 /// Receiver for the chunks of a body. The body is not read before the handler requests the first
 /// chunk. Until then, the request can still be forwarded to another node.
-pub struct Pieces {
+pub struct Chunks {
     begin: Option<oneshot::Sender<()>>,
-    pieces: mpsc::Receiver<Result<Bytes, Error>>,
+    chunks: mpsc::Receiver<Result<Bytes, Error>>,
 }
 
 /// Sender for the chunks of a body.
-pub struct PieceSender {
+pub struct ChunkSender {
     begun: oneshot::Receiver<()>,
-    pieces: mpsc::Sender<Result<Bytes, Error>>,
+    chunks: mpsc::Sender<Result<Bytes, Error>>,
 }
 
-impl Pieces {
+impl Chunks {
     /// Creates the sender and the receiver.
-    pub fn channel() -> (PieceSender, Self) {
+    pub fn channel() -> (ChunkSender, Self) {
         let (begin, begun) = oneshot::channel();
-        let (sender, pieces) = mpsc::channel(AHEAD);
-        (PieceSender { begun, pieces: sender }, Self { begin: Some(begin), pieces })
+        let (sender, chunks) = mpsc::channel(AHEAD);
+        (ChunkSender { begun, chunks: sender }, Self { begin: Some(begin), chunks })
     }
 
     async fn next(&mut self) -> Option<Result<Bytes, Error>> {
@@ -42,28 +42,28 @@ impl Pieces {
             // If the sender was dropped, `recv` returns `None`.
             let _ = begin.send(());
         }
-        self.pieces.recv().await
+        self.chunks.recv().await
     }
 }
 
-impl PieceSender {
+impl ChunkSender {
     /// Waits until the handler requests the first chunk. Returns `false` if it never will.
     pub async fn is_wanted(&mut self) -> bool {
         (&mut self.begun).await.is_ok()
     }
 
     /// Sends a chunk. Returns `false` if the handler has stopped reading.
-    pub async fn send(&self, piece: Result<Bytes, Error>) -> bool {
-        self.pieces.send(piece).await.is_ok()
+    pub async fn send(&self, chunk: Result<Bytes, Error>) -> bool {
+        self.chunks.send(chunk).await.is_ok()
     }
 }
 
 /// Maximum length of a line in bytes. The content of a longer line is skipped.
-const LONGEST: usize = 64 * 1024;
+const MAX_LINE_BYTES: usize = 64 * 1024;
 
 /// A body with one `T` on each line.
 pub struct Lines<T> {
-    pieces: Pieces,
+    chunks: Chunks,
     buffer: BytesMut,
     number: u64,
     overlong: bool,
@@ -96,7 +96,7 @@ impl Line {
     /// Returns the content, or an error if the line is too long.
     pub fn content(&self) -> Result<&[u8], Error> {
         if self.overlong {
-            let message = format!("must have at most {LONGEST} bytes");
+            let message = format!("must have at most {MAX_LINE_BYTES} bytes");
             return Err(Error::invalid(vec![Detail::new("line", message)]));
         }
         Ok(&self.bytes)
@@ -104,9 +104,9 @@ impl Line {
 }
 
 impl<T> Lines<T> {
-    fn new(pieces: Pieces) -> Self {
+    fn new(chunks: Chunks) -> Self {
         let buffer = BytesMut::new();
-        Self { pieces, buffer, number: 0, overlong: false, of: PhantomData }
+        Self { chunks, buffer, number: 0, overlong: false, of: PhantomData }
     }
 
     /// Returns the next line, or `None` at the end of the body.
@@ -118,13 +118,13 @@ impl<T> Lines<T> {
                 self.buffer.advance(1);
                 return Ok(Some(self.line(line)));
             }
-            if self.buffer.len() > LONGEST {
+            if self.buffer.len() > MAX_LINE_BYTES {
                 self.overlong = true;
                 self.buffer.clear();
             }
             searched = self.buffer.len();
-            match self.pieces.next().await {
-                Some(piece) => self.buffer.extend_from_slice(&piece?),
+            match self.chunks.next().await {
+                Some(chunk) => self.buffer.extend_from_slice(&chunk?),
                 None if self.buffer.is_empty() && !self.overlong => return Ok(None),
                 None => {
                     let line = self.buffer.split().freeze();
@@ -136,7 +136,7 @@ impl<T> Lines<T> {
 
     fn line(&mut self, bytes: Bytes) -> Line {
         self.number += 1;
-        let overlong = std::mem::take(&mut self.overlong) || bytes.len() > LONGEST;
+        let overlong = std::mem::take(&mut self.overlong) || bytes.len() > MAX_LINE_BYTES;
         Line { number: self.number, bytes, overlong }
     }
 }
@@ -147,8 +147,8 @@ impl<T: ToSchema + 'static> Input for Lines<T> {
     const TAKES_LINES: bool = true;
 
     fn decode(call: &Call, _: &[u8]) -> Result<Self, Error> {
-        let pieces = call.pieces.lock().take();
-        pieces.map(Self::new).ok_or_else(Error::internal)
+        let chunks = call.chunks.lock().take();
+        chunks.map(Self::new).ok_or_else(Error::internal)
     }
 
     fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
@@ -162,13 +162,13 @@ impl<T: ToSchema + 'static> Input for Lines<T> {
 mod tests {
     use super::*;
 
-    async fn read(pieces: &[&str]) -> Vec<(u64, usize, bool)> {
-        let (mut sender, receiver) = Pieces::channel();
+    async fn read(chunks: &[&str]) -> Vec<(u64, usize, bool)> {
+        let (mut sender, receiver) = Chunks::channel();
         let mut lines: Lines<String> = Lines::new(receiver);
         let sending = async move {
             assert!(sender.is_wanted().await);
-            for piece in pieces {
-                assert!(sender.send(Ok(Bytes::copy_from_slice(piece.as_bytes()))).await);
+            for chunk in chunks {
+                assert!(sender.send(Ok(Bytes::copy_from_slice(chunk.as_bytes()))).await);
             }
         };
         let reading = async {
@@ -184,17 +184,17 @@ mod tests {
     #[tokio::test]
     async fn lines_are_split_regardless_of_chunk_boundaries() {
         let whole = [(1, 2, false), (2, 0, false), (3, 3, false)];
-        for pieces in
+        for chunks in
             [&["ab\n\ncde"][..], &["a", "b", "\n", "\n", "c", "de", "\n"], &["ab\n\ncde\n"]]
         {
-            assert_eq!(read(pieces).await, whole, "{pieces:?}");
+            assert_eq!(read(chunks).await, whole, "{chunks:?}");
         }
         assert_eq!(read(&[]).await, []);
     }
 
     #[tokio::test]
     async fn an_endless_line_uses_no_memory() {
-        let long = "x".repeat(LONGEST);
+        let long = "x".repeat(MAX_LINE_BYTES);
         let found = read(&["a\n", &long, &long, "x\nb\n"]).await;
         assert_eq!(
             found.iter().map(|line| (line.0, line.2)).collect::<Vec<_>>(),

@@ -65,7 +65,6 @@ pub struct Finished<'a> {
     pub status: StatusCode,
     /// The duration of the request.
     pub duration: Duration,
-    /// The id of the request.
     pub request_id: &'a HeaderValue,
     /// The node that produced the response.
     pub node: &'a str,

@@ -28,7 +28,7 @@ use crate::forwarding::{self, LeaderForwarder, RetryReason};
 use crate::limits::counted::nearest;
 use crate::limits::key::Network;
 use crate::limits::{RateLimitStatus, RateLimitSubject};
-use crate::lines::Pieces;
+use crate::lines::Chunks;
 use crate::observe::{Finished, InFlightGuard};
 use crate::output::Response;
 use crate::request_head::RequestHead;
@@ -260,7 +260,7 @@ async fn handle<'a, B: Stream>(
         parameters,
         client,
         request_id: request.request_id.clone(),
-        pieces: Mutex::default(),
+        chunks: Mutex::default(),
         named: context.named.clone(),
     };
     if let Some(error) = refusal
@@ -291,8 +291,8 @@ async fn handle_lines<B: Stream>(
     call: Call,
     body: &mut RequestBody<B>,
 ) -> Result<Response, Error> {
-    let (sender, pieces) = Pieces::channel();
-    *call.pieces.lock() = Some(pieces);
+    let (sender, chunks) = Chunks::channel();
+    *call.chunks.lock() = Some(chunks);
     let (app, headers) = (call.app.clone(), call.headers.clone());
     let mut arriving = pin!(body.stream_to_handler(&headers, &app.settings, sender));
     let mut handling = endpoint.handle(call, Bytes::new());

@@ -7,13 +7,13 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 pub const HEADER: HeaderName = HeaderName::from_static("x-request-id");
 
 /// Maximum length of a client's id.
-const LONGEST: usize = 128;
+const MAX_LENGTH: usize = 128;
 
 /// Returns the client's id if it has 1 to 128 visible ASCII characters, else a new one.
 pub fn of(headers: &HeaderMap, new: impl FnOnce() -> String) -> HeaderValue {
     let visible = |id: &&HeaderValue| {
         let bytes = id.as_bytes();
-        (1..=LONGEST).contains(&bytes.len()) && bytes.iter().all(u8::is_ascii_graphic)
+        (1..=MAX_LENGTH).contains(&bytes.len()) && bytes.iter().all(u8::is_ascii_graphic)
     };
     headers.get(HEADER).filter(visible).cloned().unwrap_or_else(|| {
         HeaderValue::try_from(new()).unwrap_or(HeaderValue::from_static("req_unknown"))

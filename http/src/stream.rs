@@ -24,8 +24,8 @@ pub enum Body {
 
 impl Body {
     /// Creates a streamed body.
-    pub fn stream(pieces: impl Stream<Item = Result<Bytes, Broken>> + Send + 'static) -> Self {
-        Self::Stream(Box::pin(pieces), None)
+    pub fn stream(chunks: impl Stream<Item = Result<Bytes, Broken>> + Send + 'static) -> Self {
+        Self::Stream(Box::pin(chunks), None)
     }
 
     /// Keeps a value until a streamed body has ended.
@@ -60,10 +60,10 @@ impl hyper::body::Body for Body {
             Self::Whole(whole) => Pin::new(whole)
                 .poll_frame(context)
                 .map(|frame| frame.map(|frame| frame.map_err(|never| match never {}))),
-            Self::Stream(pieces, _) => pieces
+            Self::Stream(chunks, _) => chunks
                 .as_mut()
                 .poll_next(context)
-                .map(|piece| piece.map(|piece| piece.map(Frame::data))),
+                .map(|chunk| chunk.map(|chunk| chunk.map(Frame::data))),
         }
     }
 

@@ -186,9 +186,9 @@ async fn write_backup(
     match written.await {
         Ok(written) => {
             fs::rename(&partial, file).map_err(write_failure)?;
-            let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
-            let folder = File::open(folder.unwrap_or(Path::new(".")));
-            folder.and_then(|folder| folder.sync_all()).map_err(write_failure)?;
+            let directory = file.parent().filter(|directory| !directory.as_os_str().is_empty());
+            let directory = File::open(directory.unwrap_or(Path::new(".")));
+            directory.and_then(|directory| directory.sync_all()).map_err(write_failure)?;
             Ok(written)
         }
         Err(failure) => {

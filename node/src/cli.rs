@@ -37,7 +37,7 @@ pub enum Command {
     Demo(Demo),
     /// Write a backup of a running cluster to a file, encrypted to the recovery key
     Backup(Backup),
-    /// Create the data folder of a new cluster from a backup
+    /// Create the data directory of a new cluster from a backup
     Restore(Restore),
     /// Manage the cluster
     #[command(subcommand)]
@@ -102,7 +102,7 @@ pub struct Settings {
     /// The configuration file; without it, the defaults apply
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// The data folder [node.data_dir; default: data]
+    /// The data directory [node.data_dir; default: data]
     #[arg(long, value_name = "DIR")]
     data_dir: Option<String>,
     /// The node's name [node.name; default: node-1]

@@ -71,7 +71,7 @@ pub enum ClusterCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Print the secret that a new node needs to join, from the data folder of a member
+    /// Print the secret that a new node needs to join, from the data directory of a member
     Secret {
         /// Sources of the configuration.
         #[command(flatten)]
@@ -121,7 +121,7 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
     }
 }
 
-/// Prints the cluster secret from the configuration or the data folder.
+/// Prints the cluster secret from the configuration or the data directory.
 fn print_secret(settings: &Settings, json: bool) -> Result<(), Failure> {
     let config = settings.load()?;
     let secrets = known_secrets(&config, &wiring::wrapping_keys(&config)?).map_err(failed)?;

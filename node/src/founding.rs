@@ -1,8 +1,8 @@
-//! `janua cluster init`: allows a node with an empty data folder to create a new cluster.
+//! `janua cluster init`: allows a node with an empty data directory to create a new cluster.
 //!
-//! Decision: the permission is a file in the data folder, not a flag of `janua serve`. A flag would
-//! remain in the configuration of the service. A node that has lost its disk would then create a
-//! second, empty cluster.
+//! Decision: the permission is a file in the data directory, not a flag of `janua serve`. A flag
+//! would remain in the configuration of the service. A node that has lost its disk would then
+//! create a second, empty cluster.
 
 use std::path::Path;
 use std::thread::sleep;
@@ -29,22 +29,22 @@ const CREATION: Duration = Duration::from_secs(60);
 const CHECK: Duration = Duration::from_millis(50);
 
 /// Checks whether the node may create a cluster.
-pub fn is_permitted(folder: &Path) -> bool {
-    folder.join(PERMISSION).exists()
+pub fn is_permitted(directory: &Path) -> bool {
+    directory.join(PERMISSION).exists()
 }
 
 /// Removes the permission, once the node is a member of a cluster.
-pub fn end_permission(folder: &Path) {
-    if let Err(error) = fs::remove_file(folder.join(PERMISSION))
+pub fn end_permission(directory: &Path) {
+    if let Err(error) = fs::remove_file(directory.join(PERMISSION))
         && error.kind() != io::ErrorKind::NotFound
     {
         tracing::warn!(%error, "the permission to create a cluster was not removed");
     }
 }
 
-/// Returns the clusters from which the one in this folder was recovered.
-pub fn superseded(folder: &Path) -> Vec<[u8; 16]> {
-    let replaced = NodeIdentity::read(&folder.join(REPLACED_FILES)).ok().flatten();
+/// Returns the clusters from which the one in this directory was recovered.
+pub fn superseded(directory: &Path) -> Vec<[u8; 16]> {
+    let replaced = NodeIdentity::read(&directory.join(REPLACED_FILES)).ok().flatten();
     let all = replaced.map(|old| old.supersedes.into_iter().chain([old.cluster]).collect());
     all.unwrap_or_default()
 }
@@ -52,26 +52,28 @@ pub fn superseded(folder: &Path) -> Vec<[u8; 16]> {
 /// Writes the permission. If the node is already waiting, returns after it has created the cluster.
 pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
     let config = settings.load()?;
-    let folder = &config.node.data_dir;
-    let shown = folder.display();
-    if let Some(identity) = NodeIdentity::read(folder).map_err(failed)? {
+    let directory = &config.node.data_dir;
+    let shown = directory.display();
+    if let Some(identity) = NodeIdentity::read(directory).map_err(failed)? {
         let cluster = hex(&identity.cluster);
         return Err(failed(format!("{shown} already belongs to cluster {cluster}")));
     }
-    if folder.join("format").exists() {
+    if directory.join("format").exists() {
         return Err(failed(format!("{shown} already contains a cluster: start the node")));
     }
-    make_private(folder)?;
-    let written = write_durably(&RealDisk, &folder.join(PERMISSION), b"");
+    make_private(directory)?;
+    let written = write_durably(&RealDisk, &directory.join(PERMISSION), b"");
     written.map_err(|error| failed(format!("{shown} cannot be written: {error}")))?;
-    let waits = is_in_use(folder);
-    keep_owner(folder);
-    let created = if waits { Some(wait_for_cluster(folder)?) } else { None };
+    let waits = is_in_use(directory);
+    keep_owner(directory);
+    let created = if waits { Some(wait_for_cluster(directory)?) } else { None };
     let cluster = created.as_ref().map(|identity| hex(&identity.cluster));
     let founded = created.as_ref().map(|identity| identity.founded);
     let text = match &cluster {
         None => {
-            format!("The next start of the node with data folder {shown} creates a new cluster.\n")
+            format!(
+                "The next start of the node with data directory {shown} creates a new cluster.\n"
+            )
         }
         Some(cluster) if founded == Some(true) => {
             format!("Created cluster {cluster}. The output of the node contains its keys.\n")
@@ -84,10 +86,10 @@ pub fn run(settings: &Settings, as_json: bool) -> Result<(), Failure> {
     print_result(as_json, &object, &text)
 }
 
-fn wait_for_cluster(folder: &Path) -> Result<NodeIdentity, Failure> {
+fn wait_for_cluster(directory: &Path) -> Result<NodeIdentity, Failure> {
     let deadline = Instant::now() + CREATION;
     while Instant::now() < deadline {
-        if let Some(identity) = NodeIdentity::read(folder).map_err(failed)? {
+        if let Some(identity) = NodeIdentity::read(directory).map_err(failed)? {
             return Ok(identity);
         }
         sleep(CHECK);

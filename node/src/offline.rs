@@ -1,4 +1,4 @@
-//! Access to the data folder of a stopped node.
+//! Access to the data directory of a stopped node.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,24 +16,24 @@ use crate::config::Config;
 use crate::failure::{Failure, failed};
 use crate::serve::wiring;
 
-/// An open data folder. It sends no webhook, mail or text message.
+/// An open data directory. It sends no webhook, mail or text message.
 pub struct OfflineNode {
     shards: Arc<Shards>,
-    /// The tenants in the folder.
+    /// The tenants in the directory.
     pub runtime: Runtime,
 }
 
 impl OfflineNode {
-    /// Opens the data folder of an existing cluster, with its own number of shards.
+    /// Opens the data directory of an existing cluster, with its own number of shards.
     pub async fn open(
         config: &Config,
-        folder: &Path,
+        directory: &Path,
         wrapping: &WrappingKeys,
     ) -> Result<Self, Failure> {
-        let shards = shards_of(folder).map_err(failed)?;
-        let node_identity = NodeIdentity::read(folder).map_err(failed)?;
+        let shards = shards_of(directory).map_err(failed)?;
+        let node_identity = NodeIdentity::read(directory).map_err(failed)?;
         let options = wiring::storage_options(config, node_identity.as_ref());
-        let options = Options { data_dir: folder.into(), shards, ..options };
+        let options = Options { data_dir: directory.into(), shards, ..options };
         let shards =
             Arc::new(Shards::open(options, Components::new(StateMachine)).await.map_err(failed)?);
         let clock: SharedClock = Arc::new(SystemClock::default());
@@ -41,7 +41,7 @@ impl OfflineNode {
             if !cluster_exists(&shards).await.map_err(failed)? {
                 return Err(failed("the log ends before the cluster was created"));
             }
-            let key = cluster_key::open(folder, wrapping).map_err(failed)?;
+            let key = cluster_key::open(directory, wrapping).map_err(failed)?;
             let options = runtime::Options { is_offline: true, ..wiring::actor_options(config)? };
             Runtime::start(shards.clone(), key, clock, options).await.map_err(failed)
         };
@@ -54,7 +54,7 @@ impl OfflineNode {
         }
     }
 
-    /// Writes all pending data and closes the folder.
+    /// Writes all pending data and closes the directory.
     pub async fn close(self) {
         self.runtime.stop().await;
         self.shards.close().await;

@@ -1,6 +1,6 @@
-//! `janua operator-token reset`: replaces the operator token, given access to a node's data folder.
-//! The folder of a stopped single node is changed directly. Otherwise a running node of the cluster
-//! makes the change.
+//! `janua operator-token reset`: replaces the operator token, given access to a node's data
+//! directory. The directory of a stopped single node is changed directly. Otherwise a running node
+//! of the cluster makes the change.
 
 use clap::{Args, Subcommand};
 use janua_base::ids::TenantNumber;
@@ -27,7 +27,7 @@ use crate::serve::wiring;
 #[derive(Debug, Subcommand)]
 pub enum OperatorTokenCommand {
     /// Replace the operator token and print the new one, which is shown only once; needs the data
-    /// folder of any node, running or stopped
+    /// directory of any node, running or stopped
     Reset(Reset),
 }
 
@@ -58,14 +58,14 @@ pub fn run(command: &OperatorTokenCommand) -> Result<(), Failure> {
 }
 
 async fn reset(config: &Config) -> Result<Secret, Failure> {
-    let folder = &config.node.data_dir;
+    let directory = &config.node.data_dir;
     let wrapping = wiring::wrapping_keys(config)?;
-    match NodeIdentity::read(folder).map_err(failed)? {
-        Some(node_identity) if !node_identity.peers.is_empty() || is_in_use(folder) => {
+    match NodeIdentity::read(directory).map_err(failed)? {
+        Some(node_identity) if !node_identity.peers.is_empty() || is_in_use(directory) => {
             reset_remotely(config, &wrapping, node_identity).await
         }
         _ => {
-            let offline = OfflineNode::open(config, folder, &wrapping).await?;
+            let offline = OfflineNode::open(config, directory, &wrapping).await?;
             let token = offline.runtime.reset_operator_token().await;
             offline.close().await;
             token.map_err(failed)
@@ -73,7 +73,7 @@ async fn reset(config: &Config) -> Result<Secret, Failure> {
     }
 }
 
-/// Sends the new token to a running node: the one of this folder, or another.
+/// Sends the new token to a running node: the one of this directory, or another.
 async fn reset_remotely(
     config: &Config,
     wrapping: &WrappingKeys,

@@ -1,4 +1,4 @@
-//! Owner of the files in a data folder. A command that runs as root, for example with `sudo`, must not
+//! Owner of the files in a data directory. A command that runs as root, for example with `sudo`, must not
 //! leave files that the service cannot open.
 
 use std::fs;
@@ -6,22 +6,22 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::Path;
 
-/// Gives all files in a data folder the owner of the folder, if this process runs as root.
-pub fn keep_owner(folder: &Path) {
+/// Gives all files in a data directory the owner of the directory, if this process runs as root.
+pub fn keep_owner(directory: &Path) {
     if !rustix::process::geteuid().is_root() {
         return;
     }
-    let kept = fs::metadata(folder).and_then(|owner| adopt(folder, owner.uid(), owner.gid()));
+    let kept = fs::metadata(directory).and_then(|owner| adopt(directory, owner.uid(), owner.gid()));
     if let Err(error) = kept
         && !matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory)
     {
-        let folder = folder.display();
-        tracing::warn!(%folder, %error, "some files belong to root: change their owner");
+        let directory = directory.display();
+        tracing::warn!(%directory, %error, "some files belong to root: change their owner");
     }
 }
 
-fn adopt(folder: &Path, user: u32, group: u32) -> io::Result<()> {
-    for entry in fs::read_dir(folder)? {
+fn adopt(directory: &Path, user: u32, group: u32) -> io::Result<()> {
+    for entry in fs::read_dir(directory)? {
         let path = entry?.path();
         if path.ends_with("lost+found") {
             continue;

@@ -33,7 +33,7 @@ use crate::restore::{INCOMPLETE, move_into_place, removed_tenants, reset_cluster
 use crate::serve::membership::known_secrets;
 use crate::serve::{self, wiring};
 
-/// Subfolder that keeps the replaced files.
+/// Subdirectory that keeps the replaced files.
 pub const REPLACED_FILES: &str = "before-recovery";
 /// The replaced files, including the identity of the node in the old cluster.
 ///
@@ -62,26 +62,26 @@ pub struct Recover {
 /// Reports the possible losses and, with `--yes`, creates the new cluster.
 pub fn run(command: &Recover) -> Result<(), Failure> {
     let config = command.settings.load()?;
-    let folder = &config.node.data_dir;
-    let before = folder.join(REPLACED_FILES);
-    if before.exists() && folder.join(INCOMPLETE).exists() {
+    let directory = &config.node.data_dir;
+    let before = directory.join(REPLACED_FILES);
+    if before.exists() && directory.join(INCOMPLETE).exists() {
         // An earlier run was interrupted at this point, after the new cluster was complete.
-        replace_files(folder)?;
-        return print(&summary(folder, None, command.json));
+        replace_files(directory)?;
+        return print(&summary(directory, None, command.json));
     }
     if before.exists() {
         return Err(failed(format!("{} is in the way: move it elsewhere", before.display())));
     }
     let options = Options {
-        shards: shards_of(folder).map_err(failed)?,
+        shards: shards_of(directory).map_err(failed)?,
         ..wiring::storage_options(&config, None)
     };
     // Incomplete files of an earlier run.
-    drop(fs::remove_dir_all(folder.join(INCOMPLETE)));
+    drop(fs::remove_dir_all(directory.join(INCOMPLETE)));
     let done = block_on(async {
         let source = RecoverySource::open(&options, StateMachine).map_err(failed)?;
         let survived = inspect_shards(&source, options.shards).await?;
-        let node_identity = NodeIdentity::read(folder).map_err(failed)?;
+        let node_identity = NodeIdentity::read(directory).map_err(failed)?;
         let wrapping = wiring::wrapping_keys(&config)?;
         let living = responding_nodes(&config, &wrapping, node_identity.as_ref()).await?;
         let me = node_identity.map_or(FOUNDER, |identity| identity.node);
@@ -98,9 +98,9 @@ pub fn run(command: &Recover) -> Result<(), Failure> {
             ensure_quorum_lost(me, &survived, &living)?;
         }
         let recovered = recover(&config, &wrapping, &options, source).await?;
-        print(&summary(folder, Some(&recovered), command.json))
+        print(&summary(directory, Some(&recovered), command.json))
     });
-    keep_owner(folder);
+    keep_owner(directory);
     done
 }
 
@@ -165,8 +165,8 @@ async fn recover(
     options: &Options,
     source: RecoverySource,
 ) -> Result<Recovered, Failure> {
-    let folder = &options.data_dir;
-    let unfinished = folder.join(INCOMPLETE);
+    let directory = &options.data_dir;
+    let unfinished = directory.join(INCOMPLETE);
     serve::make_private(&unfinished)?;
     let revived = Options { data_dir: unfinished.clone(), ..options.clone() };
     let target = RecoveryTarget::begin(&revived, StateMachine).map_err(failed)?;
@@ -177,23 +177,23 @@ async fn recover(
     }
     target.close().map_err(failed)?;
     drop(source);
-    let unusable = |error: std::io::Error| failed(format!("{}: {error}", folder.display()));
-    fs::copy(folder.join("cluster.key"), unfinished.join("cluster.key")).map_err(unusable)?;
+    let unusable = |error: std::io::Error| failed(format!("{}: {error}", directory.display()));
+    fs::copy(directory.join("cluster.key"), unfinished.join("cluster.key")).map_err(unusable)?;
     let report = reset_cluster(config, &unfinished, wrapping, Cause::Recovered).await?;
-    serve::make_private(&folder.join(REPLACED_FILES))?;
-    replace_files(folder)?;
+    serve::make_private(&directory.join(REPLACED_FILES))?;
+    replace_files(directory)?;
     Ok(Recovered { reached, report })
 }
 
 /// Replaces the old files with the new ones. An interrupted call can be repeated.
-fn replace_files(folder: &Path) -> Result<(), Failure> {
-    let before = folder.join(REPLACED_FILES);
-    let is_old = |name: &&str| folder.join(name).exists() && !before.join(name).exists();
+fn replace_files(directory: &Path) -> Result<(), Failure> {
+    let before = directory.join(REPLACED_FILES);
+    let is_old = |name: &&str| directory.join(name).exists() && !before.join(name).exists();
     for name in REPLACED_NAMES.iter().filter(|name| is_old(name)) {
-        let moved = fs::rename(folder.join(name), before.join(name));
-        moved.map_err(|error| failed(format!("{}: {error}", folder.display())))?;
+        let moved = fs::rename(directory.join(name), before.join(name));
+        moved.map_err(|error| failed(format!("{}: {error}", directory.display())))?;
     }
-    move_into_place(&folder.join(INCOMPLETE), folder)
+    move_into_place(&directory.join(INCOMPLETE), directory)
 }
 
 fn report(
@@ -222,7 +222,7 @@ fn report(
     }
     if !command.yes {
         text.push_str(
-            "Nothing was changed. If data folders of other nodes remain, run this command for each: the \
+            "Nothing was changed. If data directories of other nodes remain, run this command for each: the \
             node with the latest term, and in it the highest position, has lost the least. Make sure \
             that no other node of the cluster runs or will run, and add --yes.\n",
         );
@@ -277,8 +277,8 @@ fn shard_as_text(one: &RecoverableShard, me: u64) -> String {
     text + "\n"
 }
 
-fn summary(folder: &Path, recovered: Option<&Recovered>, as_json: bool) -> String {
-    let before = folder.join(REPLACED_FILES);
+fn summary(directory: &Path, recovered: Option<&Recovered>, as_json: bool) -> String {
+    let before = directory.join(REPLACED_FILES);
     let report = recovered.map(|recovered| &recovered.report);
     if as_json {
         let positions = recovered.map(|recovered| {
@@ -288,7 +288,7 @@ fn summary(folder: &Path, recovered: Option<&Recovered>, as_json: bool) -> Strin
         });
         let all = json!({
             "event": "recovered",
-            "dataDir": folder,
+            "dataDir": directory,
             "cluster": report.map(|report| hex(&report.cluster)),
             "positions": positions,
             "tenants": report.map(|report| report.tenants),
@@ -308,9 +308,9 @@ fn summary(folder: &Path, recovered: Option<&Recovered>, as_json: bool) -> Strin
          All sessions are revoked{}, every tenant has a new signing key, and audit chains continue in a \
          new epoch. API keys and the operator token are those of this node.\n{}\
          The other nodes of the old cluster have no further use: start each of them with an empty data \
-         folder and with the address of this node in cluster.join.\n\
+         directory and with the address of this node in cluster.join.\n\
          The previous files are in {}.\n",
-        folder.display(),
+        directory.display(),
         ended.unwrap_or_default(),
         report.map(removed_tenants).unwrap_or_default(),
         before.display()

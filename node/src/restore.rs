@@ -1,4 +1,4 @@
-//! `janua restore`: creates the data folder of a new cluster from a backup.
+//! `janua restore`: creates the data directory of a new cluster from a backup.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use janua_actors::capability::tenants::ResetReport;
+use janua_base::encryption::Key;
 use janua_base::ids::ShardId;
-use janua_base::seal::Key;
 use janua_base::timestamp::Timestamp;
 use janua_engine::Options;
 use janua_engine::backup::archive::ClusterHead;
@@ -30,7 +30,7 @@ use crate::output::{print, print_error};
 use crate::ownership::keep_owner;
 use crate::serve::{self, wiring};
 
-/// Temporary subfolder of a data folder that is not complete yet.
+/// Temporary subdirectory of a data directory that is not complete yet.
 pub const INCOMPLETE: &str = ".unfinished";
 
 /// `janua restore`
@@ -47,7 +47,7 @@ pub struct Restore {
     /// Verify the whole backup and describe its content, without writing anything
     #[arg(long)]
     check: bool,
-    /// Sources of the configuration; --data-dir names the folder, which must be empty.
+    /// Sources of the configuration; --data-dir names the directory, which must be empty.
     #[command(flatten)]
     settings: Settings,
     /// Print JSON instead of text
@@ -75,9 +75,9 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
         Failure::Usage("give the recovery key by --recovery-key-file or JANUA_RECOVERY_KEY".into())
     })?;
     let cut = command.at.clone().unwrap_or(RestorePoint::End);
-    let folder = &config.node.data_dir;
+    let directory = &config.node.data_dir;
     if !command.check {
-        ensure_empty(folder)?;
+        ensure_empty(directory)?;
     }
     let about =
         |error: &dyn std::fmt::Display| failed(format!("{}: {error}", command.file.display()));
@@ -86,27 +86,27 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
     if command.check {
         return print(&contents_report(&contents, command));
     }
-    print_error(&format!("{}; restoring into {}", describe(&contents), folder.display()));
+    print_error(&format!("{}; restoring into {}", describe(&contents), directory.display()));
     let made = block_on(restore(&config, command, &key, &cut, &contents));
-    keep_owner(folder);
+    keep_owner(directory);
     let (reached, report) = made.inspect_err(|_| {
-        // The subfolder contains only files of this run.
-        drop(fs::remove_dir_all(folder.join(INCOMPLETE)));
+        // The subdirectory contains only files of this run.
+        drop(fs::remove_dir_all(directory.join(INCOMPLETE)));
     })?;
     print(&restore_report(&config, &contents, &reached, &report, command.json))
 }
 
-fn ensure_empty(folder: &Path) -> Result<(), Failure> {
-    let unusable = |error| failed(format!("{} cannot be used: {error}", folder.display()));
-    match fs::read_dir(folder) {
-        // The root folder of a new volume contains `lost+found`.
+fn ensure_empty(directory: &Path) -> Result<(), Failure> {
+    let unusable = |error| failed(format!("{} cannot be used: {error}", directory.display()));
+    match fs::read_dir(directory) {
+        // The root directory of a new volume contains `lost+found`.
         Ok(mut entries) => match entries
             .find(|entry| entry.as_ref().is_ok_and(|entry| entry.file_name() != "lost+found"))
         {
             None => Ok(()),
             Some(_) => Err(failed(format!(
-                "{} is not empty: restore into an empty folder",
-                folder.display()
+                "{} is not empty: restore into an empty directory",
+                directory.display()
             ))),
         },
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
@@ -121,9 +121,9 @@ async fn restore(
     cut: &RestorePoint,
     contents: &ArchiveSummary,
 ) -> Result<(Vec<RecoveredShard>, ResetReport), Failure> {
-    let folder = &config.node.data_dir;
-    let unfinished = folder.join(INCOMPLETE);
-    serve::make_private(folder)?;
+    let directory = &config.node.data_dir;
+    let unfinished = directory.join(INCOMPLETE);
+    serve::make_private(directory)?;
     serve::make_private(&unfinished)?;
     let options = Options {
         data_dir: unfinished.clone(),
@@ -136,25 +136,25 @@ async fn restore(
     let key = Key::new(contents.cluster.key);
     cluster_key::write(&unfinished, &key, &wrapping, clock.random()).map_err(failed)?;
     let report = reset_cluster(config, &unfinished, &wrapping, Cause::Restored).await?;
-    move_into_place(&unfinished, folder)?;
+    move_into_place(&unfinished, directory)?;
     Ok((reached, report))
 }
 
 /// Resets sessions and keys before the restored or recovered cluster serves requests.
 pub async fn reset_cluster(
     config: &Config,
-    folder: &Path,
+    directory: &Path,
     wrapping: &WrappingKeys,
     cause: Cause,
 ) -> Result<ResetReport, Failure> {
-    let offline = OfflineNode::open(config, folder, wrapping).await?;
+    let offline = OfflineNode::open(config, directory, wrapping).await?;
     let report = offline.runtime.reset_cluster(cause).await;
     offline.close().await;
     report.map_err(failed)
 }
 
-/// Moves a complete data folder into place. `format` is moved last, because only a folder with this
-/// file counts as a data folder.
+/// Moves a complete data directory into place. `format` is moved last, because only a directory
+/// with this file counts as a data directory.
 pub fn move_into_place(from: &Path, to: &Path) -> Result<(), Failure> {
     let unusable = |error: std::io::Error| failed(format!("{}: {error}", to.display()));
     let entries = fs::read_dir(from).map_err(unusable)?;
@@ -167,7 +167,7 @@ pub fn move_into_place(from: &Path, to: &Path) -> Result<(), Failure> {
         fs::rename(from.join(&name), to.join(&name)).map_err(unusable)?;
     }
     fs::remove_dir(from).map_err(unusable)?;
-    File::open(to).and_then(|folder| folder.sync_all()).map_err(unusable)
+    File::open(to).and_then(|directory| directory.sync_all()).map_err(unusable)
 }
 
 /// Describes the cluster and the time of a backup, because an authentic backup may be outdated.
@@ -228,7 +228,7 @@ fn restore_report(
     report: &ResetReport,
     json: bool,
 ) -> String {
-    let folder = config.node.data_dir.display();
+    let directory = config.node.data_dir.display();
     if json {
         let positions: BTreeMap<String, u64> =
             reached.iter().map(|one| (one.shard.to_string(), one.last.index)).collect();
@@ -249,7 +249,7 @@ fn restore_report(
         return format!("{all}\n");
     }
     let mut text = format!(
-        "{folder}: a new cluster {} with {} tenants, from {}\n\
+        "{directory}: a new cluster {} with {} tenants, from {}\n\
         All sessions are revoked ({} sessions and one-time tokens), every tenant has a new signing \
         key, and audit chains continue in a new epoch. API keys and the operator token are those of \
         the backup.\n{}",

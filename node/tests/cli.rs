@@ -69,8 +69,8 @@ fn a_bad_configuration_ends_with_code_2_and_a_line_for_each_problem() {
 
 #[test]
 fn configured_files_are_checked_before_a_node_starts() {
-    let folder = tempfile::tempdir().unwrap();
-    let short = folder.path().join("short");
+    let directory = tempfile::tempdir().unwrap();
+    let short = directory.path().join("short");
     std::fs::write(&short, "short").unwrap();
     let short = short.to_str().unwrap();
     let nowhere = "/nonexistent/janua";

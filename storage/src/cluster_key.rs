@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use janua_base::seal::Key;
+use janua_base::encryption::Key;
 
 use crate::secret_file::{CLUSTER_KEY, SecretFileError, WrappingKeys};
 
@@ -14,14 +14,14 @@ pub enum ClusterKeyError {
     File(#[from] SecretFileError),
     /// The file does not exist.
     #[error(
-        "cluster key {path} is missing, and without it the data folder cannot be read: restore it \
+        "cluster key {path} is missing, and without it the data directory cannot be read: restore it \
          from where you keep a copy",
         path = .0.display()
     )]
     Missing(PathBuf),
 }
 
-/// Reads the cluster key from a data folder.
+/// Reads the cluster key from a data directory.
 pub fn open(data_dir: &Path, wrapping: &WrappingKeys) -> Result<Key, ClusterKeyError> {
     let bytes = CLUSTER_KEY.read(data_dir, wrapping)?;
     let bytes = bytes.ok_or_else(|| ClusterKeyError::Missing(CLUSTER_KEY.path(data_dir)))?;
@@ -29,7 +29,7 @@ pub fn open(data_dir: &Path, wrapping: &WrappingKeys) -> Result<Key, ClusterKeyE
     Ok(key.map_err(|_| CLUSTER_KEY.damaged(data_dir))?)
 }
 
-/// Writes a cluster key into a data folder and replaces an existing one.
+/// Writes a cluster key into a data directory and replaces an existing one.
 pub fn write(
     data_dir: &Path,
     key: &Key,

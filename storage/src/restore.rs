@@ -1,4 +1,4 @@
-//! Restore of an archive into the data folder of a new cluster of one node. The archive is read
+//! Restore of an archive into the data directory of a new cluster of one node. The archive is read
 //! twice: first completely, without a write, so that an unusable archive leaves no trace. The
 //! second pass unpacks it.
 
@@ -13,7 +13,7 @@ use janua_base::timestamp::Timestamp;
 use janua_engine::backup::ArchiveError;
 use janua_engine::backup::archive::{ClusterHead, Item, Position, Reader, ShardEnd, ShardHead};
 use janua_engine::backup::recovery_key::RecoveryKey;
-use janua_engine::backup::stream::Opener;
+use janua_engine::backup::stream::Decryptor;
 use janua_engine::recovery::{CutOff, RecoveredShard, RecoveringShard, RecoveryTarget};
 use janua_engine::{DATA_VERSION, OpenError, Options};
 
@@ -31,10 +31,10 @@ pub enum RestoreError {
     /// The archive does not contain the requested position or time.
     #[error("{0}")]
     OutOfReach(String),
-    /// The folder cannot be used.
+    /// The directory cannot be used.
     #[error(transparent)]
-    Folder(#[from] OpenError),
-    /// The folder cannot be written, or the archive is inconsistent.
+    DataDirectory(#[from] OpenError),
+    /// The directory cannot be written, or the archive is inconsistent.
     #[error("{0}")]
     Broken(#[from] StorageError),
 }
@@ -53,7 +53,6 @@ pub struct ArchiveSummary {
 /// Range of positions to which a shard can be restored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ShardRange {
-    /// Id of the shard.
     pub shard: ShardId,
     /// Earliest position; `None` if the log is complete.
     pub first: Option<Position>,
@@ -157,7 +156,7 @@ pub fn inspect(file: &Path, key: &RecoveryKey) -> Result<ArchiveSummary, Archive
     }
 }
 
-/// Creates a data folder from an archive that was inspected.
+/// Creates a data directory from an archive that was inspected.
 pub async fn unpack(
     file: &Path,
     key: &RecoveryKey,
@@ -213,7 +212,7 @@ async fn unpack_shards(
 
 fn open(file: &Path, key: &RecoveryKey) -> Result<Reader<BufReader<File>>, ArchiveError> {
     let source = BufReader::with_capacity(BLOCK, File::open(file)?);
-    Ok(Reader::new(Opener::new(source, key)?))
+    Ok(Reader::new(Decryptor::new(source, key)?))
 }
 
 fn cluster(archive: &mut Reader<BufReader<File>>) -> Result<ClusterHead, ArchiveError> {

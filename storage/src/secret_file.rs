@@ -1,17 +1,17 @@
-//! Files of the data folder that contain one secret each. A secret is stored in plain text, unless
-//! a wrapping key from outside the data folder is configured.
+//! Files of the data directory that contain one secret each. A secret is stored in plain text,
+//! unless a wrapping key from outside the data directory is configured.
 
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use janua_base::codec;
-use janua_base::seal::{Key, Sealed};
+use janua_base::encryption::{Encrypted, Key};
 use janua_engine::files::{RealDisk, write_durably};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-/// A file of the data folder that contains one secret.
+/// A file of the data directory that contains one secret.
 #[derive(Debug, Clone, Copy)]
 pub struct SecretFile {
     name: &'static str,
@@ -21,10 +21,10 @@ pub struct SecretFile {
 pub const CLUSTER_KEY: SecretFile = SecretFile { name: "cluster.key" };
 /// The secret that the members of the cluster share, if it was generated.
 pub const CLUSTER_SECRET: SecretFile = SecretFile { name: "cluster.secret" };
-/// All secret files of a data folder.
+/// All secret files of a data directory.
 pub const ALL: [SecretFile; 2] = [CLUSTER_KEY, CLUSTER_SECRET];
 
-/// The keys that wrap the secret files of a data folder.
+/// The keys that wrap the secret files of a data directory.
 #[derive(Debug, Clone, Default)]
 pub struct WrappingKeys {
     /// The key that wraps new files. Without it, secrets are stored in plain text.
@@ -44,11 +44,11 @@ pub struct SecretFileError {
 #[derive(Serialize, Deserialize)]
 enum Content {
     Bare(Vec<u8>),
-    Wrapped(Sealed),
+    Wrapped(Encrypted),
 }
 
 impl SecretFile {
-    /// The path of the file in a data folder.
+    /// The path of the file in a data directory.
     pub fn path(self, data_dir: &Path) -> PathBuf {
         data_dir.join(self.name)
     }
@@ -76,8 +76,8 @@ impl SecretFile {
         let failed = |problem: String| self.error(data_dir, problem);
         let content = match &keys.current {
             Some(key) => {
-                let sealed = key.seal(nonce, self.name.as_bytes(), secret);
-                Content::Wrapped(sealed.map_err(|error| failed(error.to_string()))?)
+                let encrypted = key.encrypt(nonce, self.name.as_bytes(), secret);
+                Content::Wrapped(encrypted.map_err(|error| failed(error.to_string()))?)
             }
             None => Content::Bare(secret.to_vec()),
         };
@@ -97,7 +97,7 @@ impl SecretFile {
         let Some(content) = self.content(data_dir)? else { return Ok(()) };
         let is_current = match (&content, &keys.current) {
             (Content::Bare(_), None) => true,
-            (Content::Wrapped(sealed), Some(key)) => self.open(key, sealed).is_some(),
+            (Content::Wrapped(encrypted), Some(key)) => self.decrypt(key, encrypted).is_some(),
             _ => false,
         };
         if is_current {
@@ -126,9 +126,9 @@ impl SecretFile {
         content: Content,
         keys: &WrappingKeys,
     ) -> Result<Zeroizing<Vec<u8>>, SecretFileError> {
-        let sealed = match content {
+        let encrypted = match content {
             Content::Bare(secret) => return Ok(secret.into()),
-            Content::Wrapped(sealed) => sealed,
+            Content::Wrapped(encrypted) => encrypted,
         };
         let mut keys = [&keys.current, &keys.previous].into_iter().flatten().peekable();
         let problem = match keys.peek() {
@@ -137,12 +137,12 @@ impl SecretFile {
                 "it is wrapped with another key than that of storage.key_file or storage.key_secret"
             }
         };
-        let opened = keys.find_map(|key| self.open(key, &sealed));
-        opened.ok_or_else(|| self.error(data_dir, problem))
+        let decrypted = keys.find_map(|key| self.decrypt(key, &encrypted));
+        decrypted.ok_or_else(|| self.error(data_dir, problem))
     }
 
-    fn open(self, key: &Key, sealed: &Sealed) -> Option<Zeroizing<Vec<u8>>> {
-        key.open(self.name.as_bytes(), sealed).ok().map(Zeroizing::new)
+    fn decrypt(self, key: &Key, encrypted: &Encrypted) -> Option<Zeroizing<Vec<u8>>> {
+        key.decrypt(self.name.as_bytes(), encrypted).ok().map(Zeroizing::new)
     }
 
     fn error(self, data_dir: &Path, problem: impl ToString) -> SecretFileError {
@@ -161,49 +161,49 @@ mod tests {
         WrappingKeys { current: key(current), previous: key(previous) }
     }
 
-    fn reads(folder: &Path, keys: &WrappingKeys) -> bool {
-        let secret = CLUSTER_SECRET.read(folder, keys);
+    fn reads(directory: &Path, keys: &WrappingKeys) -> bool {
+        let secret = CLUSTER_SECRET.read(directory, keys);
         secret.is_ok_and(|secret| secret.is_some_and(|secret| *secret == SECRET))
     }
 
-    fn is_bare(folder: &Path) -> bool {
-        let bytes = fs::read(CLUSTER_SECRET.path(folder)).expect("a file");
+    fn is_bare(directory: &Path) -> bool {
+        let bytes = fs::read(CLUSTER_SECRET.path(directory)).expect("a file");
         bytes.windows(SECRET.len()).any(|part| part == SECRET)
     }
 
     #[test]
     fn a_wrapped_secret_opens_only_with_its_wrapping_key() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let folder = folder.path();
+        let directory = tempfile::tempdir().expect("a directory");
+        let directory = directory.path();
         let wrapped = keys(Some(1), None);
-        assert!(CLUSTER_SECRET.read(folder, &wrapped).expect("no file").is_none());
-        CLUSTER_SECRET.write(folder, SECRET, &wrapped, [7; 12]).expect("a file");
-        assert!(!is_bare(folder));
-        assert!(reads(folder, &wrapped));
-        assert!(!reads(folder, &keys(None, None)));
-        assert!(!reads(folder, &keys(Some(2), None)));
-        fs::copy(CLUSTER_SECRET.path(folder), CLUSTER_KEY.path(folder)).expect("a copy");
-        assert!(CLUSTER_KEY.read(folder, &wrapped).is_err(), "it is bound to its file");
+        assert!(CLUSTER_SECRET.read(directory, &wrapped).expect("no file").is_none());
+        CLUSTER_SECRET.write(directory, SECRET, &wrapped, [7; 12]).expect("a file");
+        assert!(!is_bare(directory));
+        assert!(reads(directory, &wrapped));
+        assert!(!reads(directory, &keys(None, None)));
+        assert!(!reads(directory, &keys(Some(2), None)));
+        fs::copy(CLUSTER_SECRET.path(directory), CLUSTER_KEY.path(directory)).expect("a copy");
+        assert!(CLUSTER_KEY.read(directory, &wrapped).is_err(), "it is bound to its file");
     }
 
     #[test]
     fn a_secret_is_wrapped_again_when_the_wrapping_key_changes() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let folder = folder.path();
-        let rewrap = |keys: &WrappingKeys| CLUSTER_SECRET.rewrap(folder, keys, [3; 12]);
+        let directory = tempfile::tempdir().expect("a directory");
+        let directory = directory.path();
+        let rewrap = |keys: &WrappingKeys| CLUSTER_SECRET.rewrap(directory, keys, [3; 12]);
         rewrap(&keys(Some(1), None)).expect("nothing to do");
-        CLUSTER_SECRET.write(folder, SECRET, &keys(None, None), [7; 12]).expect("a file");
-        assert!(is_bare(folder));
+        CLUSTER_SECRET.write(directory, SECRET, &keys(None, None), [7; 12]).expect("a file");
+        assert!(is_bare(directory));
         rewrap(&keys(Some(1), None)).expect("a wrapped file");
-        assert!(!is_bare(folder) && reads(folder, &keys(Some(1), None)));
+        assert!(!is_bare(directory) && reads(directory, &keys(Some(1), None)));
         rewrap(&keys(Some(2), None)).expect_err("the previous key is missing");
-        assert!(reads(folder, &keys(Some(1), None)), "the file is unchanged");
+        assert!(reads(directory, &keys(Some(1), None)), "the file is unchanged");
         let both = keys(Some(2), Some(1));
-        assert!(reads(folder, &both), "it can be read before it is wrapped again");
+        assert!(reads(directory, &both), "it can be read before it is wrapped again");
         rewrap(&both).expect("a wrapped file");
-        assert!(reads(folder, &keys(Some(2), None)) && !reads(folder, &keys(Some(1), None)));
+        assert!(reads(directory, &keys(Some(2), None)) && !reads(directory, &keys(Some(1), None)));
         rewrap(&keys(None, None)).expect_err("no key is given");
         rewrap(&keys(None, Some(2))).expect("a bare file");
-        assert!(is_bare(folder));
+        assert!(is_bare(directory));
     }
 }

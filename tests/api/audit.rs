@@ -41,7 +41,7 @@ async fn an_export_verifies_offline_until_it_is_changed() {
     let lines: Vec<_> = export.text.lines().collect();
     assert_eq!(lines.len() as u64, verified.data()["checked"].as_u64().expect("a number") + 2);
 
-    let (file, keys) = (node.folder().join("export"), node.folder().join("keys"));
+    let (file, keys) = (node.directory().join("export"), node.directory().join("keys"));
     std::fs::write(&file, &export.text).expect("a file");
     std::fs::write(&keys, node.api.get("/.well-known/audit-keys.json").await.text).expect("a file");
     let report = verify(&file, &["--json", "--keys", keys.to_str().expect("a path")]);

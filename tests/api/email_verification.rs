@@ -1,4 +1,4 @@
-//! Verification of e-mail addresses.
+//! Verification of email addresses.
 
 use janua_tests::response::has_exactly;
 use janua_tests::{Node, User, concurrently};

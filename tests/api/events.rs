@@ -29,11 +29,11 @@ async fn the_catalogue_lists_every_event_of_the_reference() {
 async fn a_stopping_node_ends_its_event_streams() {
     let node = Node::start().await;
     let mut stream = node.server(Method::GET, "/events/stream").send().await.expect("a response");
-    let opening = stream.chunk().await.expect("a body").expect("a piece");
+    let opening = stream.chunk().await.expect("a body").expect("a chunk");
     assert!(opening.ends_with(b"\nretry: 1000\n\n"), "{opening:?}");
     node.register("alice").await;
-    let piece = stream.chunk().await.expect("a body").expect("a piece");
-    assert!(piece.starts_with(b"id: "), "{piece:?}");
+    let chunk = stream.chunk().await.expect("a body").expect("a chunk");
+    assert!(chunk.starts_with(b"id: "), "{chunk:?}");
     assert_eq!(node.stop().await, Some(0));
     while stream.chunk().await.expect("a complete body").is_some() {}
     node.restart().await;

@@ -21,7 +21,7 @@ async fn passwords_of_a_directory_cause_no_rejection_of_logins() {
     let costly = prepare(&dns).with("passwords.memory_kib", 19456).with("passwords.iterations", 8);
     let node = costly.start().await;
     let (hostile, alice) = (Customer::create(&node, "hostile").await, node.register("alice").await);
-    hostile.prove_domain(&dns).await;
+    hostile.publish_and_verify_domain(&dns).await;
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let flood = Flood::of_passwords(&hostile, 32 * cores).await;
     wait::until("the queue is full", async || (flood.rejected() > 0).then_some(())).await;
@@ -42,7 +42,7 @@ async fn silent_issuers_of_many_organizations_leave_calls_for_others() {
     }
     let flood = Flood::of_issuers(&hostile.session, &organizations, &silent, 400);
     wait::until("the share is used", async || (flood.rejected() > 0).then_some(())).await;
-    honest.prove_domain(&dns).await;
+    honest.publish_and_verify_domain(&dns).await;
     honest.connect(&issuer, json!({})).await;
 }
 

@@ -150,7 +150,7 @@ async fn a_mail_server_gets_each_mail_once_and_no_operator_reads_it() {
     assert_eq!(mail.from, "no-reply@acme.example");
     assert_eq!(mail.header("From"), "Acme <no-reply@acme.example>");
     assert_eq!(mail.header("To"), "alice@example.com");
-    assert_eq!(mail.header("Subject"), "Verify your e-mail address for Janua");
+    assert_eq!(mail.header("Subject"), "Verify your email address for Janua");
     assert_eq!(mail.header("Auto-Submitted"), "auto-generated");
     assert!(mail.header("Message-ID").ends_with("@acme.example>"), "{mail:?}");
     assert!(mail.text.starts_with("Hello Zoë,"), "{}", mail.text);

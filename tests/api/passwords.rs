@@ -128,7 +128,7 @@ async fn a_wrong_password_and_an_unknown_address_get_the_same_answer() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let known = alice.guess("Wrong-river-11!").await.expect_error(401, "invalid_credentials");
-    assert_eq!(known.body["error"]["message"], "Invalid e-mail address or password");
+    assert_eq!(known.body["error"]["message"], "Invalid email address or password");
     let unknown = node.api.login("nobody@example.com", "Wrong-river-11!").await;
     assert_eq!(unknown.expect_error(401, "invalid_credentials").body, known.body);
 }

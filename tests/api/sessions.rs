@@ -283,8 +283,8 @@ async fn a_session_expires() {
 
 #[tokio::test]
 async fn a_session_shows_its_location() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("places.mmdb");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("places.mmdb");
     let france = ("81.2.69.0", 24, "FR", "IDF", "Paris");
     let spain = ("2a02:9000::", 24, "ES", "MD", "Madrid");
     std::fs::write(&file, database(&[france, spain])).unwrap();

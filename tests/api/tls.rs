@@ -8,12 +8,12 @@ use janua_tests::{Node, wait};
 use reqwest::tls::TlsInfo;
 
 /// Writes a new self-signed certificate and its key; returns the certificate.
-fn renew(folder: &Path) -> Vec<u8> {
+fn renew(directory: &Path) -> Vec<u8> {
     let made = rcgen::generate_simple_self_signed(["localhost".into(), "127.0.0.1".into()]);
     let made = made.expect("a certificate");
-    std::fs::write(folder.join("key.pem"), made.signing_key.serialize_pem())
+    std::fs::write(directory.join("key.pem"), made.signing_key.serialize_pem())
         .expect("it is written");
-    std::fs::write(folder.join("certificate.pem"), made.cert.pem()).expect("it is written");
+    std::fs::write(directory.join("certificate.pem"), made.cert.pem()).expect("it is written");
     made.cert.der().to_vec()
 }
 
@@ -28,16 +28,17 @@ async fn shown(api: &Api) -> Option<Vec<u8>> {
 
 #[tokio::test]
 async fn a_renewed_certificate_is_served_without_a_restart() {
-    let folder = tempfile::tempdir().unwrap();
-    let first = renew(folder.path());
-    let node = Node::with("http.tls_certificate", folder.path().join("certificate.pem").display())
-        .with("http.tls_key", folder.path().join("key.pem").display())
-        .start()
-        .await;
+    let directory = tempfile::tempdir().unwrap();
+    let first = renew(directory.path());
+    let node =
+        Node::with("http.tls_certificate", directory.path().join("certificate.pem").display())
+            .with("http.tls_key", directory.path().join("key.pem").display())
+            .start()
+            .await;
     assert!(node.api.base().starts_with("https://"));
     let alice = node.register("alice").await;
     assert_eq!(shown(&node.api).await, Some(first));
-    let second = renew(folder.path());
+    let second = renew(directory.path());
     wait::until("the new certificate is shown", async || {
         (shown(&node.api).await.as_ref() == Some(&second)).then_some(())
     })
@@ -47,12 +48,12 @@ async fn a_renewed_certificate_is_served_without_a_restart() {
 
 #[tokio::test]
 async fn an_expired_certificate_is_reported() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let key = rcgen::KeyPair::generate().unwrap();
     let mut expired = rcgen::CertificateParams::new(["localhost".into()]).unwrap();
     (expired.not_before, expired.not_after) =
         (rcgen::date_time_ymd(2024, 1, 1), rcgen::date_time_ymd(2025, 1, 1));
-    let paths = [folder.path().join("certificate.pem"), folder.path().join("key.pem")];
+    let paths = [directory.path().join("certificate.pem"), directory.path().join("key.pem")];
     std::fs::write(&paths[0], expired.self_signed(&key).unwrap().pem()).unwrap();
     std::fs::write(&paths[1], key.serialize_pem()).unwrap();
     let settings = ["http.tls_certificate", "http.tls_key"].into_iter().zip(&paths);

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::load::{self, Answer, Client, Target};
 
-/// A running etcd cluster with temporary folders; ended when dropped.
+/// A running etcd cluster with temporary directories; ended when dropped.
 pub struct Etcd {
     members: Vec<Member>,
 }
@@ -21,7 +21,7 @@ pub struct Etcd {
 struct Member {
     command: Command,
     child: Child,
-    _folder: tempfile::TempDir,
+    _directory: tempfile::TempDir,
     address: String,
 }
 
@@ -86,11 +86,11 @@ impl Etcd {
 
 impl Member {
     fn start(number: usize, peer_url: &str, cluster: &str) -> Option<Self> {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary directory");
         let address = free_address();
         let client_url = format!("http://{address}");
         let mut command = Command::new("etcd");
-        command.arg("--data-dir").arg(folder.path()).args(["--name", &format!("m{number}")]);
+        command.arg("--data-dir").arg(directory.path()).args(["--name", &format!("m{number}")]);
         for flag in ["--listen-client-urls", "--advertise-client-urls"] {
             command.args([flag, &client_url]);
         }
@@ -100,7 +100,7 @@ impl Member {
         command.args(["--initial-cluster", cluster, "--log-level", "error"]);
         command.stdout(Stdio::null()).stderr(Stdio::null());
         let child = command.spawn().ok()?;
-        Some(Self { command, child, _folder: folder, address })
+        Some(Self { command, child, _directory: directory, address })
     }
 
     async fn wait_until_healthy(&self) {

@@ -55,7 +55,7 @@ enum Row {
     Me,
     /// POST /auth/refresh, against puts into a single etcd
     Refresh,
-    /// Start on an empty folder until ready
+    /// Start on an empty directory until ready
     Start,
     /// Resident memory when idle
     Memory,

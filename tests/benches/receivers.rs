@@ -45,7 +45,6 @@ pub struct Received {
 
 /// A running receiver; ended when dropped.
 pub struct Receiver {
-    /// URL of the receiver.
     pub url: String,
     received: Arc<Mutex<Received>>,
     _serving: JoinSet<()>,

@@ -82,7 +82,7 @@ pub fn median(mut figures: Vec<f64>) -> f64 {
 
 /// Formats the median with the lowest and the highest round, which show the noise.
 pub fn spread(figures: &[f64]) -> String {
-    let least = figures.iter().copied().fold(f64::INFINITY, f64::min);
-    let most = figures.iter().copied().fold(f64::NEG_INFINITY, f64::max);
-    format!("{:.2} ({least:.2}–{most:.2})", median(figures.to_vec()))
+    let min = figures.iter().copied().fold(f64::INFINITY, f64::min);
+    let max = figures.iter().copied().fold(f64::NEG_INFINITY, f64::max);
+    format!("{:.2} ({min:.2}–{max:.2})", median(figures.to_vec()))
 }

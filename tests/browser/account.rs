@@ -89,7 +89,7 @@ async fn a_user_changes_names_phone_number_and_address() {
     visitor.expect_text("new@example.com is not confirmed yet.");
     visitor.go_to(&link_to(&node, "/ui/verify", "new@example.com").await).await;
     visitor.submit("/ui/verify", &[]).await;
-    visitor.expect_heading("Your e-mail address is changed");
+    visitor.expect_heading("Your email address is changed");
     let account = visitor.link(ACCOUNT);
     visitor.go_to(&account).await;
     visitor.expect_text("You are signed in as new@example.com.");
@@ -262,8 +262,8 @@ async fn the_account_pages_work_in_a_browser_and_have_no_accessibility_violation
     assert!(!time.as_str().expect("a time").contains("UTC"), "{time} is not the local time");
     has_no_barriers(&browser, ACCOUNT).await;
 
-    browser.press("Name, e-mail and phone").await;
-    browser.expect_heading("Name, e-mail and phone").await;
+    browser.press("Name, email and phone").await;
+    browser.expect_heading("Name, email and phone").await;
     has_no_barriers(&browser, PROFILE).await;
     browser.press("Your account").await;
     browser.press("Change your password").await;

@@ -167,7 +167,7 @@ async fn form_errors_are_beside_their_fields_and_other_values_remain() {
         .await;
     visitor.expect_text("This password is too easy to guess.");
     visitor.post_form("/ui/sign-up", &[]).await;
-    visitor.expect_text("Enter your e-mail address.");
+    visitor.expect_text("Enter your email address.");
     visitor.expect_text("Enter a password.");
     node.register("bob").await;
     visitor.post_form("/ui/sign-up", &[("email", "bob@example.com"), ("password", PASSWORD)]).await;
@@ -198,7 +198,7 @@ async fn pages_do_not_reveal_accounts() {
         answers.push(responses);
     }
     assert_eq!(answers[0], answers[1]);
-    assert!(answers[0][0].1.contains("Invalid e-mail address or password."));
+    assert!(answers[0][0].1.contains("Invalid email address or password."));
     assert!(answers[0][1].1.contains("If the address has an account"));
 }
 
@@ -242,7 +242,7 @@ async fn opening_a_mailed_link_does_not_consume_it() {
     let start = format!("/ui/magic-link?redirect_uri={BACK}");
     let mut visitor = Visitor::open(&node, &start).await;
     visitor.submit("/ui/magic-link/send", &[("email", &alice.email)]).await;
-    visitor.expect_heading("Check your e-mail");
+    visitor.expect_heading("Check your email");
     let link = link_to(&node, "/ui/magic-link", &alice.email).await;
     for _ in 0..3 {
         // Like link scanners of mail servers.
@@ -268,7 +268,7 @@ async fn a_forgotten_password_is_reset() {
     let alice = node.register("alice").await;
     let mut visitor = Visitor::open(&node, "/ui/forgot").await;
     visitor.submit("/ui/forgot", &[("email", &alice.email)]).await;
-    visitor.expect_heading("Check your e-mail");
+    visitor.expect_heading("Check your email");
     visitor.expect_text(">Back</a>");
     let link = link_to(&node, "/ui/reset", &alice.email).await;
     visitor.go_to(&link).await;
@@ -292,7 +292,7 @@ async fn an_address_is_verified_on_its_page() {
     let alice = node.register("alice").await;
     let link = link_to(&node, "/ui/verify", &alice.email).await;
     let mut visitor = Visitor::open(&node, &link).await;
-    visitor.expect_heading("Confirm your e-mail address");
+    visitor.expect_heading("Confirm your email address");
     assert_eq!(alice.session.me().await.data()["emailVerified"], false);
     visitor.submit("/ui/verify", &[]).await;
     visitor.expect_heading("Your address is confirmed");
@@ -314,7 +314,7 @@ async fn a_page_reports_disabled_registration() {
         visitor.go_to("/ui/sign-up").await;
         let email = format!("{name}@example.com");
         visitor.submit("/ui/sign-up", &[("email", &email), ("password", PASSWORD)]).await;
-        visitor.expect_heading("Check your e-mail");
+        visitor.expect_heading("Check your email");
     }
 }
 

@@ -40,7 +40,7 @@ async fn a_user_signs_up_signs_out_and_signs_in() {
     let kind = "return document.getElementById('password').type";
     assert_eq!(browser.run_script(kind).await, "text");
     browser.press("Sign in").await;
-    browser.expect_text("Invalid e-mail address or password.").await;
+    browser.expect_text("Invalid email address or password.").await;
     browser.fill("password", PASSWORD).await;
     browser.press("Sign in").await;
     browser.expect_heading("Your account").await;
@@ -54,7 +54,7 @@ async fn all_pages_work_with_a_keyboard() {
     let browser = Browser::visiting(&node).await;
     browser.open("/ui/sign-in").await;
     browser.expect_heading("Sign in").await;
-    assert_eq!(browser.focus().await, "E-mail address");
+    assert_eq!(browser.focus().await, "Email address");
     browser.type_text("alice@example.com").await;
     let mut passed = Vec::new();
     while browser.focus().await != "Password" {
@@ -81,11 +81,11 @@ async fn mailed_links_work_and_leave_no_token_in_the_url() {
     let alice = node.register("alice").await;
     let browser = Browser::visiting(&node).await;
     browser.open("/ui/sign-in").await;
-    browser.press("E-mail me a sign-in link").await;
-    browser.expect_heading("Sign in by e-mail").await;
+    browser.press("Email me a sign-in link").await;
+    browser.expect_heading("Sign in by email").await;
     browser.fill("email", &alice.email).await;
     browser.press("Send the link").await;
-    browser.expect_heading("Check your e-mail").await;
+    browser.expect_heading("Check your email").await;
     browser.open(&link_to(&node, "/ui/magic-link", &alice.email).await).await;
     browser.expect_heading("Sign in to Janua").await;
     assert_eq!(browser.address().await, "/ui/magic-link", "the token has left the address");
@@ -97,7 +97,7 @@ async fn mailed_links_work_and_leave_no_token_in_the_url() {
     browser.open("/ui/forgot").await;
     browser.fill("email", &alice.email).await;
     browser.press("Send the link").await;
-    browser.expect_heading("Check your e-mail").await;
+    browser.expect_heading("Check your email").await;
     browser.open(&link_to(&node, "/ui/reset", &alice.email).await).await;
     browser.expect_heading("Choose a new password").await;
     assert_eq!(browser.address().await, "/ui/reset");
@@ -107,7 +107,7 @@ async fn mailed_links_work_and_leave_no_token_in_the_url() {
     node.api.login(&alice.email, "Eight-loud-rivers-93!").await.expect_ok(200);
 
     browser.open(&link_to(&node, "/ui/verify", &alice.email).await).await;
-    browser.expect_heading("Confirm your e-mail address").await;
+    browser.expect_heading("Confirm your email address").await;
     browser.press("Confirm").await;
     browser.expect_heading("Your address is confirmed").await;
     assert_eq!(browser.console_errors().await, Vec::<String>::new());

@@ -18,7 +18,7 @@ async fn sign_in_link(node: &Node, email: &str) -> String {
 }
 
 /// Returns true if a login with a mailed link removes the password.
-async fn is_unproven(node: &Node, email: &str) -> bool {
+async fn is_unconfirmed(node: &Node, email: &str) -> bool {
     let link = sign_in_link(node, email).await;
     let token = janua_tests::mails::token_in(&link);
     let entered = node.api.post("/auth/magic-link/verify", json!({ "token": token })).await;
@@ -40,7 +40,7 @@ async fn an_unverified_user_signs_in_by_link_and_sets_a_new_password() {
     browser.open("/ui/magic-link").await;
     browser.fill("email", "alice@example.com").await;
     browser.press("Send the link").await;
-    browser.expect_heading("Check your e-mail").await;
+    browser.expect_heading("Check your email").await;
     browser.open(&link_to(&node, "/ui/magic-link", "alice@example.com").await).await;
     browser.press("Sign in now").await;
     browser.expect_heading("Choose a new password").await;
@@ -58,7 +58,7 @@ async fn an_unverified_user_signs_in_by_link_and_sets_a_new_password() {
     browser.fill("email", "alice@example.com").await;
     browser.fill("password", PASSWORD).await;
     browser.press("Sign in").await;
-    browser.expect_text("Invalid e-mail address or password.").await;
+    browser.expect_text("Invalid email address or password.").await;
     browser.fill("password", NEW).await;
     browser.press("Sign in").await;
     browser.expect_heading("Your account").await;
@@ -133,7 +133,7 @@ async fn a_browser_that_is_signed_in_confirms_as_the_owner() {
     alice.go_to(&link_to(&node, "/ui/verify", &email).await).await;
     alice.submit("/ui/verify", &[]).await;
     alice.expect_heading("Your address is confirmed");
-    assert!(!is_unproven(&node, &email).await);
+    assert!(!is_unconfirmed(&node, &email).await);
 }
 
 #[tokio::test]
@@ -149,7 +149,7 @@ async fn the_browser_in_which_the_account_was_registered_confirms_as_the_owner()
     alice.go_to(&link).await;
     alice.submit("/ui/verify", &[]).await;
     alice.expect_heading("Your address is confirmed");
-    assert!(!is_unproven(&node, email).await);
+    assert!(!is_unconfirmed(&node, email).await);
 }
 
 #[tokio::test]
@@ -162,7 +162,7 @@ async fn any_other_browser_confirms_the_address_and_proves_no_owner() {
     owner.submit("/ui/verify", &[]).await;
     owner.expect_heading("Your address is confirmed");
     mallory.session.expect_active().await;
-    assert!(is_unproven(&node, &mallory.email).await);
+    assert!(is_unconfirmed(&node, &mallory.email).await);
     mallory.session.expect_revoked().await;
 }
 
@@ -176,7 +176,7 @@ async fn a_changed_address_is_confirmed_and_restored_on_pages() {
     reader.go_to(&reader.link("/ui/sign-in")).await;
     reader.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
     reader.submit("/ui/verify", &[]).await;
-    reader.expect_heading("Your e-mail address is changed");
+    reader.expect_heading("Your email address is changed");
     alice.session.expect_active().await;
     let notice = wait::until("the old address has a notice", async || {
         let link = link_to(&node, "/ui/verify", &alice.email).await;

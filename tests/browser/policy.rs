@@ -39,7 +39,7 @@ const SIGNED_IN: [&str; 8] = [
     "/ui/organizations",
 ];
 
-const MOST_BYTES: usize = 50 * 1024;
+const MAX_BYTES: usize = 50 * 1024;
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; \
                       connect-src 'self'; form-action 'self'; base-uri 'none'; \
@@ -74,7 +74,7 @@ async fn every_page_is_small_and_has_a_strict_policy() {
             bytes += node.api.get(&asset).await.text.len();
         }
         println!("{path}: {bytes} bytes with all that it loads, before compression");
-        assert!(bytes < MOST_BYTES, "{path}: {bytes}");
+        assert!(bytes < MAX_BYTES, "{path}: {bytes}");
     }
 }
 

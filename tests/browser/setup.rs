@@ -1,4 +1,4 @@
-//! Single sign-on on the hosted pages: the set-up by a link, and the login by address.
+//! Single sign-on on the hosted pages: the setup by a link, and the login by address.
 
 use janua_tests::Node;
 use janua_tests::chromium::Browser;
@@ -108,12 +108,12 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
 #[tokio::test]
 async fn a_required_provider_replaces_the_password_on_the_sign_in_page() {
     let (node, dns, acme, issuer) = scene().await;
-    acme.prove_domain(&dns).await;
+    acme.publish_and_verify_domain(&dns).await;
     acme.connect(&issuer, json!({})).await;
     let password = [("email", "alice@acme.example"), ("password", "Wrong-river-11!")];
     let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
     visitor.submit("/ui/sign-in", &password).await;
-    visitor.expect_text("Invalid e-mail address or password.");
+    visitor.expect_text("Invalid email address or password.");
     acme.configure(json!({ "ssoRequired": true })).await;
     visitor.submit("/ui/sign-in", &password).await;
     assert!(visitor.redirect_target().starts_with(issuer.base()));
@@ -122,7 +122,7 @@ async fn a_required_provider_replaces_the_password_on_the_sign_in_page() {
 #[tokio::test]
 async fn a_failed_test_login_shows_the_reason() {
     let (node, dns, acme, issuer) = scene().await;
-    acme.prove_domain(&dns).await;
+    acme.publish_and_verify_domain(&dns).await;
     acme.connect(&issuer, json!({ "clientSecret": "wrong" })).await;
     let created = acme.send(Method::POST, "/setup-links", json!({})).await.expect_ok(201);
     let url = created.text_of("url");

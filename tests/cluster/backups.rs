@@ -7,17 +7,17 @@ use janua_tests::command::{Backup, Janua};
 use janua_tests::users::PASSWORD;
 use janua_tests::{Node, User};
 
-/// Starts a single node on a folder from a cluster.
+/// Starts a single node on a directory from a cluster.
 async fn alone(data_dir: &Path) -> Node {
     Node::prepare().with_data_in(data_dir).with("cluster.shards", 4).start().await
 }
 
 async fn restored(backup: &Backup) -> (tempfile::TempDir, Node) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let data_dir = folder.path().join("data");
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let data_dir = directory.path().join("data");
     backup.restore(&data_dir).run().await.expect_success();
     let node = alone(&data_dir).await;
-    (folder, node)
+    (directory, node)
 }
 
 async fn expect_users(node: &Node, users: &[User]) {
@@ -34,20 +34,20 @@ async fn a_backup_contains_all_shards_at_any_node() {
     for number in 1..=5 {
         users.push(cluster.node(number).register(&format!("user-{number}")).await);
     }
-    let first = Backup::of(cluster.node(1), cluster.node(1).folder()).await;
+    let first = Backup::of(cluster.node(1), cluster.node(1).directory()).await;
     users.push(cluster.node(2).register("later").await);
     let again = async |number: usize| {
         let node = cluster.node(number);
-        let backup = Backup { file: node.folder().join("another"), key: first.key.clone() };
+        let backup = Backup { file: node.directory().join("another"), key: first.key.clone() };
         let command = Janua::command(["backup", "--json"]).and(&backup.file).against(node);
         command.run().await.expect_success();
         backup
     };
     let (fourth, fifth) = tokio::join!(again(4), again(5));
-    let (_folder, node) = restored(&first).await;
+    let (_directory, node) = restored(&first).await;
     expect_users(&node, &users[..5]).await;
     for backup in [fourth, fifth] {
-        let (_folder, node) = restored(&backup).await;
+        let (_directory, node) = restored(&backup).await;
         expect_users(&node, &users).await;
         let tenants = node.api.request(reqwest::Method::GET, "/admin/tenants");
         let tenants = janua_tests::node::answer(tenants.bearer_auth(OPERATOR_TOKEN)).await;

@@ -5,42 +5,42 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use janua_tests::command::Janua;
-use janua_tests::folders::files;
+use janua_tests::directories::files;
 use janua_tests::wait;
 use serde_json::Value;
 
-/// Prepares `janua demo --json` with its temporary files in a folder.
-fn demo(folder: &Path, arguments: &[&str]) -> Janua {
-    let demo = Janua::command(["demo", "--json"]).with("TMPDIR", folder);
+/// Prepares `janua demo --json` with its temporary files in a directory.
+fn demo(directory: &Path, arguments: &[&str]) -> Janua {
+    let demo = Janua::command(["demo", "--json"]).with("TMPDIR", directory);
     arguments.iter().fold(demo, Janua::and)
 }
 
-/// Returns the command lines of all processes that use a folder.
-fn processes_of(folder: &Path) -> Vec<String> {
-    let folder = folder.to_str().expect("a plain path");
+/// Returns the command lines of all processes that use a directory.
+fn processes_of(directory: &Path) -> Vec<String> {
+    let directory = directory.to_str().expect("a plain path");
     let entries = fs::read_dir("/proc").expect("processes").flatten();
     let lines = entries.filter_map(|entry| fs::read(entry.path().join("cmdline")).ok());
     let lines = lines.map(|line| String::from_utf8_lossy(&line).replace('\0', " "));
-    lines.filter(|line| line.contains(folder)).collect()
+    lines.filter(|line| line.contains(directory)).collect()
 }
 
-fn nothing_is_left_in(folder: &Path) {
-    assert_eq!(processes_of(folder), [""; 0]);
-    assert_eq!(fs::read_dir(folder).expect("a folder").count(), 0);
+fn nothing_is_left_in(directory: &Path) {
+    assert_eq!(processes_of(directory), [""; 0]);
+    assert_eq!(fs::read_dir(directory).expect("a directory").count(), 0);
 }
 
 #[tokio::test]
 async fn a_demo_loses_nothing_while_its_nodes_are_killed() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary directory");
     let arguments = ["--for", "15s", "--kill-every", "3s", "--rate", "40"];
-    let done = demo(folder.path(), &arguments).run().await.expect_success();
+    let done = demo(directory.path(), &arguments).run().await.expect_success();
     let last = done.event("ended");
     let count = |name: &str| last[name].as_u64().unwrap_or_else(|| panic!("no {name} in {last}"));
     assert_eq!(count("lost"), 0, "{last}");
     assert!(count("kills") >= 1, "{last}");
     assert!(count("acknowledged") >= 20, "{last}");
     assert_eq!(count("checked"), count("acknowledged"), "{last}");
-    nothing_is_left_in(folder.path());
+    nothing_is_left_in(directory.path());
 
     let lines = done.stdout.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
     let at_work: Vec<_> = lines.filter(|line| line["phase"] == "working").collect();
@@ -60,31 +60,31 @@ fn is_node(number: &Value) -> bool {
 #[tokio::test]
 async fn whatever_ends_a_demo_ends_its_nodes() {
     for signal in ["TERM", "HUP", "KILL"] {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let mut demo = demo(folder.path(), &[]).start(folder.path());
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let mut demo = demo(directory.path(), &[]).start(directory.path());
         wait::until("three nodes run", async || {
-            let running = processes_of(folder.path()).len();
+            let running = processes_of(directory.path()).len();
             (running == 3).then_some(())
         })
         .await;
-        expect_private_secrets(folder.path());
+        expect_private_secrets(directory.path());
         demo.signal(signal);
         let ended = demo.wait_for_exit().await;
         wait::until("its nodes have ended", async || {
-            processes_of(folder.path()).is_empty().then_some(())
+            processes_of(directory.path()).is_empty().then_some(())
         })
         .await;
         if signal != "KILL" {
             assert_eq!(ended.code(), Some(0), "{}", demo.log.text());
-            nothing_is_left_in(folder.path());
+            nothing_is_left_in(directory.path());
         }
     }
 }
 
 /// Only the user can read the nodes' secrets, and process lists do not contain them.
-fn expect_private_secrets(folder: &Path) {
-    let shown = processes_of(folder).join("\n");
-    let files = files(folder);
+fn expect_private_secrets(directory: &Path) {
+    let shown = processes_of(directory).join("\n");
+    let files = files(directory);
     let configurations = files.iter().filter(|path| path.extension() == Some("toml".as_ref()));
     let mut secrets = 0;
     for path in configurations {

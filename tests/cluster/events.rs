@@ -21,8 +21,8 @@ async fn open(node: &Node, after: u64) -> Response {
 async fn read(stream: &mut Response, count: usize) -> Vec<String> {
     let (mut text, mut found) = (String::new(), Vec::new());
     while found.len() < count {
-        let piece = stream.chunk().await.expect("a body").expect("an open stream");
-        text += std::str::from_utf8(&piece).expect("text");
+        let chunk = stream.chunk().await.expect("a body").expect("an open stream");
+        text += std::str::from_utf8(&chunk).expect("text");
         while let Some((message, rest)) = text.split_once("\n\n") {
             if let Some((_, data)) = message.split_once("data: ") {
                 let event: Value = serde_json::from_str(data).expect("JSON");

@@ -38,22 +38,25 @@ async fn joining_requires_the_secret() {
 }
 
 #[tokio::test]
-async fn a_node_joins_with_the_secret_from_a_wrapped_folder() {
+async fn a_node_joins_with_the_secret_from_a_wrapped_directory() {
     const WRAPPING: &str = "a-secret-of-the-operator-0123456789";
     let address = free_address();
     let founder = Node::with("cluster.listen", &address).with("storage.key_secret", WRAPPING);
     let founder = founder.start().await;
     let alice = founder.register("alice").await;
-    let by_folder = |command: &[&str]| {
+    let by_directory = |command: &[&str]| {
         let command = Janua::command(command).and("--data-dir").and(founder.data_dir());
         command.with("JANUA_STORAGE__KEY_SECRET", WRAPPING).run()
     };
-    let shown = by_folder(&["cluster", "secret", "--json"]).await.expect_success();
+    let shown = by_directory(&["cluster", "secret", "--json"]).await.expect_success();
     let secret = shown.event("clusterSecret")["clusterSecret"].as_str().unwrap().to_owned();
     let second = Node::with("cluster.join", &address).with("cluster.secret", secret);
     let second = second.with("node.name", "node-2").start().await;
     alice.session.at(&second).wait_until_accepted().await;
-    by_folder(&["operator-token", "reset", "--json"]).await.expect_success().event("operatorToken");
+    by_directory(&["operator-token", "reset", "--json"])
+        .await
+        .expect_success()
+        .event("operatorToken");
 }
 
 #[tokio::test]

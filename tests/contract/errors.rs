@@ -217,7 +217,7 @@ async fn of_domains() -> Vec<(u16, String)> {
     let acme = Customer::create(&node, "acme").await;
     acme.add_domain().await;
     let not_verified = met(acme.verify_domain().await);
-    acme.prove_domain(&dns).await;
+    acme.publish_and_verify_domain(&dns).await;
     let rival = Customer { domain: acme.domain, ..Customer::create(&node, "rival").await };
     let added = rival.add_domain().await;
     dns.publish(&added.text_of("txtName"), &added.text_of("txtValue"));

@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 
 use janua_tests::program::workspace;
 
-const LONGEST_FILE: usize = 400;
+const MAX_FILE_LINES: usize = 400;
 
 const CRATES: [&str; 5] = ["node", "actors", "storage", "http", "tests"];
 
-pub fn sources(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).map(|entries| entries.flatten().collect::<Vec<_>>());
+pub fn sources(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).map(|entries| entries.flatten().collect::<Vec<_>>());
     let mut found = Vec::new();
     for entry in entries.unwrap_or_default() {
         let path = entry.path();
@@ -28,10 +28,11 @@ fn all_sources() -> Vec<PathBuf> {
     CRATES.iter().flat_map(|name| sources(&workspace().join(name))).collect()
 }
 
-/// Returns the names of files and folders in a folder, without modules that connect them.
-fn nouns(folder: &str) -> BTreeSet<String> {
-    let entries = fs::read_dir(workspace().join(folder)).map(|entries| entries.flatten().collect());
-    let entries: Vec<_> = entries.unwrap_or_else(|_| panic!("{folder} is missing"));
+/// Returns the names of files and directories in a directory, without modules that connect them.
+fn nouns(directory: &str) -> BTreeSet<String> {
+    let entries =
+        fs::read_dir(workspace().join(directory)).map(|entries| entries.flatten().collect());
+    let entries: Vec<_> = entries.unwrap_or_else(|_| panic!("{directory} is missing"));
     let stems =
         entries.iter().filter_map(|entry| Some(entry.path().file_stem()?.to_str()?.to_owned()));
     stems
@@ -46,9 +47,9 @@ fn no_file_exceeds_the_maximum_length() {
     let long: Vec<_> = all_sources()
         .into_iter()
         .map(|path| (fs::read_to_string(&path).unwrap().lines().count(), path))
-        .filter(|(lines, _)| *lines > LONGEST_FILE)
+        .filter(|(lines, _)| *lines > MAX_FILE_LINES)
         .collect();
-    assert!(long.is_empty(), "longer than {LONGEST_FILE} lines: {long:?}");
+    assert!(long.is_empty(), "longer than {MAX_FILE_LINES} lines: {long:?}");
 }
 
 #[test]
@@ -92,20 +93,20 @@ fn every_file_is_declared_as_a_module() {
 
 fn is_declared(path: &Path) -> bool {
     let stem = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default();
-    let folder = path.parent().expect("a folder");
+    let directory = path.parent().expect("a directory");
     let is_root = matches!(stem, "main" | "lib")
-        || folder.ends_with("node/tests")
-        || folder.ends_with("src/bin");
-    let in_crate_tests = folder.file_name().is_some_and(|name| name == "tests")
-        && folder.join("../Cargo.toml").exists();
+        || directory.ends_with("node/tests")
+        || directory.ends_with("src/bin");
+    let in_crate_tests = directory.file_name().is_some_and(|name| name == "tests")
+        && directory.join("../Cargo.toml").exists();
     if is_root || in_crate_tests {
         return true;
     }
     let (name, parents) = if stem == "mod" {
-        let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        (name, folder.parent().expect("a folder"))
+        let name = directory.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+        (name, directory.parent().expect("a directory"))
     } else {
-        (stem, folder)
+        (stem, directory)
     };
     let beside = parents
         .file_name()
@@ -130,10 +131,10 @@ fn each_command_runs_in_a_test_of_the_state_machine() {
     let read = |path: PathBuf| fs::read_to_string(path).unwrap();
     let tests = workspace().join("storage/state/src/state_machine/tests");
     let tests: String = sources(&tests).into_iter().map(read).collect();
-    let folder = workspace().join("storage/state/src/capability");
+    let directory = workspace().join("storage/state/src/capability");
     let mut missing = Vec::new();
-    for path in sources(&folder) {
-        let capability = path.strip_prefix(&folder).unwrap().iter().next().unwrap();
+    for path in sources(&directory) {
+        let capability = path.strip_prefix(&directory).unwrap().iter().next().unwrap();
         let capability = capability.to_str().unwrap().trim_end_matches(".rs").to_owned() + "::";
         let text = read(path);
         let commands = text.lines().filter_map(|line| line.strip_prefix("impl Command for "));

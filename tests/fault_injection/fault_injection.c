@@ -1,6 +1,6 @@
 /* Injects faults into a program: a slow or full disk, and a wrong clock. The tests control it through a
  * shared file while the program runs. LD_PRELOAD loads this library. FAULT_INJECTION_CONTROL names the
- * shared file, and FAULT_INJECTION_FOLDER the folder with the faulty disk.
+ * shared file, and FAULT_INJECTION_DIRECTORY the directory with the faulty disk.
  *
  * System calls are made directly, so that the order in which libraries are initialized does not
  * matter. */
@@ -32,19 +32,19 @@ struct control {
 };
 
 static struct control *control;
-static char folder[PATH_MAX];
-static size_t folder_length;
+static char directory[PATH_MAX];
+static size_t directory_length;
 
 __attribute__((constructor)) static void initialize(void) {
-    const char *file = getenv("FAULT_INJECTION_CONTROL"), *data = getenv("FAULT_INJECTION_FOLDER");
-    if (!file || !data || strlen(data) >= sizeof folder) return;
+    const char *file = getenv("FAULT_INJECTION_CONTROL"), *data = getenv("FAULT_INJECTION_DIRECTORY");
+    if (!file || !data || strlen(data) >= sizeof directory) return;
     int fd = syscall(SYS_openat, AT_FDCWD, file, O_RDWR | O_CLOEXEC, 0);
     if (fd < 0) return;
     void *found = mmap(NULL, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     syscall(SYS_close, fd);
     if (found == MAP_FAILED) return;
-    folder_length = strlen(data);
-    memcpy(folder, data, folder_length);
+    directory_length = strlen(data);
+    memcpy(directory, data, directory_length);
     control = found;
 }
 
@@ -53,8 +53,8 @@ static int is_on_faulty_disk(int fd) {
     char link[64], path[PATH_MAX];
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     ssize_t length = readlink(link, path, sizeof path);
-    return length > (ssize_t)folder_length && memcmp(path, folder, folder_length) == 0 &&
-           path[folder_length] == '/';
+    return length > (ssize_t)directory_length && memcmp(path, directory, directory_length) == 0 &&
+           path[directory_length] == '/';
 }
 
 static void delay_sync(int fd) {
@@ -91,8 +91,8 @@ ssize_t write(int fd, const void *bytes, size_t count) {
     return is_disk_full(fd) ? -1 : syscall(SYS_write, fd, bytes, count);
 }
 
-ssize_t writev(int fd, const struct iovec *pieces, int count) {
-    return is_disk_full(fd) ? -1 : syscall(SYS_writev, fd, pieces, count);
+ssize_t writev(int fd, const struct iovec *chunks, int count) {
+    return is_disk_full(fd) ? -1 : syscall(SYS_writev, fd, chunks, count);
 }
 
 ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t at) {

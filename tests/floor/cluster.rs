@@ -18,8 +18,8 @@ use hyper::body::{Body, Frame};
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::gateway::MemberLinks;
 use janua_actors::runtime::{Options, Runtime};
+use janua_base::encryption::Key;
 use janua_base::ids::ShardId;
-use janua_base::seal::Key;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_base::version::NEWEST;
@@ -54,12 +54,12 @@ struct Member {
     shards: Arc<Shards>,
     runtime: Runtime,
     address: String,
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl Member {
     async fn start(id: u64, others: &[&Self]) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let clock = SystemClock::default();
@@ -80,7 +80,7 @@ impl Member {
             founds: id == 1,
             shards: SHARDS,
             agreed: NEWEST,
-            ..janua_engine::Options::new(folder.path())
+            ..janua_engine::Options::new(directory.path())
         };
         let components = Components { cluster: Some(cluster), ..Components::new(StateMachine) };
         janua::register_extensions();
@@ -97,7 +97,7 @@ impl Member {
         let mut settings = Settings { node_name: format!("node-{id}"), ..Settings::default() };
         (settings.rates.authentication, settings.rates.api) = (Rate::OFF, Rate::OFF);
         let app = App::new(settings, Services { clock, ..services() }, janua::endpoints()).unwrap();
-        Self { app, shards, runtime, address, _folder: folder }
+        Self { app, shards, runtime, address, _directory: directory }
     }
 
     async fn open(&self, nodes: &watch::Sender<Option<Arc<Vec<Node>>>>) {

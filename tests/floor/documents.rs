@@ -246,7 +246,7 @@ async fn documented_maximum_lengths_are_accepted() {
     let mut tried = 0;
     for (method, path, schema, within) in bodies {
         for (name, field) in schemas[schema]["properties"].as_object().unwrap() {
-            let Some(most) = field["maxLength"].as_u64() else {
+            let Some(max) = field["maxLength"].as_u64() else {
                 continue;
             };
             let complains = async |length: usize| {
@@ -258,8 +258,8 @@ async fn documented_maximum_lengths_are_accepted() {
                 let details = answer["error"]["details"].as_array().cloned().unwrap_or_default();
                 details.iter().any(|detail| detail["field"] == at)
             };
-            assert!(!complains(most as usize).await, "{schema}.{name} of {most} is refused");
-            assert!(complains(most as usize + 1).await, "{schema}.{name} of more is taken");
+            assert!(!complains(max as usize).await, "{schema}.{name} of {max} is refused");
+            assert!(complains(max as usize + 1).await, "{schema}.{name} of more is taken");
             tried += 1;
         }
     }
@@ -293,9 +293,8 @@ async fn the_settings_of_a_tenant_match_their_schema() {
                 assert_eq!(patched(&at, value.clone()).await, 200, "{at:?} {value}");
             }
             if field["type"] == "integer" {
-                let [least, most] = ["minimum", "maximum"].map(|key| field[key].as_f64().unwrap());
-                for (value, status) in
-                    [(least, 200), (most, 200), (least - 1.0, 400), (most + 1.0, 400)]
+                let [min, max] = ["minimum", "maximum"].map(|key| field[key].as_f64().unwrap());
+                for (value, status) in [(min, 200), (max, 200), (min - 1.0, 400), (max + 1.0, 400)]
                 {
                     assert_eq!(patched(&at, json!(value as i64)).await, status, "{at:?} {value}");
                 }

@@ -135,8 +135,8 @@ impl Messages {
                 return Some(message);
             }
             let frame = tokio::time::timeout(Duration::from_secs(20), self.body.frame()).await;
-            let piece = frame.expect("a message").transpose().unwrap()?.into_data().unwrap();
-            self.text += std::str::from_utf8(&piece).unwrap();
+            let chunk = frame.expect("a message").transpose().unwrap()?.into_data().unwrap();
+            self.text += std::str::from_utf8(&chunk).unwrap();
         }
     }
 

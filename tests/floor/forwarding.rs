@@ -12,8 +12,8 @@ use http_body_util::BodyExt;
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::gateway::{Links, Peer, Stream};
 use janua_actors::runtime::{Options, Runtime};
+use janua_base::encryption::Key;
 use janua_base::ids::ShardId;
-use janua_base::seal::Key;
 use janua_base::secret::Secret;
 use janua_engine::{Components, Shards};
 use janua_http::app::{App, Listener};
@@ -92,14 +92,14 @@ struct Two {
 
 struct ForwardingNode {
     app: Arc<App>,
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl ForwardingNode {
     async fn start(name: &str, links: Arc<Pipe>, change: impl Fn(&mut Settings)) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let (node, founds) = (links.node, links.node == OWNER);
-        let data = folder.path().join("data");
+        let data = directory.path().join("data");
         let options =
             janua_engine::Options { node, founds, shards: 2, ..janua_engine::Options::new(data) };
         janua::register_extensions();
@@ -120,7 +120,7 @@ impl ForwardingNode {
         change(&mut settings);
         let app = App::new(settings, services(), janua::endpoints()).unwrap();
         app.open(runtime);
-        Self { app, _folder: folder }
+        Self { app, _directory: directory }
     }
 
     async fn send(&self, request: http::request::Builder, body: &str) -> ForwardedResponse {

@@ -177,8 +177,8 @@ async fn the_collection_for_postman_has_the_endpoints() {
         (value("baseUrl"), value("apiKey")),
         (&"https://id.example".into(), &"your-api-key".into())
     );
-    let folders = collection["item"].as_array().unwrap();
-    let requests = folders.iter().map(|folder| folder["item"].as_array().unwrap().len());
+    let directories = collection["item"].as_array().unwrap();
+    let requests = directories.iter().map(|directory| directory["item"].as_array().unwrap().len());
     assert_eq!(requests.sum::<usize>(), app.endpoints().count());
 }
 

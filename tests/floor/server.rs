@@ -289,8 +289,8 @@ fn issue() -> Issued {
     }
 }
 
-fn files(folder: &Path) -> TlsFiles {
-    TlsFiles { certificate: folder.join("tls.crt"), key: folder.join("tls.key") }
+fn files(directory: &Path) -> TlsFiles {
+    TlsFiles { certificate: directory.join("tls.crt"), key: directory.join("tls.key") }
 }
 
 fn write(files: &TlsFiles, certificate: &Issued, key: &Issued) {
@@ -310,8 +310,8 @@ async fn shake_hands(server: &Running, trusted: &Issued) -> std::io::Result<TlsS
 
 #[tokio::test]
 async fn a_new_certificate_is_loaded_while_serving() {
-    let folder = tempfile::tempdir().unwrap();
-    let files = files(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let files = files(directory.path());
     let (old, new) = (issue(), issue());
     write(&files, &old, &old);
     let server = Running::of(floor(|settings| {
@@ -329,8 +329,8 @@ async fn a_new_certificate_is_loaded_while_serving() {
 
 #[tokio::test]
 async fn an_invalid_certificate_prevents_the_start() {
-    let folder = tempfile::tempdir().unwrap();
-    let files = files(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let files = files(directory.path());
     write(&files, &issue(), &issue());
     let server = Running::of(floor(|settings| settings.tls = Some(files.clone()))).await;
     let error = server.task.await.unwrap().unwrap_err().to_string();
@@ -339,8 +339,8 @@ async fn an_invalid_certificate_prevents_the_start() {
 
 #[tokio::test]
 async fn an_unfinished_handshake_is_cut_off() {
-    let folder = tempfile::tempdir().unwrap();
-    let files = files(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let files = files(directory.path());
     let issued = issue();
     write(&files, &issued, &issued);
     let server = Running::of(floor(|settings| {

@@ -53,8 +53,8 @@ async fn hangs(_: Call, _: Empty) -> Result<Done, Error> {
 }
 
 async fn streams(_: Call, _: Empty) -> Result<Raw, Error> {
-    let pieces = [Ok(Bytes::from_static(b"piece"))];
-    Ok(Raw(Response::new(Body::stream(futures::stream::iter(pieces)))))
+    let chunks = [Ok(Bytes::from_static(b"chunk"))];
+    Ok(Raw(Response::new(Body::stream(futures::stream::iter(chunks)))))
 }
 
 /// Returns endpoints that need no tenant, including those of the service.

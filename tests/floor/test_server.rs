@@ -6,7 +6,7 @@ use http::Request;
 use http::request::Builder;
 use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::runtime::{Options, Runtime};
-use janua_base::seal::Key;
+use janua_base::encryption::Key;
 use janua_base::version::NEWEST;
 use janua_engine::{Components, Shards};
 use janua_http::app::App;

@@ -14,9 +14,9 @@ use janua_tests::{Node, concurrently};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-/// A restored folder, and the report of the restore.
+/// A restored directory, and the report of the restore.
 struct Restored {
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
     report: Value,
 }
 
@@ -26,15 +26,15 @@ impl Restored {
     }
 
     async fn at(backup: &Backup, more: &[&str]) -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let command = backup.restore(&folder.path().join("data"));
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let command = backup.restore(&directory.path().join("data"));
         let command = more.iter().fold(command, |command, argument| command.and(argument));
         let report = command.run().await.expect_success().event("restored");
-        Self { folder, report }
+        Self { directory, report }
     }
 
     fn data_dir(&self) -> std::path::PathBuf {
-        self.folder.path().join("data")
+        self.directory.path().join("data")
     }
 
     async fn start_restored(&self) -> Node {
@@ -53,7 +53,7 @@ async fn a_backup_under_load_contains_all_earlier_writes() {
     .await;
     let writers = Writers::start(&node.api, "during", 64);
     janua_tests::write_records::pause(std::time::Duration::from_secs(1)).await;
-    let backup = Backup::of(&node, node.folder()).await;
+    let backup = Backup::of(&node, node.directory()).await;
     let after = node.register("after").await;
     node.kill_9();
     let pages = writers.records().await;
@@ -62,9 +62,9 @@ async fn a_backup_under_load_contains_all_earlier_writes() {
     let held = checked(&backup).await;
     let of_tenant = &held["shards"][1];
     assert!(of_tenant["first"].as_u64() > Some(0), "it begins with a snapshot: {of_tenant}");
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let too_early =
-        backup.restore(&folder.path().join("data")).and("--at").and("2001-01-01T00:00:00Z");
+        backup.restore(&directory.path().join("data")).and("--at").and("2001-01-01T00:00:00Z");
     too_early.run().await.expect_failure(1, "it reaches back to");
 
     let restored = Restored::of(&backup).await;
@@ -93,7 +93,7 @@ async fn a_restored_cluster_is_another_one_with_keys_of_its_own() {
         keys.iter().map(|key| key["kid"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
     let old_kids = kids(&node).await;
-    let backup = Backup::of(&node, node.folder()).await;
+    let backup = Backup::of(&node, node.directory()).await;
     let checked = Janua::command(["restore", "--check", "--json"]).and(&backup.file);
     let checked = checked.with("JANUA_RECOVERY_KEY", &backup.key).run().await.expect_success();
     let restored = Restored::of(&backup).await;
@@ -120,7 +120,7 @@ async fn an_earlier_position_and_an_earlier_time_can_be_restored() {
     let alice = node.register("alice").await;
     // The command line accepts times with a precision of one second.
     let then = janua_tests::response::unix_seconds(&alice.session.me().await.data()["createdAt"]);
-    let first = Backup::of(&node, node.folder()).await;
+    let first = Backup::of(&node, node.directory()).await;
     let position = checked(&first).await["shards"][1]["last"].as_u64().unwrap();
     let mut ticks = 0;
     janua_tests::wait::until("the next second but one", async || {
@@ -131,7 +131,7 @@ async fn an_earlier_position_and_an_earlier_time_can_be_restored() {
     })
     .await;
     node.register("bob").await;
-    let second = Backup { file: node.folder().join("second"), key: first.key.clone() };
+    let second = Backup { file: node.directory().join("second"), key: first.key.clone() };
     let taken = Janua::command(["backup", "--json"]).and(&second.file).against(&node).run().await;
     assert!(!taken.expect_success().stdout.contains("jrk_"), "the recovery key is shown once");
     let then = time::OffsetDateTime::from_unix_timestamp(then + 1).unwrap();
@@ -142,11 +142,12 @@ async fn an_earlier_position_and_an_earlier_time_can_be_restored() {
         new.api.login(&alice.email, PASSWORD).await.expect_ok(200);
         new.api.login("bob@example.com", PASSWORD).await.expect_error(401, "invalid_credentials");
     }
-    let folder = tempfile::tempdir().unwrap();
-    let beyond = second.restore(&folder.path().join("data")).and("--at").and("1:4000000000");
+    let directory = tempfile::tempdir().unwrap();
+    let beyond = second.restore(&directory.path().join("data")).and("--at").and("1:4000000000");
     beyond.run().await.expect_failure(1, "positions");
-    assert!(!folder.path().join("data").exists());
-    let early = second.restore(&folder.path().join("data")).and("--at").and("2001-01-01T00:00:00Z");
+    assert!(!directory.path().join("data").exists());
+    let early =
+        second.restore(&directory.path().join("data")).and("--at").and("2001-01-01T00:00:00Z");
     early.run().await.expect_failure(1, "the log ends before the cluster was created");
 }
 
@@ -154,10 +155,10 @@ async fn an_earlier_position_and_an_earlier_time_can_be_restored() {
 async fn an_invalid_backup_changes_nothing() {
     let node = Node::start().await;
     node.register("alice").await;
-    let backup = Backup::of(&node, node.folder()).await;
+    let backup = Backup::of(&node, node.directory()).await;
     let whole = fs::read(&backup.file).unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let data_dir = folder.path().join("data");
+    let directory = tempfile::tempdir().unwrap();
+    let data_dir = directory.path().join("data");
     let nothing_was_made = || assert!(!data_dir.exists());
 
     let wrong = Backup { key: format!("jrk_{}", "A".repeat(43)), file: backup.file.clone() };
@@ -169,7 +170,7 @@ async fn an_invalid_backup_changes_nothing() {
     unkeyed.run().await.expect_failure(2, "recovery key");
     nothing_was_made();
 
-    let damaged = folder.path().join("damaged");
+    let damaged = directory.path().join("damaged");
     let damaged = Backup { file: damaged, key: backup.key.clone() };
     let flipped = |at: usize| {
         let mut bytes = whole.clone();
@@ -204,7 +205,7 @@ async fn an_invalid_backup_changes_nothing() {
 #[tokio::test]
 async fn a_backup_that_another_cluster_encrypted_to_the_same_recovery_key_is_rejected() {
     let (node, forger) = tokio::join!(Node::start(), Node::start());
-    let genuine = Backup::of(&node, node.folder()).await;
+    let genuine = Backup::of(&node, node.directory()).await;
     let path = "/admin/backup/recovery-key";
     let public = async |node: &Node, method: Method, body: Value| {
         let request = node.api.request(method, path).bearer_auth(node.keys().operator);
@@ -213,15 +214,15 @@ async fn a_backup_that_another_cluster_encrypted_to_the_same_recovery_key_is_rej
     let public_key = public(&node, Method::GET, Value::Null).await;
     let invented = json!({ "publicKey": public_key, "authenticationKey": "A".repeat(43) });
     public(&forger, Method::PUT, invented).await;
-    let forged = Backup { file: node.folder().join("forged"), key: genuine.key.clone() };
+    let forged = Backup { file: node.directory().join("forged"), key: genuine.key.clone() };
     let command = Janua::command(["backup", "--json"]).and(&forged.file).against(&forger);
     command.run().await.expect_success();
 
     let check = Janua::command(["restore", "--check"]).and(&forged.file);
     let check = check.with("JANUA_RECOVERY_KEY", &forged.key).run().await;
     check.expect_failure(1, "restore another backup");
-    let folder = tempfile::tempdir().unwrap();
-    let data_dir = folder.path().join("data");
+    let directory = tempfile::tempdir().unwrap();
+    let data_dir = directory.path().join("data");
     forged.restore(&data_dir).run().await.expect_failure(1, "not authentic");
     assert!(!data_dir.exists());
 }
@@ -229,11 +230,11 @@ async fn a_backup_that_another_cluster_encrypted_to_the_same_recovery_key_is_rej
 #[tokio::test]
 async fn a_restored_cluster_makes_backups_for_the_same_recovery_key() {
     let node = Node::start().await;
-    let first = Backup::of(&node, node.folder()).await;
+    let first = Backup::of(&node, node.directory()).await;
     let restored = Restored::of(&first).await;
     assert_eq!(restored.report["backup"]["cluster"], checked(&first).await["cluster"]);
     let new = restored.start_restored().await;
-    let second = Backup { file: new.folder().join("second"), key: first.key.clone() };
+    let second = Backup { file: new.directory().join("second"), key: first.key.clone() };
     let command = Janua::command(["backup", "--json"]).and(&second.file);
     let command = command.with("JANUA_URL", new.api.base());
     command.with("JANUA_OPERATOR_TOKEN", node.keys().operator).run().await.expect_success();
@@ -245,7 +246,7 @@ async fn a_backup_shows_no_secret_and_neither_does_the_log() {
     let level = "trace,hyper=trace,sled=info,openraft=info,raft_engine=info";
     let node = Node::with("log.level", level).start().await;
     node.register("alice-in-the-backup").await;
-    let backup = Backup::of(&node, node.folder()).await;
+    let backup = Backup::of(&node, node.directory()).await;
     let bytes = fs::read(&backup.file).unwrap();
     let text = String::from_utf8_lossy(&bytes);
     assert!(!text.contains("alice-in-the-backup"), "a backup in clear");
@@ -260,12 +261,12 @@ async fn a_backup_shows_no_secret_and_neither_does_the_log() {
 async fn a_backup_uses_the_given_key_only() {
     let node = Node::start().await;
     node.register("alice").await;
-    let first = Backup::of(&node, node.folder()).await;
+    let first = Backup::of(&node, node.directory()).await;
     let unwritable = Janua::command(["backup", "--new-recovery-key"]).against(&node);
-    let unwritable = unwritable.and(node.folder().join("absent/backup")).run().await;
+    let unwritable = unwritable.and(node.directory().join("absent/backup")).run().await;
     let unwritten = unwritable.expect_failure(1, "cannot be written");
     assert_eq!(unwritten.stdout, "", "the recovery key is unchanged");
-    let file = node.folder().join("other");
+    let file = node.directory().join("other");
     let other = format!("jrk_{}", "B".repeat(42) + "A");
     let with_other = || {
         let command = Janua::command(["backup", "--json"]).and(&file).against(&node);
@@ -276,8 +277,12 @@ async fn a_backup_uses_the_given_key_only() {
     let taken = with_other().and("--new-recovery-key").run().await.expect_success();
     assert!(!taken.stdout.contains("jrk_"), "a given key is not printed");
     let with_wrong = Backup { file: file.clone(), key: first.key.clone() };
-    let folder = tempfile::tempdir().unwrap();
-    with_wrong.restore(&folder.path().join("data")).run().await.expect_failure(1, "recovery key");
+    let directory = tempfile::tempdir().unwrap();
+    with_wrong
+        .restore(&directory.path().join("data"))
+        .run()
+        .await
+        .expect_failure(1, "recovery key");
     let with_right = Backup { file: file.clone(), key: other };
     let restored = Restored::of(&with_right).await;
     restored.start_restored().await.api.login("alice@example.com", PASSWORD).await.expect_ok(200);
@@ -339,7 +344,7 @@ async fn an_interrupted_restore_is_not_served() {
 }
 
 #[tokio::test]
-async fn a_lost_operator_token_is_replaced_by_the_folder_of_a_node() {
+async fn a_lost_operator_token_is_replaced_by_the_directory_of_a_node() {
     let node = Node::start().await;
     let reset = || {
         let command = Janua::command(["operator-token", "reset", "--json", "--data-dir"]);
@@ -360,7 +365,7 @@ async fn a_lost_operator_token_is_replaced_by_the_folder_of_a_node() {
     as_operator(&token).await.expect_ok(200);
     as_operator(&node.keys().operator).await.expect_error(401, "invalid_token");
     as_operator(&first).await.expect_error(401, "invalid_token");
-    let nowhere = node.folder().join("nowhere");
+    let nowhere = node.directory().join("nowhere");
     let absent =
         Janua::command(["operator-token", "reset", "--data-dir"]).and(&nowhere).run().await;
     absent.expect_failure(1, "nowhere");

@@ -1,11 +1,11 @@
-//! Damaged state. The folder `state/` is only a copy, so any damage during downtime loses nothing.
-//! The node serves no stale data, and is ready within ten seconds.
+//! Damaged state. The directory `state/` is only a copy, so any damage during downtime loses
+//! nothing. The node serves no stale data, and is ready within ten seconds.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use janua_tests::folders::{copy, files};
+use janua_tests::directories::{copy, files};
 use janua_tests::write_records::{self, AccountRecord, Writers};
 use janua_tests::{Node, SeededRandom, Session, audit};
 
@@ -25,7 +25,7 @@ impl History {
         let alice = node.register("alice").await;
         let ended = alice.log_in().await;
         let mut records = write_accounts(&node, "before").await;
-        let older = node.folder().join("older");
+        let older = node.directory().join("older");
         copy(&state(&node), &older);
         node.restart().await;
         ended.log_out().await;

@@ -15,14 +15,14 @@ struct SmallDisk(tempfile::TempDir);
 impl SmallDisk {
     fn of(megabytes: u32) -> Self {
         require(Requirement::Mount);
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary directory");
         let size = format!("size={megabytes}m");
         let mount = Command::new("mount")
             .args(["-t", "tmpfs", "-o", &size, "tmpfs"])
-            .arg(folder.path())
+            .arg(directory.path())
             .status();
         assert!(mount.expect("mount runs").success());
-        Self(folder)
+        Self(directory)
     }
 
     fn path(&self) -> &Path {

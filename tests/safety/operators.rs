@@ -9,11 +9,11 @@ use janua_tests::command::Janua;
 use janua_tests::node::client;
 use janua_tests::requirements::{Requirement, require};
 use janua_tests::users::PASSWORD;
-use janua_tests::{Node, folders, wait};
+use janua_tests::{Node, directories, wait};
 use reqwest::Method;
 use tokio::net::TcpStream;
 
-/// User and group that own the data folder of a service.
+/// User and group that own the data directory of a service.
 const SERVICE: u32 = 12_345;
 
 #[tokio::test]
@@ -120,15 +120,15 @@ async fn a_misspelled_variable_is_reported() {
 }
 
 #[tokio::test]
-async fn commands_of_root_keep_the_owner_of_the_data_folder() {
+async fn commands_of_root_keep_the_owner_of_the_data_directory() {
     require(Requirement::Chown);
     let node = Node::start().await;
     assert_eq!(node.stop().await, Some(0));
-    let folder = node.data_dir();
-    chown(&folder, Some(SERVICE), Some(SERVICE)).unwrap();
-    let reset = Janua::command(["operator-token", "reset", "--data-dir"]).and(&folder);
+    let directory = node.data_dir();
+    chown(&directory, Some(SERVICE), Some(SERVICE)).unwrap();
+    let reset = Janua::command(["operator-token", "reset", "--data-dir"]).and(&directory);
     reset.run().await.expect_success();
-    for file in folders::files(&folder) {
+    for file in directories::files(&directory) {
         assert_eq!(fs::metadata(&file).unwrap().uid(), SERVICE, "{}", file.display());
     }
 }

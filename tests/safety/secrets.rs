@@ -3,7 +3,7 @@
 use std::fs;
 
 use janua_tests::command::Janua;
-use janua_tests::folders::files;
+use janua_tests::directories::files;
 use janua_tests::node::answer;
 use janua_tests::users::PASSWORD;
 use janua_tests::{App, Node, Response, User};

@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 
 use janua_tests::command::Janua;
-use janua_tests::folders::files;
+use janua_tests::directories::files;
 use janua_tests::{Node, Setup};
 
 /// Returns the only line of a process that failed before its start, and its exit code.
@@ -42,7 +42,7 @@ async fn a_taken_port_is_named() {
 }
 
 #[tokio::test]
-async fn a_folder_has_one_node_at_a_time() {
+async fn a_directory_has_one_node_at_a_time() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let secret = "a-secret-of-the-operator-0123456789";
@@ -59,9 +59,9 @@ async fn a_folder_has_one_node_at_a_time() {
 }
 
 #[tokio::test]
-async fn a_folder_that_cannot_be_written_is_named() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("file");
+async fn a_directory_that_cannot_be_written_is_named() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("file");
     fs::write(&file, "in the way").unwrap();
     for data_dir in [file.clone(), file.join("data"), "/proc/janua".into()] {
         let (code, line) = run_until_early_exit(&Node::prepare().with_data_in(&data_dir)).await;
@@ -72,7 +72,7 @@ async fn a_folder_that_cannot_be_written_is_named() {
 }
 
 #[tokio::test]
-async fn a_folder_of_a_newer_version_is_left_alone() {
+async fn a_directory_of_a_newer_version_is_left_alone() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     assert_eq!(node.stop().await, Some(0));
@@ -89,28 +89,28 @@ async fn a_folder_of_a_newer_version_is_left_alone() {
 }
 
 #[tokio::test]
-async fn a_foreign_folder_is_not_changed() {
+async fn a_foreign_directory_is_not_changed() {
     for format in ["janua data 4000000000\nshards 16\n", "a book\n"] {
-        let folder = tempfile::tempdir().unwrap();
-        let key = folder.path().join("cluster.key");
-        fs::write(folder.path().join("format"), format).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let key = directory.path().join("cluster.key");
+        fs::write(directory.path().join("format"), format).unwrap();
         fs::write(&key, [0; 34]).unwrap();
         let secret = "a-secret-of-the-operator-0123456789";
-        let setup = Node::with("storage.key_secret", secret).with_data_in(folder.path());
+        let setup = Node::with("storage.key_secret", secret).with_data_in(directory.path());
         let (code, line) = run_until_early_exit(&setup).await;
         assert_eq!(code, Some(1), "{line}");
         assert_eq!(fs::read(&key).unwrap(), [0; 34]);
-        assert_eq!(fs::read_to_string(folder.path().join("format")).unwrap(), format);
-        let found: BTreeSet<_> = files(folder.path()).into_iter().collect();
-        let names = ["cluster.key", "format", "lock"].map(|name| folder.path().join(name));
+        assert_eq!(fs::read_to_string(directory.path().join("format")).unwrap(), format);
+        let found: BTreeSet<_> = files(directory.path()).into_iter().collect();
+        let names = ["cluster.key", "format", "lock"].map(|name| directory.path().join(name));
         assert_eq!(found, BTreeSet::from(names));
     }
 }
 
 #[tokio::test]
 async fn a_wrong_configuration_ends_before_anything_is_made() {
-    let folder = tempfile::tempdir().unwrap();
-    let data_dir = folder.path().join("data");
+    let directory = tempfile::tempdir().unwrap();
+    let data_dir = directory.path().join("data");
     let setup = Node::with("tokens.access_ttl", "soon").with_data_in(&data_dir);
     let (code, line) = run_until_exit(&setup).await;
     assert_eq!(code, Some(2));
@@ -120,8 +120,9 @@ async fn a_wrong_configuration_ends_before_anything_is_made() {
 
 #[tokio::test]
 async fn a_certificate_that_cannot_be_used_is_named() {
-    let folder = tempfile::tempdir().unwrap();
-    let (certificate, key) = (folder.path().join("certificate.pem"), folder.path().join("key.pem"));
+    let directory = tempfile::tempdir().unwrap();
+    let (certificate, key) =
+        (directory.path().join("certificate.pem"), directory.path().join("key.pem"));
     fs::write(&certificate, "no certificate").unwrap();
     fs::write(&key, "no key").unwrap();
     let setup = Node::with("http.tls_certificate", certificate.display());
@@ -151,7 +152,7 @@ async fn start_up_warns_about_insecure_settings() {
 }
 
 #[tokio::test]
-async fn the_data_folder_is_private() {
+async fn the_data_directory_is_private() {
     let node = Node::start().await;
     let mode = |path: &std::path::Path| path.metadata().unwrap().permissions().mode() & 0o777;
     assert_eq!(mode(&node.data_dir()), 0o700);
@@ -159,14 +160,14 @@ async fn the_data_folder_is_private() {
 }
 
 #[tokio::test]
-async fn the_files_are_private_in_a_public_folder() {
-    let folder = tempfile::tempdir().unwrap();
+async fn the_files_are_private_in_a_public_directory() {
+    let directory = tempfile::tempdir().unwrap();
     let open_to_all = |path: &std::path::Path| {
         fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
     };
-    let inner = || ["log", "snapshots", "state"].map(|name| folder.path().join(name));
-    open_to_all(folder.path());
-    let node = Node::prepare().with_data_in(folder.path()).start().await;
+    let inner = || ["log", "snapshots", "state"].map(|name| directory.path().join(name));
+    open_to_all(directory.path());
+    let node = Node::prepare().with_data_in(directory.path()).start().await;
     for _ in 0..2 {
         for path in inner() {
             let mode = path.metadata().unwrap().permissions().mode() & 0o777;
@@ -183,7 +184,7 @@ async fn a_missing_cluster_key_is_not_replaced() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     assert_eq!(node.stop().await, Some(0));
-    let (key, aside) = (node.data_dir().join("cluster.key"), node.folder().join("aside"));
+    let (key, aside) = (node.data_dir().join("cluster.key"), node.directory().join("aside"));
     fs::rename(&key, &aside).unwrap();
     let (code, line) = run_until_exit(&Node::prepare().with_data_in(node.data_dir())).await;
     assert_eq!(code, Some(1));
@@ -200,9 +201,9 @@ async fn a_wrapped_cluster_key_opens_with_its_own_wrapping_alone() {
     let node = Node::with("storage.key_secret", secret).start().await;
     let alice = node.register("alice").await;
     assert_eq!(node.stop().await, Some(0));
-    let same_folder = || Node::prepare().with_data_in(node.data_dir());
-    let other = same_folder().with("storage.key_secret", "another-secret-0123456789-0123456789");
-    for setup in [same_folder(), other] {
+    let same_directory = || Node::prepare().with_data_in(node.data_dir());
+    let other = same_directory().with("storage.key_secret", "another-secret-0123456789-0123456789");
+    for setup in [same_directory(), other] {
         let (code, line) = run_until_exit(&setup).await;
         assert_eq!(code, Some(1));
         assert!(line.contains("storage.key_secret"), "{line}");
@@ -212,7 +213,7 @@ async fn a_wrapped_cluster_key_opens_with_its_own_wrapping_alone() {
 }
 
 #[tokio::test]
-async fn the_wrapping_of_the_data_folder_changes_with_one_start() {
+async fn the_wrapping_of_the_data_directory_changes_with_one_start() {
     let (first, second) =
         (format!("first-{}", "s".repeat(32)), format!("second-{}", "s".repeat(32)));
     let node = Node::start().await;
@@ -228,25 +229,25 @@ async fn the_wrapping_of_the_data_folder_changes_with_one_start() {
         String::from_utf8_lossy(&stored).contains(members_secret.trim())
     };
     assert!(has_it_bare() && members_secret.len() > 32);
-    let same_folder = || Node::prepare().with_data_in(node.data_dir());
-    let wrapped = same_folder().with("storage.key_secret", &first).start().await;
+    let same_directory = || Node::prepare().with_data_in(node.data_dir());
+    let wrapped = same_directory().with("storage.key_secret", &first).start().await;
     assert_eq!(wrapped.stop().await, Some(0));
     assert!(!has_it_bare());
     assert_eq!(secret(&first).await.expect_success().stdout, members_secret);
     secret("").await.expect_failure(1, "storage.key_file");
-    let (code, line) = run_until_exit(&same_folder()).await;
+    let (code, line) = run_until_exit(&same_directory()).await;
     assert_eq!(code, Some(1), "the key lies bare no more: {line}");
-    let changed = same_folder()
+    let changed = same_directory()
         .with("storage.key_secret", &second)
         .with("storage.previous_key_secret", &first)
         .start()
         .await;
     assert_eq!(changed.stop().await, Some(0));
-    let (code, _) = run_until_exit(&same_folder().with("storage.key_secret", &first)).await;
+    let (code, _) = run_until_exit(&same_directory().with("storage.key_secret", &first)).await;
     assert_eq!(code, Some(1), "the old wrapping opens nothing any more");
     secret(&first).await.expect_failure(1, "cluster.secret");
     assert_eq!(secret(&second).await.expect_success().stdout, members_secret);
-    let node = same_folder().with("storage.key_secret", &second).start().await;
+    let node = same_directory().with("storage.key_secret", &second).start().await;
     node.api.me(&alice.session.access_token).await.expect_ok(200);
 }
 

@@ -22,8 +22,8 @@ async fn a_node_serves_with_an_unwritable_log() {
 
 #[tokio::test]
 async fn the_exit_code_is_correct_without_output() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("file");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("file");
     fs::write(&file, "in the way").unwrap();
     let unusable = Node::prepare().with_data_in(&file).with_unwritable_log();
     assert_eq!(unusable.start_process().wait_for_exit().await.code(), Some(1));
@@ -33,8 +33,8 @@ async fn the_exit_code_is_correct_without_output() {
 
 #[tokio::test]
 async fn unprinted_keys_can_be_replaced() {
-    let folder = tempfile::tempdir().unwrap();
-    let data = || folder.path().join("data");
+    let directory = tempfile::tempdir().unwrap();
+    let data = || directory.path().join("data");
     let mut unseen = Node::prepare().with_data_in(data()).with_unwritable_stdout().start_process();
     assert_eq!(unseen.wait_for_exit().await.code(), Some(1));
     for words in ["janua operator-token reset", "janua key create --tenant default"] {

@@ -1,4 +1,4 @@
-//! Verification of the audit chain in the data folder of a stopped node.
+//! Verification of the audit chain in the data directory of a stopped node.
 
 use std::path::Path;
 
@@ -25,7 +25,7 @@ pub async fn verify_chain(data_dir: &Path) -> u64 {
     verified(Options::new(data_dir)).await
 }
 
-/// Verifies the chain in the data folder of a cluster member; returns the number of events.
+/// Verifies the chain in the data directory of a cluster member; returns the number of events.
 pub async fn verify_member_chain(data_dir: &Path, shards: u64) -> u64 {
     let shards = u16::try_from(shards).expect("a few shards");
     verified(Options { shards, ..Options::new(data_dir) }).await

@@ -12,8 +12,7 @@ use crate::response::Response;
 /// Default public URL of a node.
 const PUBLIC: &str = "http://localhost:3000/";
 
-/// Maximum number of redirects.
-const MOST: usize = 20;
+const MAX_REDIRECTS: usize = 20;
 
 /// One browser, with its cookies.
 pub struct Browser {
@@ -70,7 +69,7 @@ impl Browser {
     /// Follows redirects from `url` until one starts with `end`, and returns that URL.
     pub async fn follow(&mut self, url: &str, end: &str) -> Url {
         let mut url = url.to_owned();
-        for _ in 0..MOST {
+        for _ in 0..MAX_REDIRECTS {
             if url.starts_with(end) {
                 return url.parse().expect("a URL");
             }

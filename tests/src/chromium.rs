@@ -62,7 +62,7 @@ impl Browser {
     /// Starts a browser in another language.
     pub async fn speaking(language: &str, node: &Node) -> Self {
         require(Requirement::Chromium);
-        let profile = tempfile::tempdir().expect("a temporary folder");
+        let profile = tempfile::tempdir().expect("a temporary directory");
         let mut driver = Driver::start();
         let mut arguments: Vec<String> = ARGUMENTS.map(str::to_owned).into();
         arguments.push(format!("--user-data-dir={}", profile.path().display()));

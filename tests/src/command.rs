@@ -53,9 +53,9 @@ impl Janua {
         self.with("JANUA_URL", node.api.base()).with("JANUA_OPERATOR_TOKEN", node.keys().operator)
     }
 
-    /// Starts the command in a folder without waiting for its end.
-    pub fn start(self, folder: &Path) -> Process {
-        Process::run(self.0, Vec::new(), &[], folder, Lines::default())
+    /// Starts the command in a directory without waiting for its end.
+    pub fn start(self, directory: &Path) -> Process {
+        Process::run(self.0, Vec::new(), &[], directory, Lines::default())
     }
 
     /// Runs the command, and waits for its end.
@@ -105,16 +105,15 @@ impl Done {
 
 /// A backup of a node and its recovery key.
 pub struct Backup {
-    /// The file.
     pub file: std::path::PathBuf,
     /// `jrk_…`
     pub key: String,
 }
 
 impl Backup {
-    /// Creates the first backup of a node in a folder.
-    pub async fn of(node: &Node, folder: &Path) -> Self {
-        let file = folder.join("backup");
+    /// Creates the first backup of a node in a directory.
+    pub async fn of(node: &Node, directory: &Path) -> Self {
+        let file = directory.join("backup");
         let taken = Janua::command(["backup", "--json"]).and(&file).against(node).run().await;
         let taken = taken.expect_success();
         let key = taken.event("recoveryKey")["recoveryKey"].as_str().expect("a key").to_owned();

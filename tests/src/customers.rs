@@ -13,9 +13,7 @@ use crate::users::User;
 pub struct Customer {
     /// Id, `org_…`.
     pub id: String,
-    /// Domain of the customer.
     pub domain: String,
-    /// Owner of the customer.
     pub owner: User,
 }
 
@@ -25,7 +23,7 @@ pub fn prepare(dns: &DnsServer) -> Setup {
 }
 
 impl Customer {
-    /// Creates the organization `NAME` with the domain `NAME.example`, which is not proven yet.
+    /// Creates the organization `NAME` with the domain `NAME.example`, which is not verified yet.
     pub async fn create(node: &Node, name: &str) -> Self {
         let owner = node.register(&format!("owner-of-{name}")).await;
         let created = owner.session.post("/organizations", json!({ "name": name })).await;
@@ -40,7 +38,7 @@ impl Customer {
         answer(if body.is_null() { request } else { request.json(&body) }).await
     }
 
-    /// Adds the domain; returns the record that proves it.
+    /// Adds the domain; returns the record that verifies it.
     pub async fn add_domain(&self) -> Response {
         let body = json!({ "domain": self.domain });
         self.send(Method::POST, "/domains", body).await.expect_ok(201)
@@ -52,8 +50,8 @@ impl Customer {
         self.send(Method::POST, &path, Value::Null).await
     }
 
-    /// Proves the domain.
-    pub async fn prove_domain(&self, dns: &DnsServer) {
+    /// Verifies the domain.
+    pub async fn publish_and_verify_domain(&self, dns: &DnsServer) {
         let added = self.add_domain().await;
         dns.publish(&added.text_of("txtName"), &added.text_of("txtValue"));
         self.verify_domain().await.expect_ok(200);

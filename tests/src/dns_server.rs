@@ -15,7 +15,6 @@ type Records = Arc<Mutex<HashMap<String, String>>>;
 
 /// A running server; ended when dropped.
 pub struct DnsServer {
-    /// Address of the server.
     pub address: SocketAddr,
     records: Records,
     answering: JoinHandle<()>,

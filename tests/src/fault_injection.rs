@@ -29,9 +29,9 @@ pub struct FaultInjection {
 }
 
 impl FaultInjection {
-    /// Prepares a process with this data folder, without any fault.
-    pub fn with(folder: &Path, data_dir: &Path) -> Self {
-        let path = folder.join("control");
+    /// Prepares a process with this data directory, without any fault.
+    pub fn with(directory: &Path, data_dir: &Path) -> Self {
+        let path = directory.join("control");
         let control =
             File::options().read(true).write(true).create(true).truncate(true).open(&path);
         let control = control.expect("a file");
@@ -44,7 +44,7 @@ impl FaultInjection {
         [
             ("LD_PRELOAD", library().into()),
             ("FAULT_INJECTION_CONTROL", self.path.clone().into()),
-            ("FAULT_INJECTION_FOLDER", self.data_dir.clone().into()),
+            ("FAULT_INJECTION_DIRECTORY", self.data_dir.clone().into()),
         ]
     }
 

@@ -1,4 +1,4 @@
-//! The test harness: real processes in their own folders, and users of their API. Tests are meant
+//! The test harness: real processes in their own directories, and users of their API. Tests are meant
 //! to read like prose:
 //!
 //! ```ignore
@@ -25,11 +25,11 @@ pub mod cluster;
 pub mod command;
 pub mod concurrently;
 pub mod customers;
+pub mod directories;
 pub mod dns_server;
 pub mod endpoints;
 pub mod fault_injection;
 pub mod flood;
-pub mod folders;
 pub mod geoip_database;
 pub mod history;
 pub mod issuer;

@@ -12,7 +12,6 @@ use crate::users::User;
 pub struct Mail {
     /// The recipient's address.
     pub to: String,
-    /// The subject.
     pub subject: String,
     /// As text.
     pub text: String,
@@ -69,7 +68,7 @@ impl Node {
         .await
     }
 
-    /// Registers a user and verifies the e-mail address.
+    /// Registers a user and verifies the email address.
     pub async fn register_verified(&self, name: &str) -> User {
         let user = self.register(name).await;
         let body = json!({ "token": self.mail_to(&user.email).await.token() });

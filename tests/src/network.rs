@@ -105,9 +105,9 @@ impl Network {
         let lines = (1..=self.hosts).map(|host| format!("{} {name}\n", self.address(host)));
         let hosts = format!("127.0.0.1 localhost\n{}", lines.collect::<String>());
         for host in 1..=self.hosts {
-            let folder = settings_of(&self.namespace(host));
-            fs::create_dir_all(&folder).expect("a folder");
-            fs::write(folder.join("hosts"), &hosts).expect("a file");
+            let directory = settings_of(&self.namespace(host));
+            fs::create_dir_all(&directory).expect("a directory");
+            fs::write(directory.join("hosts"), &hosts).expect("a file");
         }
     }
 
@@ -182,14 +182,14 @@ fn remove_leftovers() {
     }
 }
 
-/// Returns the folder with the files that processes of a namespace have in `/etc`.
+/// Returns the directory with the files that processes of a namespace have in `/etc`.
 fn settings_of(namespace: &str) -> PathBuf {
     Path::new("/etc/netns").join(namespace)
 }
 
 fn remove_namespace(name: &str) {
     run_command(&format!("ip netns del {name}"));
-    // Only a network with a name has the folder.
+    // Only a network with a name has the directory.
     drop(fs::remove_dir_all(settings_of(name)));
 }
 

@@ -1,4 +1,4 @@
-//! A node under test: the real program on free ports, in its own folder.
+//! A node under test: the real program on free ports, in its own directory.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, RwLock};
@@ -27,7 +27,7 @@ pub struct Keys {
     pub operator: String,
 }
 
-/// A running node. On drop, the process is killed and its folder removed.
+/// A running node. On drop, the process is killed and its directory removed.
 pub struct Node {
     process: tokio::sync::Mutex<Process>,
     keys: Mutex<Keys>,
@@ -113,14 +113,14 @@ impl Node {
         self.keys.lock().expect("no holder panics").clone()
     }
 
-    /// Returns the data folder.
+    /// Returns the data directory.
     pub fn data_dir(&self) -> PathBuf {
         self.setup.data_dir()
     }
 
-    /// Returns a folder for the test, which is removed with the node.
-    pub fn folder(&self) -> &Path {
-        self.setup.folder.path()
+    /// Returns a directory for the test, which is removed with the node.
+    pub fn directory(&self) -> &Path {
+        self.setup.directory.path()
     }
 
     /// Changes the cluster secrets of the running node, and waits until it has reloaded them.
@@ -158,12 +158,12 @@ impl Node {
         self.process.lock().await.wait_for_exit().await.code()
     }
 
-    /// Restarts the node in the same folder.
+    /// Restarts the node in the same directory.
     pub async fn restart(&self) {
         self.restart_with(&[]).await;
     }
 
-    /// Returns the settings of the node, for another process with the same folder.
+    /// Returns the settings of the node, for another process with the same directory.
     pub fn setup(&self) -> &Setup {
         &self.setup
     }
@@ -183,7 +183,7 @@ impl Node {
     /// Restarts the node without its data, as a replacement of itself. It joins through `member`.
     pub async fn restart_without_its_data(&self, member: &str) {
         self.kill_9();
-        std::fs::remove_dir_all(self.data_dir()).expect("a data folder");
+        std::fs::remove_dir_all(self.data_dir()).expect("a data directory");
         self.restart_with(&["--set", &format!("cluster.join={member}"), "--replace"]).await;
     }
 

@@ -82,7 +82,7 @@ impl Process {
         mut command: Command,
         variables: Vec<(String, String)>,
         arguments: &[String],
-        folder: &Path,
+        directory: &Path,
         log: Lines,
     ) -> Self {
         for (name, _) in std::env::vars_os() {
@@ -90,7 +90,7 @@ impl Process {
                 command.env_remove(name);
             }
         }
-        command.envs(variables).args(arguments).current_dir(folder);
+        command.envs(variables).args(arguments).current_dir(directory);
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().expect("janua starts");
         let output = Lines::default();

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::sync::{Mutex, OnceLock};
 use std::time::SystemTime;
 
-/// Returns the root folder of the workspace.
+/// Returns the root directory of the workspace.
 pub fn workspace() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
 }
@@ -29,9 +29,9 @@ pub fn janua() -> &'static Path {
     }
     PROGRAM.get_or_init(|| {
         let here = std::env::current_exe().expect("the path of this executable");
-        let beside = here.parent().expect("a folder");
+        let beside = here.parent().expect("a directory");
         let profile =
-            if beside.ends_with("deps") { beside.parent().expect("a folder") } else { beside };
+            if beside.ends_with("deps") { beside.parent().expect("a directory") } else { beside };
         let program = profile.join("janua");
         if is_stale(&program) {
             build(profile);
@@ -49,8 +49,8 @@ fn is_stale(program: &Path) -> bool {
         .any(|sources| newest(&workspace().join(sources)).is_some_and(|changed| changed > built))
 }
 
-fn newest(folder: &Path) -> Option<SystemTime> {
-    let entries = std::fs::read_dir(folder).ok()?.flatten();
+fn newest(directory: &Path) -> Option<SystemTime> {
+    let entries = std::fs::read_dir(directory).ok()?.flatten();
     entries
         .filter_map(|entry| {
             let path = entry.path();
@@ -68,13 +68,13 @@ fn newest(folder: &Path) -> Option<SystemTime> {
 }
 
 /// Builds all programs of the workspace, so that their dependencies keep the same features.
-fn build(profile_folder: &Path) {
+fn build(profile_directory: &Path) {
     eprintln!("building janua, which is missing or older than its sources");
     let cargo = std::env::var_os("CARGO").unwrap_or("cargo".into());
     let mut build = Command::new(cargo);
     build.args(["build", "--workspace", "--bins"]).current_dir(workspace());
-    // The folder of a profile has its name, except that of `dev`.
-    if let Some(profile) = profile_folder.file_name().filter(|name| *name != "debug") {
+    // The directory of a profile has its name, except that of `dev`.
+    if let Some(profile) = profile_directory.file_name().filter(|name| *name != "debug") {
         build.arg("--profile").arg(profile);
     }
     let status = build.status().expect("cargo runs");

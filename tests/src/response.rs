@@ -11,9 +11,7 @@ use crate::endpoints;
 /// A completely read response.
 #[derive(Debug, Clone)]
 pub struct Response {
-    /// The status.
     pub status: u16,
-    /// The headers.
     pub headers: HeaderMap,
     /// The body as text.
     pub text: String,
@@ -22,13 +20,13 @@ pub struct Response {
 }
 
 impl Response {
-    /// Reads a response to its end. Of an event stream, which has no end, it reads the first piece.
+    /// Reads a response to its end. Of an event stream, which has no end, it reads the first chunk.
     pub async fn read(mut response: reqwest::Response) -> reqwest::Result<Self> {
         let status = response.status().as_u16();
         let headers = response.headers().clone();
         let text = if headers.get(CONTENT_TYPE).is_some_and(|value| value == "text/event-stream") {
-            let piece = response.chunk().await?.unwrap_or_default();
-            String::from_utf8_lossy(&piece).into_owned()
+            let chunk = response.chunk().await?.unwrap_or_default();
+            String::from_utf8_lossy(&chunk).into_owned()
         } else {
             response.text().await?
         };

@@ -1,4 +1,4 @@
-//! The settings, folder and environment of a node under test.
+//! The settings, directory and environment of a node under test.
 
 use std::fs;
 use std::path::PathBuf;
@@ -33,8 +33,8 @@ pub const OPERATOR: &str = "bootstrap.operator_token";
 /// A node before its start.
 pub struct Setup {
     settings: Vec<(String, String)>,
-    /// A folder for the test.
-    pub folder: TempDir,
+    /// A directory for the test.
+    pub directory: TempDir,
     data_dir: Option<PathBuf>,
     flags: Vec<String>,
     open_files: Option<(u32, u32)>,
@@ -50,7 +50,7 @@ impl Default for Setup {
     fn default() -> Self {
         Self {
             settings: TEST_SETTINGS.map(|(key, value)| (key.into(), value.into())).into(),
-            folder: tempfile::tempdir().expect("a temporary folder"),
+            directory: tempfile::tempdir().expect("a temporary directory"),
             data_dir: None,
             flags: Vec::new(),
             open_files: None,
@@ -75,9 +75,9 @@ impl Setup {
         self
     }
 
-    /// Sets the data folder.
-    pub fn with_data_in(mut self, folder: impl Into<PathBuf>) -> Self {
-        self.data_dir = Some(folder.into());
+    /// Sets the data directory.
+    pub fn with_data_in(mut self, directory: impl Into<PathBuf>) -> Self {
+        self.data_dir = Some(directory.into());
         self
     }
 
@@ -100,7 +100,7 @@ impl Setup {
     }
 
     fn secrets(&self) -> PathBuf {
-        self.folder.path().join("secrets.toml")
+        self.directory.path().join("secrets.toml")
     }
 
     /// Replaces the secrets in the file.
@@ -129,7 +129,7 @@ impl Setup {
 
     /// Enables fault injection for disk and clock.
     pub fn with_fault_injection(mut self) -> Self {
-        self.faults = Some(FaultInjection::with(self.folder.path(), &self.data_dir()));
+        self.faults = Some(FaultInjection::with(self.directory.path(), &self.data_dir()));
         self
     }
 
@@ -172,9 +172,9 @@ impl Setup {
         arguments
     }
 
-    /// Returns the data folder.
+    /// Returns the data directory.
     pub fn data_dir(&self) -> PathBuf {
-        self.data_dir.clone().unwrap_or_else(|| self.folder.path().join("data"))
+        self.data_dir.clone().unwrap_or_else(|| self.directory.path().join("data"))
     }
 
     /// Starts the process without waiting until it is ready.
@@ -194,6 +194,6 @@ impl Setup {
         };
         command.envs(self.faults.iter().flat_map(FaultInjection::variables));
         let variables = self.variables.clone();
-        Process::run(command, variables, &arguments, self.folder.path(), log)
+        Process::run(command, variables, &arguments, self.directory.path(), log)
     }
 }

@@ -9,9 +9,7 @@ use crate::requirements::{Requirement, require};
 /// Response that `curl` printed.
 #[derive(Debug)]
 pub struct CurlResponse {
-    /// The status.
     pub status: u16,
-    /// The body.
     pub body: Value,
 }
 
@@ -20,10 +18,10 @@ pub struct CurlResponse {
 pub async fn run_commands(lines: &str, address: &str) -> CurlResponse {
     require(Requirement::Curl);
     let lines = lines.replace("localhost:3000", address);
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary directory");
     let visible = "silent\nshow-error\nwrite-out = \"\\n%{http_code}\"\n";
-    std::fs::write(folder.path().join(".curlrc"), visible).expect("curl's configuration");
-    let home = folder.path().to_owned();
+    std::fs::write(directory.path().join(".curlrc"), visible).expect("curl's configuration");
+    let home = directory.path().to_owned();
     let ran = tokio::task::spawn_blocking(move || {
         Command::new("bash")
             .args(["-euc", &lines])

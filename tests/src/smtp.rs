@@ -74,15 +74,15 @@ pub struct MailServer {
     process: Child,
     port: u16,
     lines: Arc<Mutex<Vec<Value>>>,
-    folder: TempDir,
+    directory: TempDir,
 }
 
 impl MailServer {
     /// Starts a server, and waits until it listens.
     pub async fn start(setup: &Setup) -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary directory");
         let (certificate, key) =
-            if setup.tls { certified(folder.path()) } else { Default::default() };
+            if setup.tls { certified(directory.path()) } else { Default::default() };
         let arguments = json!({
             "port": setup.port,
             "certificate": certificate,
@@ -107,7 +107,7 @@ impl MailServer {
                 reading.lock().expect("no reader panics").push(line);
             }
         });
-        let mut server = Self { process, port: 0, lines, folder };
+        let mut server = Self { process, port: 0, lines, directory };
         let listening = wait::until("the mail server listens", async || {
             server.events("listening").into_iter().next()
         });
@@ -122,7 +122,7 @@ impl MailServer {
 
     /// Returns the path of the certificate in PEM format.
     pub fn certificate(&self) -> PathBuf {
-        self.folder.path().join("certificate.pem")
+        self.directory.path().join("certificate.pem")
     }
 
     /// Returns the received mails.
@@ -175,9 +175,9 @@ fn text(value: &Value) -> String {
 }
 
 /// Writes a certificate for 127.0.0.1 and its key; returns their paths.
-fn certified(folder: &Path) -> (String, String) {
+fn certified(directory: &Path) -> (String, String) {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("a certificate");
-    let (certificate, key) = (folder.join("certificate.pem"), folder.join("key.pem"));
+    let (certificate, key) = (directory.join("certificate.pem"), directory.join("key.pem"));
     std::fs::write(&certificate, made.cert.pem()).expect("it is written");
     std::fs::write(&key, made.signing_key.serialize_pem()).expect("it is written");
     (certificate.display().to_string(), key.display().to_string())

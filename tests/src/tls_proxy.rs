@@ -17,7 +17,7 @@ pub struct TlsProxy {
     base: String,
     authority: PathBuf,
     accepting: JoinHandle<()>,
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl TlsProxy {
@@ -25,8 +25,8 @@ impl TlsProxy {
     pub async fn start(server: &str) -> Self {
         let made = rcgen::generate_simple_self_signed(["127.0.0.1".into(), "localhost".into()]);
         let made = made.expect("a certificate");
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let authority = folder.path().join("authority.pem");
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let authority = directory.path().join("authority.pem");
         std::fs::write(&authority, made.cert.pem()).expect("it is written");
         let key = PrivateKeyDer::from(PrivatePkcs8KeyDer::from(made.signing_key.serialize_der()));
         let chain = vec![CertificateDer::from(made.cert.der().to_vec())];
@@ -48,7 +48,7 @@ impl TlsProxy {
                 while connections.try_join_next().is_some() {}
             }
         });
-        Self { base, authority, accepting, _folder: folder }
+        Self { base, authority, accepting, _directory: directory }
     }
 
     /// Returns the base URL: `https://127.0.0.1:PORT`.

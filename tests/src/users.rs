@@ -16,9 +16,8 @@ pub struct User {
     pub api: Api,
     /// Id, `usr_…`.
     pub id: String,
-    /// E-mail address.
+    /// Email address.
     pub email: String,
-    /// Password.
     pub password: String,
     /// Session from the registration.
     pub session: Session,

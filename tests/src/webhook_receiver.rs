@@ -9,7 +9,7 @@ use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
-use janua_base::seal::mac;
+use janua_base::encryption::mac;
 use serde_json::Value;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
@@ -23,7 +23,6 @@ pub const NO_RESPONSE: u16 = 0;
 /// A received request.
 #[derive(Debug, Clone)]
 pub struct Received {
-    /// The path.
     pub path: String,
     /// All headers, by lower-case name.
     pub headers: BTreeMap<String, String>,

@@ -28,15 +28,15 @@ impl Received {
     pub fn is_valid_by_standard(&self, secret: &str) -> bool {
         require(Requirement::Npm);
         require(Requirement::Pip);
-        let folder = workspace().join("target/peers/webhooks");
+        let directory = workspace().join("target/peers/webhooks");
         let delivery = json!({ "secret": secret, "headers": self.headers, "payload": self.text });
         let delivery = delivery.to_string();
         let by_node = expect_success(
-            Command::new("node").args(["verify.mjs", &delivery]).current_dir(&folder),
+            Command::new("node").args(["verify.mjs", &delivery]).current_dir(&directory),
         );
-        let python = folder.join("venv/bin/python");
+        let python = directory.join("venv/bin/python");
         let by_python = expect_success(
-            Command::new(python).args(["verify.py", &delivery]).current_dir(&folder),
+            Command::new(python).args(["verify.py", &delivery]).current_dir(&directory),
         );
         assert_eq!(by_node, by_python, "{self:?}");
         by_node

@@ -26,11 +26,9 @@ pub struct AccountRecord {
 /// Progress of a logout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Logout {
-    /// Not requested.
     NotRequested,
     /// Requested, but not acknowledged.
     Requested,
-    /// Acknowledged.
     Acknowledged,
 }
 

@@ -40,13 +40,9 @@ pub enum Mutability {
 /// An attribute.
 #[derive(Debug, Clone, Copy)]
 pub struct Attribute {
-    /// Name of the attribute.
     pub name: &'static str,
-    /// Description of the attribute.
     pub description: &'static str,
-    /// Data type of the attribute.
     pub data_type: DataType,
-    /// Mutability of the attribute.
     pub mutability: Mutability,
     /// True if it has a list of values.
     pub is_multi_valued: bool,
@@ -200,9 +196,9 @@ const USER_ATTRIBUTES: &[Attribute] = &[
         .case_exact(),
     Attribute::list(
         "emails",
-        "E-mail addresses; the primary one is that of the account",
+        "Email addresses; the primary one is that of the account",
         &[
-            Attribute::text("value", "E-mail address").required(),
+            Attribute::text("value", "Email address").required(),
             Attribute::text("display", "Text to display"),
             Attribute::text("type", "Kind of the value").usually(&["work", "home", "other"]),
             PRIMARY,
@@ -298,9 +294,7 @@ pub struct Schema {
     pub id: &'static str,
     /// Display name of the schema.
     pub name: &'static str,
-    /// Description of the schema.
     pub description: &'static str,
-    /// Attributes of the schema.
     pub attributes: &'static [Attribute],
 }
 
@@ -319,9 +313,7 @@ pub static SCHEMAS: [Schema; 3] = [
 /// Type of a resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ResourceType {
-    /// A user.
     User,
-    /// A group.
     Group,
 }
 

@@ -26,7 +26,7 @@ const COARSE: Duration = Duration::from_secs(300);
 const KEYS_PER_COMMAND: usize = 1000;
 
 /// Maximum number of keys whose last use is held in memory.
-const MOST_USES: usize = 10_000;
+const MAX_USES: usize = 10_000;
 
 /// Caller that is authenticated by an API key.
 #[derive(Clone)]
@@ -115,7 +115,7 @@ struct Use {
 impl KeyUses {
     fn note(&self, tenant: TenantNumber, key: ApiKeyId, now: Timestamp) {
         let mut uses = self.0.lock();
-        let has_room = uses.len() < MOST_USES;
+        let has_room = uses.len() < MAX_USES;
         match uses.get_mut(&(tenant, key)) {
             Some(known) if now.since(known.at) < COARSE => {}
             Some(known) => *known = Use { at: now, written: false },

@@ -19,15 +19,13 @@ pub(crate) use self::open_streams::OpenStreams;
 use crate::error::RequestError;
 use crate::tenant::{LimitKey, TenantInner, TenantRef};
 
-/// Number of events in one piece of an export.
-const IN_PIECE: usize = 200;
+/// Number of events in one chunk of an export.
+const EVENTS_PER_CHUNK: usize = 200;
 
 /// A proof that an event is in the audit log.
 #[derive(Debug, Clone)]
 pub struct EventProof {
-    /// The event.
     pub event: Event,
-    /// The proof.
     pub proof: Proof,
     /// The signed head of the tree.
     pub head: SignedHead,
@@ -154,10 +152,11 @@ impl AuditExport {
         if self.reached == self.last {
             return Ok(self.end.take().map(|end| end + "\n"));
         }
-        // Other requests run between two pieces.
+        // Other requests run between two chunks.
         tokio::task::yield_now().await;
-        let most = IN_PIECE.min(usize::try_from(self.last - self.reached).unwrap_or(usize::MAX));
-        let events = self.tenant.view(&self.records).events_after(self.reached, most)?;
+        let max =
+            EVENTS_PER_CHUNK.min(usize::try_from(self.last - self.reached).unwrap_or(usize::MAX));
+        let events = self.tenant.view(&self.records).events_after(self.reached, max)?;
         if events.first().is_none_or(|event| event.sequence != self.reached + 1) {
             return Err(RequestError::unavailable("events were removed during their export"));
         }

@@ -1,4 +1,4 @@
-//! Verification of e-mail addresses.
+//! Verification of email addresses.
 
 use std::time::Duration;
 

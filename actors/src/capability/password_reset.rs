@@ -1,4 +1,4 @@
-//! Password reset by e-mail.
+//! Password reset by email.
 //!
 //! Decision: a reset verifies the address, because its token was sent there. It ends every session
 //! and removes a lockout, but starts no session. The second factor remains required.

@@ -5,7 +5,7 @@ mod policy;
 use janua_state::capability::passwords::{
     self, LogIn, RecordFailedLogin, RecordFailedReauthentication, SetPassword,
 };
-pub use policy::LONGEST;
+pub use policy::MAX_PASSWORD_LENGTH;
 pub(crate) use policy::Rules;
 
 use janua_base::email::EmailAddress;
@@ -22,9 +22,7 @@ use crate::tenant::{LimitKey, Permit, TenantRef};
 /// Credentials of a login with a password.
 #[derive(Debug, Clone)]
 pub struct Credentials {
-    /// E-mail address.
     pub email: EmailAddress,
-    /// Password.
     pub password: Plaintext,
     /// Device information from the client.
     pub device: DeviceInfo,
@@ -32,7 +30,6 @@ pub struct Credentials {
 
 /// Verified password, with the permit of the attempt.
 pub(crate) struct VerifiedPassword {
-    /// Generation of the password.
     pub generation: u32,
     pub permit: Option<Permit>,
 }

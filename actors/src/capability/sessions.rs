@@ -2,9 +2,9 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::encryption::{self, Key};
 use janua_base::ids::{DeviceId, SessionId, UserId};
 use janua_base::pkce::Challenge;
-use janua_base::seal::{self, Key};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
@@ -40,9 +40,7 @@ pub struct Tokens {
 pub struct LoggedIn {
     /// Profile of the user.
     pub profile: Profile,
-    /// Id of the session.
     pub session: SessionId,
-    /// Id of the device.
     pub device: DeviceId,
     /// Tokens of the session.
     pub tokens: Tokens,
@@ -68,7 +66,7 @@ impl TenantRef {
             let refresh = Refresh {
                 presented: token.hash(),
                 successor: successor.hash(),
-                sealed: successor_key(token).seal(nonce, SUCCESSOR, text)?,
+                encrypted: successor_key(token).encrypt(nonce, SUCCESSOR, text)?,
                 access: self.access_grant(tokens.access_ttl),
                 sliding_ttl_ms: tokens.sliding_session.then_some(tokens.session_ttl * 1000),
             };
@@ -76,7 +74,7 @@ impl TenantRef {
         });
         let (refreshed, successor) = refresh.await?.with_secrets()?;
         let refresh_token = match &refreshed.earlier_successor {
-            Some(sealed) => text(successor_key(token).open(SUCCESSOR, sealed)?)?,
+            Some(encrypted) => text(successor_key(token).decrypt(SUCCESSOR, encrypted)?)?,
             None => successor,
         };
         self.tokens(&refreshed.claims, refresh_token, context.idempotency.is_some()).await
@@ -163,7 +161,7 @@ impl TenantRef {
             connection: None,
             access: self.access_grant(settings.tokens.access_ttl),
             ttl_ms: settings.tokens.session_ttl * 1000,
-            most: node.sessions_per_user,
+            max: node.sessions_per_user,
         };
         Ok((session, refresh_token))
     }
@@ -217,7 +215,7 @@ impl TenantRef {
 /// Derives a key that only the holder of `token` can derive. The stored hash of the token is not
 /// sufficient.
 fn successor_key(token: &Secret) -> Key {
-    Key::new(seal::mac(token.expose().as_bytes(), b"janua successor"))
+    Key::new(encryption::mac(token.expose().as_bytes(), b"janua successor"))
 }
 
 /// Computes sixteen bytes that distinguish a user's devices.

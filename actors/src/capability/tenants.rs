@@ -6,8 +6,8 @@ mod tenant_registry;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_base::codec;
+use janua_base::encryption::Key;
 use janua_base::ids::{ApiKeyId, TenantId, TenantNumber};
-use janua_base::seal::Key;
 use janua_base::secret::{Purpose, Secret};
 use janua_engine::Shards;
 use janua_services::clock::Clock;
@@ -28,7 +28,7 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};
 use crate::runtime::{LocalNode, Runtime};
-use crate::settings::{LONGEST_ACCESS_TTL, Settings, encrypt_secrets, merge};
+use crate::settings::{MAX_ACCESS_TTL, Settings, encrypt_secrets, merge};
 use crate::tenant::{CachedTenant, TENANT_KEY, TenantRef};
 use crate::tokens;
 
@@ -127,7 +127,7 @@ impl Runtime {
             created: node.clock.now(),
             settings: "{}".into(),
             revision: 0,
-            key: node.cluster_key.seal(node.clock.random(), TENANT_KEY, key.expose())?,
+            key: node.cluster_key.encrypt(node.clock.random(), TENANT_KEY, key.expose())?,
             signing_key: 1,
         };
         let create = Create {
@@ -295,24 +295,27 @@ impl TenantRef {
 
     fn next_signing_key(&self, cached: &CachedTenant) -> Result<RotateSigningKey, RequestError> {
         // Not the current lifetime: earlier tokens may have a longer one.
-        let longest_ttl_ms = LONGEST_ACCESS_TTL * 1000;
-        Ok(RotateSigningKey { key: self.new_signing_key(cached)?, longest_ttl_ms })
+        let max_ttl_ms = MAX_ACCESS_TTL * 1000;
+        Ok(RotateSigningKey { key: self.new_signing_key(cached)?, max_ttl_ms })
     }
 }
 
 /// Decrypts a secret in the settings.
-pub(super) fn decrypt_setting(cached: &CachedTenant, sealed: &str) -> Result<Secret, RequestError> {
+pub(super) fn decrypt_setting(
+    cached: &CachedTenant,
+    encrypted: &str,
+) -> Result<Secret, RequestError> {
     let damaged = |_| RequestError::unavailable("a secret in the settings is damaged");
-    let bytes = URL_SAFE_NO_PAD.decode(sealed).map_err(damaged)?;
-    text(cached.key.open(SETTING, &codec::decode(&bytes)?)?)
+    let bytes = URL_SAFE_NO_PAD.decode(encrypted).map_err(damaged)?;
+    text(cached.key.decrypt(SETTING, &codec::decode(&bytes)?)?)
 }
 
 /// Encrypts the secrets in a settings patch with the tenant's key.
 fn encrypt_settings(key: &Key, clock: &dyn Clock, patch: &Value) -> Result<Value, RequestError> {
     let mut patch = patch.clone();
     encrypt_secrets(&mut patch, |secret| {
-        let sealed = key.seal(clock.random(), SETTING, secret.as_bytes())?;
-        Ok(URL_SAFE_NO_PAD.encode(codec::encode(&sealed)?))
+        let encrypted = key.encrypt(clock.random(), SETTING, secret.as_bytes())?;
+        Ok(URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?))
     })?;
     Ok(patch)
 }

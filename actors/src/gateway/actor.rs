@@ -12,7 +12,7 @@ use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, pg};
 use ractor_cluster::node::NodeServerSessionInformation;
 
 use super::Gateway;
-use super::chunks::Pieces;
+use super::chunks::Chunks;
 use super::frame::{self, Frame, Kind};
 use super::inbound::Inbound;
 use super::link::{CallError, CallReply, PeerLink};
@@ -137,14 +137,14 @@ impl State {
                     _,
                 ) => inbound.start_call(&self.gateway, part),
                 (Kind::Cancel, _) => inbound.cancel_call(part.call),
-                (Kind::Piece, _) => inbound.forward_piece(part),
+                (Kind::Chunk, _) => inbound.forward_chunk(part),
                 (Kind::ReplyGrant, _) => inbound.grants.add(part.call, part.within_ms),
                 (Kind::Beat, _) | (_, None) => {}
                 (Kind::Grant, Some(link)) => link.grants.add(part.call, part.within_ms),
-                (Kind::ReplyPiece, Some(link)) => link.deliver_piece(part.call, part.bytes),
+                (Kind::ReplyChunk, Some(link)) => link.deliver_chunk(part.call, part.bytes),
                 (Kind::ReplyStream, Some(link)) => {
                     let (call, arriving) = (part.call, link.open_reply_body(part.call));
-                    let rest = Pieces::of_reply(self.gateway.clone(), (peer, call), arriving);
+                    let rest = Chunks::of_reply(self.gateway.clone(), (peer, call), arriving);
                     let reply = CallReply { bytes: part.bytes, rest: Some(rest) };
                     link.deliver_reply(call, Ok(reply));
                 }

@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::frame::Kind;
-use super::{CallError, Piece, Pieces, ReplyContent};
+use super::{CallError, Chunk, Chunks, ReplyContent};
 use crate::error::RequestError;
 use crate::routing::Leader;
 use crate::runtime::LocalNode;
@@ -27,12 +27,12 @@ use crate::shard::ShardHandle;
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Delay between attempts.
 const PAUSE: Duration = Duration::from_millis(50);
-/// Timeout of the next piece.
+/// Timeout of the next chunk.
 const STALLED: Duration = Duration::from_secs(30);
-/// Number of pieces that are buffered for the archive's writer.
+/// Number of chunks that are buffered for the archive's writer.
 const WAITING: usize = 4;
 
-/// Type of a piece.
+/// Type of a chunk.
 const MORE: u8 = 0;
 const END: u8 = 1;
 const BROKEN: u8 = 2;
@@ -71,7 +71,7 @@ impl LocalNode {
             let (sender, arriving) = mpsc::channel(WAITING);
             runtime.spawn(async move {
                 let sent = match node.begin_part(&shard).await {
-                    Ok(pieces) => forward_part(pieces, &sender).await,
+                    Ok(chunks) => forward_part(chunks, &sender).await,
                     Err(error) => Err(error.to_string()),
                 };
                 let last = sent.map_or_else(PartChunk::Failed, |()| PartChunk::End);
@@ -83,7 +83,7 @@ impl LocalNode {
     }
 
     /// Finds the leader of a shard and starts the transfer.
-    async fn begin_part(self: &Arc<Self>, shard: &ShardHandle) -> Result<Pieces, RequestError> {
+    async fn begin_part(self: &Arc<Self>, shard: &ShardHandle) -> Result<Chunks, RequestError> {
         let (deadline, mut contacted) = (Instant::now() + TIMEOUT, BTreeSet::new());
         let question = Bytes::from(codec::encode(&shard.id())?);
         loop {
@@ -97,10 +97,10 @@ impl LocalNode {
             let reply = gateway.call(node, Kind::BackUp, question.clone(), Bytes::new(), within);
             match reply.await {
                 Ok(replied) => {
-                    if let Some(pieces) = replied.rest
+                    if let Some(chunks) = replied.rest
                         && codec::decode::<PartFollows>(&replied.bytes)?
                     {
-                        return Ok(pieces);
+                        return Ok(chunks);
                     }
                 }
                 Err(CallError::Busy | CallError::Unreachable | CallError::Unknown) => {}
@@ -110,15 +110,15 @@ impl LocalNode {
     }
 }
 
-/// Forwards the pieces until the part is complete, or returns the error that ended the transfer.
-async fn forward_part(mut pieces: Pieces, to: &mpsc::Sender<PartChunk>) -> Result<(), String> {
+/// Forwards the chunks until the part is complete, or returns the error that ended the transfer.
+async fn forward_part(mut chunks: Chunks, to: &mpsc::Sender<PartChunk>) -> Result<(), String> {
     loop {
-        let piece = timeout(STALLED, pieces.next()).await.map_err(|_| "the other node stalls")?;
-        let mut piece = piece.ok_or("the other node aborted the transfer")?;
-        match piece.first() {
+        let chunk = timeout(STALLED, chunks.next()).await.map_err(|_| "the other node stalls")?;
+        let mut chunk = chunk.ok_or("the other node aborted the transfer")?;
+        match chunk.first() {
             Some(&MORE) => {
                 let gone = |_| "the archive is no longer written";
-                to.send(PartChunk::Bytes(piece.split_off(1))).await.map_err(gone)?;
+                to.send(PartChunk::Bytes(chunk.split_off(1))).await.map_err(gone)?;
             }
             Some(&END) => return Ok(()),
             _ => return Err("the other node could not read its part".into()),
@@ -145,13 +145,13 @@ pub(super) async fn part(node: &Arc<LocalNode>, question: &[u8]) -> Option<Reply
     let head = Bytes::from(codec::encode(&begun).ok()?);
     Some(match replica {
         Ok(replica) => {
-            ReplyContent::Pieces(head, Box::pin(stream::unfold(Some(replica.send()), next_piece)))
+            ReplyContent::Chunks(head, Box::pin(stream::unfold(Some(replica.send()), next_chunk)))
         }
         Err(_) => ReplyContent::Whole(head, Bytes::new()),
     })
 }
 
-async fn next_piece(part: Option<Archive>) -> Option<(Piece, Option<Archive>)> {
+async fn next_chunk(part: Option<Archive>) -> Option<(Chunk, Option<Archive>)> {
     let mut part = part?;
     Some(match part.next().await {
         Some(Ok(bytes)) => ((MORE, bytes.into()), Some(part)),

@@ -1,4 +1,4 @@
-//! Bodies in pieces. Long requests and replies are sent as their reader requests them, a few pieces
+//! Bodies in chunks. Long requests and replies are sent as their reader requests them, a few chunks
 //! ahead. Neither node has to buffer the whole body.
 
 use std::collections::HashMap;
@@ -16,23 +16,23 @@ use super::Gateway;
 use super::frame::{Frame, Kind};
 use super::link::{CallError, CallReply, PeerLink};
 
-/// Number of pieces that are sent ahead.
+/// Number of chunks that are sent ahead.
 const AHEAD: u32 = 8;
 
 /// Timeout for a reader to request more of a reply.
 const STALLED: Duration = Duration::from_secs(120);
 
-/// A byte for the type of a piece, and its content.
-pub type Piece = (u8, Bytes);
+/// A byte for the type of a chunk, and its content.
+pub type Chunk = (u8, Bytes);
 
-/// Source of the pieces of a body.
+/// Source of the chunks of a body.
 pub trait Source: Send {
-    /// The next piece.
-    fn next(&mut self) -> impl Future<Output = Piece> + Send;
+    /// The next chunk.
+    fn next(&mut self) -> impl Future<Output = Chunk> + Send;
 }
 
 /// A body that another node sends as it is read.
-pub struct Pieces {
+pub struct Chunks {
     gateway: Gateway,
     peer: u64,
     call: u64,
@@ -41,7 +41,7 @@ pub struct Pieces {
     begun: bool,
 }
 
-impl Pieces {
+impl Chunks {
     /// Creates the body of a request from this peer.
     pub(super) fn of_request(
         gateway: Gateway,
@@ -60,7 +60,7 @@ impl Pieces {
         Self { gateway, peer, call, grant: Kind::ReplyGrant, arriving, begun: false }
     }
 
-    /// The next piece as it was sent, with the type in its first byte. Returns `None` if there are
+    /// The next chunk as it was sent, with the type in its first byte. Returns `None` if there are
     /// no more. A body that was never requested remains complete at the receiving node.
     pub async fn next(&mut self) -> Option<Bytes> {
         let granted = if self.begun { 1 } else { AHEAD };
@@ -71,7 +71,7 @@ impl Pieces {
     }
 }
 
-impl Drop for Pieces {
+impl Drop for Chunks {
     fn drop(&mut self) {
         if self.grant == Kind::ReplyGrant
             && let Some(link) = self.gateway.link(self.peer)
@@ -81,19 +81,19 @@ impl Drop for Pieces {
     }
 }
 
-/// Number of pieces that each call may send.
+/// Number of chunks that each call may send.
 #[derive(Default)]
 pub(super) struct Grants(Mutex<HashMap<u64, Arc<Semaphore>>>);
 
 impl Grants {
-    /// Permits further pieces of a call.
-    pub fn add(&self, call: u64, pieces: u32) {
+    /// Permits further chunks of a call.
+    pub fn add(&self, call: u64, chunks: u32) {
         if let Some(granted) = self.0.lock().get(&call) {
-            granted.add_permits(pieces as usize);
+            granted.add_permits(chunks as usize);
         }
     }
 
-    /// The number of calls that are sending pieces.
+    /// The number of calls that are sending chunks.
     pub fn calls(&self) -> usize {
         self.0.lock().len()
     }
@@ -104,13 +104,13 @@ impl Grants {
         FlowControl(self, call, granted)
     }
 
-    /// Sends the pieces of a reply after its head, as they are requested.
+    /// Sends the chunks of a reply after its head, as they are requested.
     pub async fn send_reply(
         &self,
         gateway: &Gateway,
         (peer, call): (u64, u64),
         head: Bytes,
-        mut pieces: BoxStream<'static, Piece>,
+        mut chunks: BoxStream<'static, Chunk>,
     ) {
         let granted = self.begin(call);
         gateway
@@ -118,14 +118,14 @@ impl Grants {
             .await;
         while let Ok(Ok(permit)) = timeout(STALLED, granted.2.acquire()).await {
             permit.forget();
-            let Some(piece) = pieces.next().await else { return };
+            let Some(chunk) = chunks.next().await else { return };
             let Some(link) = gateway.link(peer) else { return };
-            link.send(in_frame(Kind::ReplyPiece, call, piece));
+            link.send(in_frame(Kind::ReplyChunk, call, chunk));
         }
     }
 }
 
-/// A call with flow control for its pieces. It is removed on drop.
+/// A call with flow control for its chunks. It is removed on drop.
 struct FlowControl<'a>(&'a Grants, u64, Arc<Semaphore>);
 
 impl Drop for FlowControl<'_> {
@@ -134,7 +134,7 @@ impl Drop for FlowControl<'_> {
     }
 }
 
-fn in_frame(kind: Kind, call: u64, (first, rest): Piece) -> Frame {
+fn in_frame(kind: Kind, call: u64, (first, rest): Chunk) -> Frame {
     Frame {
         head: Bytes::copy_from_slice(&[first]),
         body: rest,
@@ -143,8 +143,8 @@ fn in_frame(kind: Kind, call: u64, (first, rest): Piece) -> Frame {
 }
 
 impl PeerLink {
-    /// Calls the peer and sends it the pieces that it requests.
-    pub async fn call_in_pieces(
+    /// Calls the peer and sends it the chunks that it requests.
+    pub async fn call_in_chunks(
         &self,
         call: u64,
         head: Bytes,
@@ -155,7 +155,7 @@ impl PeerLink {
         let sending = async {
             while let Ok(permit) = granted.2.acquire().await {
                 permit.forget();
-                self.send(in_frame(Kind::Piece, call, source.next().await));
+                self.send(in_frame(Kind::Chunk, call, source.next().await));
             }
             std::future::pending().await
         };

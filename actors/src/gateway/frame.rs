@@ -7,7 +7,7 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 const PART: usize = 64 * 1024;
 
 /// Maximum length of a message that consists of several parts.
-pub(super) const LONGEST: usize = 64 * 1024 * 1024;
+pub(super) const MAX_MESSAGE_BYTES: usize = 64 * 1024 * 1024;
 
 /// Length at which a batch is sent.
 pub(super) const BATCH: usize = 256 * 1024;
@@ -35,19 +35,19 @@ pub enum Kind {
     Beat = 6,
     /// Cancels this call: its caller no longer waits for the reply.
     Cancel = 7,
-    /// A request whose body follows in pieces.
+    /// A request whose body follows in chunks.
     Stream = 8,
-    /// A piece of the body of this call.
-    Piece = 9,
-    /// Permits this number of further pieces of the body.
+    /// A chunk of the body of this call.
+    Chunk = 9,
+    /// Permits this number of further chunks of the body.
     Grant = 10,
     /// Reads the record with this key.
     Read = 11,
-    /// The reply to a request; the rest of it follows in pieces.
+    /// The reply to a request; the rest of it follows in chunks.
     ReplyStream = 12,
-    /// A piece of the answer to this call.
-    ReplyPiece = 13,
-    /// Permits this number of further pieces of the reply.
+    /// A chunk of the answer to this call.
+    ReplyChunk = 13,
+    /// Permits this number of further chunks of the reply.
     ReplyGrant = 14,
     /// Requests the position of a shard that the receiver leads.
     Position = 15,
@@ -73,11 +73,11 @@ impl Kind {
         Self::Beat,
         Self::Cancel,
         Self::Stream,
-        Self::Piece,
+        Self::Chunk,
         Self::Grant,
         Self::Read,
         Self::ReplyStream,
-        Self::ReplyPiece,
+        Self::ReplyChunk,
         Self::ReplyGrant,
         Self::Position,
         Self::BackUp,
@@ -92,7 +92,7 @@ pub(super) struct Frame {
     /// Number of the call.
     pub call: u64,
     /// Time for which the sender waits for a reply, in milliseconds, or the number of permitted
-    /// pieces.
+    /// chunks.
     pub within_ms: u32,
     /// The content, in two buffers to avoid a copy.
     pub head: Bytes,
@@ -192,7 +192,7 @@ impl PartialMessages {
             return Some(part);
         }
         let known = self.0.get(&key).map_or(0, BytesMut::len);
-        if known + part.bytes.len() > LONGEST {
+        if known + part.bytes.len() > MAX_MESSAGE_BYTES {
             tracing::warn!(kind = ?part.kind, "a message between nodes is too long");
             self.0.remove(&key);
             return None;

@@ -13,9 +13,9 @@ use tokio::task::{AbortHandle, JoinSet};
 
 use super::Gateway;
 use super::ReplyContent;
-use super::chunks::{Grants, Pieces};
+use super::chunks::{Chunks, Grants};
 use super::frame::{Frame, Kind, Part, PartialMessages};
-use super::link::MOST_CALLS;
+use super::link::MAX_CALLS;
 
 /// Calls from one peer.
 pub(super) struct Inbound {
@@ -28,9 +28,9 @@ pub(super) struct Inbound {
     /// Running tasks. Each returns the number of its call.
     tasks: JoinSet<u64>,
     calls: HashMap<u64, AbortHandle>,
-    /// Receivers of the pieces of request bodies.
+    /// Receivers of the chunks of request bodies.
     bodies: HashMap<u64, mpsc::UnboundedSender<Bytes>>,
-    /// The peer's flow control for replies that are sent in pieces.
+    /// The peer's flow control for replies that are sent in chunks.
     pub grants: Arc<Grants>,
 }
 
@@ -67,9 +67,9 @@ impl Inbound {
         self.unfinished.join(part)
     }
 
-    /// Forwards a piece of a body to its reader. The number of pieces is limited to those that the
+    /// Forwards a chunk of a body to its reader. The number of chunks is limited to those that the
     /// reader requested.
-    pub fn forward_piece(&mut self, part: Part) {
+    pub fn forward_chunk(&mut self, part: Part) {
         if let Some(body) = self.bodies.get(&part.call) {
             // A handler that has already replied no longer reads.
             let _ = body.send(part.bytes);
@@ -94,16 +94,16 @@ impl Inbound {
             }
         }
         let (gateway, peer, call) = (gateway.clone(), self.peer, part.call);
-        let pieces = (part.kind == Kind::Stream).then(|| {
+        let chunks = (part.kind == Kind::Stream).then(|| {
             let (sender, arriving) = mpsc::unbounded_channel();
             self.bodies.insert(call, sender);
-            Pieces::of_request(gateway.clone(), (peer, call), arriving)
+            Chunks::of_request(gateway.clone(), (peer, call), arriving)
         });
-        // Decision: replies in pieces do not count, because event streams last for hours and would block all other
+        // Decision: replies in chunks do not count, because event streams last for hours and would block all other
         // calls. The peer's limit of connections bounds them.
         let unanswered = self.calls.len().saturating_sub(self.grants.calls());
         // Unknown and excess calls are rejected without any effect.
-        let busy = part.kind == Kind::Unknown || unanswered >= MOST_CALLS;
+        let busy = part.kind == Kind::Unknown || unanswered >= MAX_CALLS;
         let grants = self.grants.clone();
         let active_calls = gateway.count_call();
         let task = self.tasks.spawn(async move {
@@ -112,13 +112,13 @@ impl Inbound {
                 gateway.reply(peer, Frame::without_content(Kind::Busy, call)).await;
                 return call;
             }
-            match gateway.work(peer, part, pieces).await {
+            match gateway.work(peer, part, chunks).await {
                 Some(ReplyContent::Whole(head, body)) => {
                     let frame = Frame { head, body, ..Frame::without_content(Kind::Reply, call) };
                     gateway.reply(peer, frame).await;
                 }
-                Some(ReplyContent::Pieces(head, pieces)) => {
-                    grants.send_reply(&gateway, (peer, call), head, pieces).await;
+                Some(ReplyContent::Chunks(head, chunks)) => {
+                    grants.send_reply(&gateway, (peer, call), head, chunks).await;
                 }
                 None => gateway.reply(peer, Frame::without_content(Kind::Broken, call)).await,
             }

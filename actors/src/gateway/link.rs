@@ -18,14 +18,14 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::timeout;
 
 use super::GatewayMessage;
-use super::chunks::{Grants, Pieces};
+use super::chunks::{Chunks, Grants};
 use super::frame::{self, Frame, Kind};
 
 /// Maximum number of pending calls to one peer.
-pub(super) const MOST_CALLS: usize = 2048;
+pub(super) const MAX_CALLS: usize = 2048;
 
 /// Maximum size of the pending calls to one peer, in bytes.
-const MOST_BYTES: usize = 32 * 1024 * 1024;
+const MAX_BYTES: usize = 32 * 1024 * 1024;
 
 /// Maximum number of frames that are collected at a time.
 const GATHERED: usize = 256;
@@ -48,8 +48,8 @@ pub enum CallError {
 pub struct CallReply {
     /// The complete reply, or its head.
     pub bytes: Bytes,
-    /// The rest of the reply, if it follows in pieces.
-    pub rest: Option<Pieces>,
+    /// The rest of the reply, if it follows in chunks.
+    pub rest: Option<Chunks>,
 }
 
 type CallResult = Result<CallReply, CallError>;
@@ -63,9 +63,9 @@ pub(super) struct PeerLink {
     pending: Mutex<Option<HashMap<u64, oneshot::Sender<CallResult>>>>,
     calls: Semaphore,
     bytes: AtomicUsize,
-    /// The peer's flow control for request bodies that are sent in pieces.
+    /// The peer's flow control for request bodies that are sent in chunks.
     pub grants: Grants,
-    /// Receivers of the pieces of replies.
+    /// Receivers of the chunks of replies.
     replies: Mutex<HashMap<u64, mpsc::UnboundedSender<Bytes>>>,
     since: Instant,
     last_received_ms: AtomicU64,
@@ -112,7 +112,7 @@ impl PeerLink {
             session,
             outgoing,
             pending: Mutex::new(Some(HashMap::new())),
-            calls: Semaphore::new(MOST_CALLS),
+            calls: Semaphore::new(MAX_CALLS),
             bytes: AtomicUsize::new(0),
             grants: Grants::default(),
             replies: Mutex::default(),
@@ -156,7 +156,7 @@ impl PeerLink {
         let inside = CallPermit { link: self, length, _permit: permit };
         let before = self.bytes.fetch_add(length, Ordering::Relaxed);
         // A single pending call may have any size.
-        if before > 0 && before + length > MOST_BYTES { Err(CallError::Busy) } else { Ok(inside) }
+        if before > 0 && before + length > MAX_BYTES { Err(CallError::Busy) } else { Ok(inside) }
     }
 
     fn register_call(&self, call: u64) -> Result<oneshot::Receiver<CallResult>, CallError> {
@@ -182,12 +182,12 @@ impl PeerLink {
         arriving
     }
 
-    /// Forwards a piece of a reply to its reader. The number of pieces is limited to those that the
+    /// Forwards a chunk of a reply to its reader. The number of chunks is limited to those that the
     /// reader requested.
-    pub fn deliver_piece(&self, call: u64, piece: Bytes) {
+    pub fn deliver_chunk(&self, call: u64, chunk: Bytes) {
         if let Some(reply) = self.replies.lock().get(&call) {
             // A reader that has stopped has already cancelled the transfer.
-            let _ = reply.send(piece);
+            let _ = reply.send(chunk);
         }
     }
 

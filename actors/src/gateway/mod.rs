@@ -37,7 +37,7 @@ use tokio::sync::{SetOnce, watch};
 use tokio::task::AbortHandle;
 
 pub use actor::GatewayMessage;
-pub use chunks::{Piece, Pieces, Source};
+pub use chunks::{Chunk, Chunks, Source};
 pub use link::{CallError, CallReply};
 pub use members::MemberLinks;
 pub use sessions::{Links, Peer, Stream};
@@ -60,12 +60,12 @@ const LOST: Duration = Duration::from_millis(1_500);
 
 /// Handler of requests that other nodes have received.
 pub trait RequestHandler: Send + Sync + 'static {
-    /// Answers a request whose client waits for `within`. If its body arrives in `pieces`, they are
+    /// Answers a request whose client waits for `within`. If its body arrives in `chunks`, they are
     /// requested as they are read.
     fn work(
         &self,
         request: Bytes,
-        pieces: Option<Pieces>,
+        chunks: Option<Chunks>,
         within: Duration,
     ) -> BoxFuture<'static, ReplyContent>;
 }
@@ -75,7 +75,7 @@ pub enum ReplyContent {
     /// Head and body.
     Whole(Bytes, Bytes),
     /// The head, and a body that is sent as its reader requests it.
-    Pieces(Bytes, BoxStream<'static, Piece>),
+    Chunks(Bytes, BoxStream<'static, Chunk>),
 }
 
 /// A call of another node that is being processed.
@@ -273,9 +273,9 @@ impl Gateway {
         self.call(peer, Kind::Request, head, body, within).await
     }
 
-    /// Forwards a request whose body is sent in pieces. The body is not read until the other node
+    /// Forwards a request whose body is sent in chunks. The body is not read until the other node
     /// has confirmed that it can serve the request.
-    pub async fn forward_pieces(
+    pub async fn forward_chunks(
         &self,
         peer: u64,
         head: Bytes,
@@ -283,7 +283,7 @@ impl Gateway {
         within: Duration,
     ) -> Result<CallReply, CallError> {
         let link = self.link(peer).ok_or(CallError::Unreachable)?;
-        link.call_in_pieces(self.next_call(), head, source, within).await
+        link.call_in_chunks(self.next_call(), head, source, within).await
     }
 
     async fn call(
@@ -318,7 +318,7 @@ impl Gateway {
     }
 
     /// Processes a call of a peer. Returns `None` if processing did not complete.
-    async fn work(&self, peer: u64, part: Part, pieces: Option<Pieces>) -> Option<ReplyContent> {
+    async fn work(&self, peer: u64, part: Part, chunks: Option<Chunks>) -> Option<ReplyContent> {
         let (received, within) = (Instant::now(), Duration::from_millis(part.within_ms.into()));
         let work = async {
             match part.kind {
@@ -326,7 +326,7 @@ impl Gateway {
                     // A starting node has links before it can serve requests.
                     let worker = self.0.worker.wait().await;
                     let left = within.saturating_sub(received.elapsed());
-                    let work = worker.work(part.bytes, pieces, left);
+                    let work = worker.work(part.bytes, chunks, left);
                     Some(ReceivingNode::new(self.clone(), peer, left).scope(work).await)
                 }
                 Kind::Hash => whole(hashing::work(&self.0.local.upgrade()?, &part.bytes).await),

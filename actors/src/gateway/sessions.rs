@@ -29,7 +29,7 @@ use super::{Gateway, GatewayMessage};
 use crate::error::RequestError;
 
 /// Maximum length of a batch from another node; far above the length of batches that are sent.
-const LONGEST_BATCH: u64 = 2 * 1024 * 1024;
+const MAX_BATCH_BYTES: u64 = 2 * 1024 * 1024;
 
 /// Timeout for a connection to become a link.
 const HANDSHAKE: Duration = Duration::from_secs(2);
@@ -105,7 +105,7 @@ pub(super) async fn maintain(
     let server =
         NodeServer::new(0, COOKIE.into(), name.clone(), name, rejecting_acceptor, isolated)
             .with_listen_addr(IpAddr::V4(Ipv4Addr::LOCALHOST))
-            .with_max_inbound_frame_size(LONGEST_BATCH);
+            .with_max_inbound_frame_size(MAX_BATCH_BYTES);
     let (server, _) = Actor::spawn(None, server, ()).await.map_err(|error| failed(&error))?;
     let subscription = Box::new(Events(actor));
     let subscribe = NodeServerMessage::SubscribeToEvents { id: "gateway".into(), subscription };

@@ -104,7 +104,7 @@ impl RequestHandler for Echo {
     fn work(
         &self,
         request: Bytes,
-        pieces: Option<Pieces>,
+        chunks: Option<Chunks>,
         _: Duration,
     ) -> BoxFuture<'static, ReplyContent> {
         let backwards = self.0.clone();
@@ -115,16 +115,16 @@ impl RequestHandler for Echo {
             drop(backwards.cancel_call.acquire().await);
             begun.0 = None;
             let mut request = request.to_vec();
-            if let Some(mut pieces) = pieces {
-                while let Some(piece) = pieces.next().await.filter(|piece| piece[0] == b'+') {
-                    request.extend_from_slice(&piece);
+            if let Some(mut chunks) = chunks {
+                while let Some(chunk) = chunks.next().await.filter(|chunk| chunk[0] == b'+') {
+                    request.extend_from_slice(&chunk);
                 }
             }
             let answer: Vec<u8> = request.iter().rev().copied().collect();
             if answer.is_empty() {
                 let numbers =
                     futures::stream::iter((0..100).map(|number: u8| (number, Bytes::new())));
-                return ReplyContent::Pieces(Bytes::from_static(b"numbers"), Box::pin(numbers));
+                return ReplyContent::Chunks(Bytes::from_static(b"numbers"), Box::pin(numbers));
             }
             ReplyContent::Whole(answer.into(), Bytes::from_static(b"."))
         })
@@ -216,7 +216,7 @@ async fn excess_calls_are_rejected_immediately() {
     let pair = pair().await;
     pair.worker.cancel_call.forget_permits(Semaphore::MAX_PERMITS);
     let mut under_way: Vec<_> =
-        (0..link::MOST_CALLS).map(|_| Box::pin(pair.call("x", LONG))).collect();
+        (0..link::MAX_CALLS).map(|_| Box::pin(pair.call("x", LONG))).collect();
     for call in &mut under_way {
         assert!(futures::poll!(call).is_pending());
     }
@@ -266,7 +266,7 @@ async fn comes_to(count: &AtomicUsize, wanted: usize) {
     tokio::time::timeout(Duration::from_secs(10), reached).await.expect("in time");
 }
 
-/// Source of a hundred numbered pieces.
+/// Source of a hundred numbered chunks.
 struct Numbers<'a>(&'a AtomicUsize);
 
 impl Source for Numbers<'_> {
@@ -285,7 +285,7 @@ async fn a_streamed_body_is_sent_on_demand() {
     let mut numbers = Numbers(&sent);
     pair.worker.cancel_call.forget_permits(Semaphore::MAX_PERMITS);
     let head = Bytes::from_static(b"head");
-    let mut under_way = Box::pin(pair.near.forward_pieces(2, head, &mut numbers, LONG));
+    let mut under_way = Box::pin(pair.near.forward_chunks(2, head, &mut numbers, LONG));
     assert!(futures::poll!(&mut under_way).is_pending());
     comes_to(&pair.worker.received, 1).await;
     assert!(futures::poll!(&mut under_way).is_pending());
@@ -318,8 +318,8 @@ async fn a_streamed_reply_is_read_as_it_arrives_or_cancelled() {
 async fn a_call_with_lengths_beyond_its_end_is_rejected() {
     let (pipes, cut) = (Pipes::default(), Arc::new(tokio::sync::Notify::new()));
     let [near, far] = [(1, 2), (2, 1)].map(|(node, peer)| pipes.node(node, &[peer], cut.clone()));
-    let folder = tempfile::tempdir().expect("a folder");
-    let runtime = start_runtime(folder.path()).await;
+    let directory = tempfile::tempdir().expect("a directory");
+    let runtime = start_runtime(directory.path()).await;
     runtime.connect(far).await.expect("links");
     let near = Gateway::start_with(Weak::new(), near, (7, 1)).await.expect("a gateway");
     reaches(&near, 2).await;
@@ -340,8 +340,8 @@ async fn a_call_with_lengths_beyond_its_end_is_rejected() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_leader_hashes_while_the_receiving_node_is_unreachable() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let runtime = start_runtime(folder.path()).await;
+    let directory = tempfile::tempdir().expect("a directory");
+    let runtime = start_runtime(directory.path()).await;
     runtime.connect(Pipes::default().node(901, &[], Arc::default())).await.expect("a gateway");
     let gateway = runtime.gateway().expect("a gateway").clone();
     let unreachable = ReceivingNode::new(gateway, 902, Duration::from_secs(10));

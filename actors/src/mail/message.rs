@@ -19,7 +19,6 @@ use crate::tenant::TenantRef;
 pub(crate) enum MailKind {
     /// Verification of an address.
     Verification,
-    /// Password reset.
     PasswordReset,
     /// Login by magic link.
     MagicLink,

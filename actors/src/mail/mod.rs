@@ -74,7 +74,7 @@ impl Runtime {
 }
 
 /// Maximum length of a product name, in characters.
-const LONGEST_BRAND: usize = 100;
+const MAX_BRAND_LENGTH: usize = 100;
 
 /// Validates the mail settings of a tenant.
 pub(crate) fn check(settings: &Mail) -> Result<(), RequestError> {
@@ -83,8 +83,8 @@ pub(crate) fn check(settings: &Mail) -> Result<(), RequestError> {
         return Err(RequestError::field("settings.mail.from", rule));
     }
     let brand = &settings.brand;
-    if brand.chars().count() > LONGEST_BRAND || brand.contains(char::is_control) {
-        let rule = format!("must be at most {LONGEST_BRAND} characters on one line");
+    if brand.chars().count() > MAX_BRAND_LENGTH || brand.contains(char::is_control) {
+        let rule = format!("must be at most {MAX_BRAND_LENGTH} characters on one line");
         return Err(RequestError::field("settings.mail.brand", rule));
     }
     if !is_language_tag(&settings.locale) {

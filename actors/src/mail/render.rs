@@ -16,10 +16,10 @@ const SENDER: &str = "Janua <no-reply@localhost>";
 const BRAND: &str = "Janua";
 
 /// Maximum length of a name in a greeting, in characters.
-const LONGEST_NAME: usize = 60;
+const MAX_NAME_LENGTH: usize = 60;
 
 /// Maximum number of digits in a text of an invitation. Telephone numbers have more.
-const MOST_DIGITS: usize = 6;
+const MAX_DIGITS: usize = 6;
 
 /// Rendered mail, ready to be sent or read.
 pub struct Rendered {
@@ -130,7 +130,7 @@ fn on_one_line(text: &str) -> String {
 /// is omitted if it spans lines, or if a mail program could turn it into a link.
 fn is_plainly_a_name(name: &str) -> bool {
     let in_names = |character: char| character.is_alphabetic() || " -'’".contains(character);
-    !name.trim().is_empty() && name.chars().count() <= LONGEST_NAME && name.chars().all(in_names)
+    !name.trim().is_empty() && name.chars().count() <= MAX_NAME_LENGTH && name.chars().all(in_names)
 }
 
 /// True if a text of an invitation is safe in a mail.
@@ -145,7 +145,7 @@ pub(super) fn is_harmless(text: &str) -> bool {
     let has_domain = parts.into_iter().any(|part| part.starts_with(char::is_alphanumeric));
     let digits = text.chars().filter(|character| character.is_numeric()).count();
     let is_plain = text.chars().all(|character| character == '.' || is_plain(character));
-    is_plain && !has_domain && digits <= MOST_DIGITS && !text.trim().is_empty()
+    is_plain && !has_domain && digits <= MAX_DIGITS && !text.trim().is_empty()
 }
 
 #[cfg(test)]

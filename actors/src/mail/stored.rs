@@ -26,18 +26,16 @@ use crate::shard::ShardHandle;
 use crate::tenant::{TenantInner, TenantRef};
 
 /// Maximum number of mails whose content another node may request at once.
-const MOST: usize = 10_000;
+const MAX_MAILS: usize = 10_000;
 
 /// Mail that is stored instead of sent.
 #[derive(Serialize, Deserialize)]
 pub struct StoredMail {
-    /// Id of the mail.
     pub id: MessageId,
     /// Tenant that the mail belongs to.
     pub tenant: TenantId,
     /// The recipient's address.
     pub to: String,
-    /// The subject.
     pub subject: String,
     /// The content as text.
     pub text: String,
@@ -56,7 +54,7 @@ type NewestMails = (Vec<StoredMail>, usize);
 #[derive(Serialize, Deserialize)]
 struct Selection {
     before: Option<Vec<u8>>,
-    most: usize,
+    max: usize,
 }
 
 impl Selection {
@@ -76,7 +74,7 @@ impl Runtime {
         let end = request.offset.saturating_add(request.limit);
         let before = request.cursor.as_ref().map(|cursor| cursor.position().to_vec());
         // One more than the page shows that another page follows.
-        let selection = Selection { before, most: end.saturating_add(1) };
+        let selection = Selection { before, max: end.saturating_add(1) };
         let (mut mails, total) = match tenant {
             Some(tenant) => {
                 let number = tenant.number();
@@ -140,7 +138,7 @@ impl LocalNode {
                 if selection.includes(mail.id) {
                     newest.insert(mail.id, (number, mail));
                 }
-                if newest.len() > selection.most {
+                if newest.len() > selection.max {
                     newest.pop_first();
                 }
                 ControlFlow::Continue(())
@@ -164,7 +162,7 @@ impl LocalNode {
 /// Handles the request of another node for the mails of a shard that this node leads.
 pub(crate) async fn answer(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
     let (shard, selection): (ShardId, Selection) = codec::decode(question).ok()?;
-    let selection = Selection { most: selection.most.min(MOST), ..selection };
+    let selection = Selection { max: selection.max.min(MAX_MAILS), ..selection };
     let mails = node.read_local(node.shards.get(shard)?, None, &selection).await.ok();
     codec::encode(&mails).ok()
 }

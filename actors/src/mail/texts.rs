@@ -85,10 +85,10 @@ impl Language {
 const fn english(kind: MailKind) -> Texts {
     match kind {
         MailKind::Verification => Texts {
-            subject: "Verify your e-mail address for ",
-            lead: "An account was created with this e-mail address. If you created it, please confirm the address.",
-            button: "Verify e-mail address",
-            otherwise: "If it was not you, ignore this mail. When you sign in with this address later, everything that others have set up is removed.",
+            subject: "Verify your email address for ",
+            lead: "An account was created with this email address. If you created it, please confirm the address.",
+            button: "Verify email address",
+            otherwise: "If you did not create this account, ignore this email.",
         },
         MailKind::PasswordReset => Texts {
             subject: "Reset your password for ",
@@ -110,19 +110,19 @@ const fn english(kind: MailKind) -> Texts {
         },
         MailKind::AccessRemoved => Texts {
             subject: "Choose a new password for ",
-            lead: "You have signed in with this e-mail address, and nobody had shown before that it is theirs. What had been set up in the account until then could have been somebody else's, so it was removed: the old password, passkeys and linked accounts do not work any more.",
+            lead: "You have signed in with this email address, and nobody had shown before that it is theirs. What had been set up in the account until then could have been somebody else's, so it was removed: the old password, passkeys and linked accounts do not work any more.",
             button: "Choose a new password",
-            otherwise: "If it was not you who signed in, somebody else reads your e-mail: change the password of your mailbox.",
+            otherwise: "If it was not you who signed in, somebody else reads your email: change the password of your mailbox.",
         },
         MailKind::EmailChange => Texts {
-            subject: "Confirm your new e-mail address for ",
-            lead: "Somebody, probably you, wants to use this e-mail address for an existing account. It replaces the current address when you confirm it.",
+            subject: "Confirm your new email address for ",
+            lead: "Somebody, probably you, wants to use this email address for an existing account. It replaces the current address when you confirm it.",
             button: "Use this address",
             otherwise: "If it was not you, ignore this mail: nothing changes.",
         },
         MailKind::EmailChanged => Texts {
-            subject: "Your e-mail address was changed for ",
-            lead: "Your account has a new e-mail address. If you changed it, no action is necessary. If it was not you, use this link: it restores this address, signs out all devices and removes all passwords and other sign-in methods.",
+            subject: "Your email address was changed for ",
+            lead: "Your account has a new email address. If you changed it, no action is necessary. If it was not you, use this link: it restores this address, signs out all devices and removes all passwords and other sign-in methods.",
             button: "Undo the change",
             otherwise: "After that, choose a new password.",
         },
@@ -140,7 +140,7 @@ const fn english(kind: MailKind) -> Texts {
         },
         MailKind::AttachmentsEnded => Texts {
             subject: "Check your organizations on ",
-            lead: "Somebody else may have used your account before you proved this address. Access that the account gave to others has therefore ended:",
+            lead: "Somebody else may have used your account before you verified this address. Access that the account gave to others has therefore ended:",
             button: "View your organizations",
             otherwise: "If you set these up yourself, create or enable them again. If you do not know an organization, delete or leave it.",
         },
@@ -159,7 +159,7 @@ const fn spanish(kind: MailKind) -> Texts {
             subject: "Verifica tu correo electrónico para ",
             lead: "Se ha creado una cuenta con esta dirección de correo electrónico. Si la has creado tú, confirma la dirección.",
             button: "Verificar correo electrónico",
-            otherwise: "Si no has sido tú, ignora este mensaje. Si algún día inicias sesión con esta dirección, se eliminará lo que otros hayan configurado.",
+            otherwise: "Si no has creado esta cuenta, ignora este mensaje.",
         },
         MailKind::PasswordReset => Texts {
             subject: "Restablece tu contraseña de ",

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use janua_base::encryption::Key;
 use janua_base::ids::MessageId;
-use janua_base::seal::Key;
 use janua_state::outbox::{Channel, Content, Message, OutgoingMessage};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -26,7 +26,7 @@ impl TenantRef {
         let id = MessageId::new(ms, random);
         let text = serde_json::to_vec(content).map(Zeroizing::new);
         let text = text.map_err(|error| RequestError::unavailable(error.to_string()))?;
-        let content = cached.key.seal(clock.random(), &associated_data(id), &text)?;
+        let content = cached.key.encrypt(clock.random(), &associated_data(id), &text)?;
         Ok(OutgoingMessage { id, channel, content, ttl_ms: millis(ttl) })
     }
 }
@@ -37,8 +37,8 @@ pub(crate) fn decrypt<T: DeserializeOwned>(
     message: &Message,
 ) -> Result<T, RequestError> {
     let unreadable = || RequestError::unavailable("a message of the outbox that cannot be read");
-    let Content::Sealed(sealed) = &message.content else { return Err(unreadable()) };
-    let text = Zeroizing::new(key.open(&associated_data(message.id), sealed)?);
+    let Content::Encrypted(encrypted) = &message.content else { return Err(unreadable()) };
+    let text = Zeroizing::new(key.decrypt(&associated_data(message.id), encrypted)?);
     serde_json::from_slice(&text).map_err(|_| unreadable())
 }
 

@@ -17,7 +17,7 @@ use crate::runtime::LocalNode;
 use crate::tenant::{TenantInner, TenantRef};
 
 /// Maximum number of cached tenants. The cache avoids decrypting a tenant's keys for each message.
-const MOST_TENANTS: usize = 1000;
+const MAX_TENANTS: usize = 1000;
 
 /// Delay before another attempt to remove a sent message.
 const REMOVE_AGAIN: Duration = Duration::from_millis(200);
@@ -80,7 +80,7 @@ pub struct Deliveries {
 impl Deliveries {
     pub fn new(node: Arc<LocalNode>) -> Self {
         let mail_server = node.mail.relay.as_ref().map(|relay| relay.connections(SLOTS));
-        Self { node, tenants: Cache::new(MOST_TENANTS), mail_server }
+        Self { node, tenants: Cache::new(MAX_TENANTS), mail_server }
     }
 
     /// Sends one message, if it is still in the outbox.

@@ -18,14 +18,12 @@ pub const SLOTS: u32 = 24;
 const FIRST_WAIT: Duration = Duration::from_secs(1);
 
 /// Maximum delay between two attempts. A code in a text message is valid for ten minutes.
-const LONGEST_WAIT: Duration = Duration::from_secs(60);
+const MAX_DELAY: Duration = Duration::from_secs(60);
 
 /// Receiver of messages. Its failures delay no messages for others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Receiver {
-    /// The mail server.
     MailServer,
-    /// The SMS relay of a tenant.
     SmsRelay(TenantNumber),
 }
 
@@ -108,7 +106,7 @@ impl Queue {
         self.ready.finish(*party);
         let wait = FIRST_WAIT * (1 << (*failures).min(20));
         *failures += 1;
-        self.due.insert((now.after(wait.min(LONGEST_WAIT)), message));
+        self.due.insert((now.after(wait.min(MAX_DELAY)), message));
         !std::mem::replace(&mut self.is_failing, true)
     }
 

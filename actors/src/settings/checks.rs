@@ -3,31 +3,31 @@
 use janua_services::outbound::is_web_url;
 use url::Url;
 
-use super::{Branding, LONGEST_ACCESS_TTL, Passwords, Settings, UpstreamProvider};
+use super::{Branding, MAX_ACCESS_TTL, Passwords, Settings, UpstreamProvider};
 use crate::capability::passkeys;
 use crate::error::RequestError;
 use crate::mail;
 use crate::redirect::{self, is_listable};
 
 /// Maximum length of the audience of access tokens, in bytes.
-const LONGEST_AUDIENCE: usize = 256;
+const MAX_AUDIENCE_LENGTH: usize = 256;
 
 impl Settings {
     /// Rejects values that no tenant may have.
     pub(super) fn check(&self) -> Result<(), RequestError> {
         const YEAR: u64 = 366 * 24 * 3600;
-        let within = |field: &str, value: u64, least: u64, most: u64| {
-            if (least..=most).contains(&value) {
+        let within = |field: &str, value: u64, min: u64, max: u64| {
+            if (min..=max).contains(&value) {
                 Ok(())
             } else {
-                Err(RequestError::field(field, format!("must be from {least} to {most}")))
+                Err(RequestError::field(field, format!("must be from {min} to {max}")))
             }
         };
-        within("settings.tokens.accessTtl", self.tokens.access_ttl, 10, LONGEST_ACCESS_TTL)?;
+        within("settings.tokens.accessTtl", self.tokens.access_ttl, 10, MAX_ACCESS_TTL)?;
         within("settings.tokens.sessionTtl", self.tokens.session_ttl, 10, YEAR)?;
         let audience = &self.tokens.audience;
-        if audience.len() > LONGEST_AUDIENCE || audience.contains(char::is_control) {
-            let rule = format!("must have at most {LONGEST_AUDIENCE} bytes on one line");
+        if audience.len() > MAX_AUDIENCE_LENGTH || audience.contains(char::is_control) {
+            let rule = format!("must have at most {MAX_AUDIENCE_LENGTH} bytes on one line");
             return Err(RequestError::field("settings.tokens.audience", rule));
         }
         within("settings.passwords.minLength", self.passwords.min_length.into(), 8, 256)?;
@@ -57,7 +57,7 @@ impl Settings {
 impl Passwords {
     /// Returns the minimum number of characters that a random password needs for both rules. zxcvbn
     /// counts one decimal digit of guesses for each of them.
-    pub fn shortest(&self) -> usize {
+    pub fn min_length(&self) -> usize {
         let for_score = match self.min_score {
             0 => 1,
             1 => 4,

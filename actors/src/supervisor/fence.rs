@@ -45,8 +45,8 @@ mod tests {
     /// progress.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_request_is_retried_after_its_actor_was_stopped() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let runtime = start_runtime(folder.path()).await;
+        let directory = tempfile::tempdir().expect("a directory");
+        let runtime = start_runtime(directory.path()).await;
         runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
         let find = async || runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer");
         let limit_key = || LimitKey::Registrations("user@example.com".into());

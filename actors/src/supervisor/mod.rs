@@ -35,7 +35,7 @@ const SLOW_ROUNDS: u32 = 60;
 const MEMORY: Duration = Duration::from_secs(60);
 
 /// Maximum delay before a restart.
-const LONGEST_WAIT: Duration = Duration::from_secs(5);
+const MAX_DELAY: Duration = Duration::from_secs(5);
 
 /// Messages to the supervisor.
 pub(crate) enum SupervisorMessage {
@@ -49,7 +49,6 @@ pub(crate) enum SupervisorMessage {
     Fence(ShardId),
     /// Runs the housekeeping.
     RunBackgroundJobs,
-    /// Restarts the sender of the outbox.
     RestartOutboxSender,
     /// Restarts the root actor of an extension.
     RestartExtension(Arc<dyn Extension>),
@@ -118,7 +117,7 @@ impl Actor for Supervisor {
         myself: ActorRef<SupervisorMessage>,
         (node, is_offline): (Arc<LocalNode>, bool),
     ) -> Result<State, ActorProcessingErr> {
-        // Invariant: an offline node sends nothing. Its folder may be a copy of a cluster that still serves.
+        // Invariant: an offline node sends nothing. Its directory may be a copy of a cluster that still serves.
         let mut extensions = HashMap::new();
         if !is_offline {
             start_outbox_sender(&node, &myself).await?;
@@ -207,12 +206,12 @@ impl Actor for Supervisor {
             metrics::counter!("janua_actor_failures_total", "actor" => extension.name())
                 .increment(1);
             tracing::error!(extension = extension.name(), %error, "the actor of an extension failed");
-            myself.send_after(LONGEST_WAIT, move || SupervisorMessage::RestartExtension(extension));
+            myself.send_after(MAX_DELAY, move || SupervisorMessage::RestartExtension(extension));
         } else {
             metrics::counter!("janua_actor_failures_total", "actor" => "outbox_sender")
                 .increment(1);
             tracing::error!(%error, "the sender of the outbox failed");
-            myself.send_after(LONGEST_WAIT, || SupervisorMessage::RestartOutboxSender);
+            myself.send_after(MAX_DELAY, || SupervisorMessage::RestartOutboxSender);
         }
         Ok(())
     }
@@ -272,7 +271,7 @@ impl State {
         self.failures.insert(tenant, (count + 1, now));
         match count {
             0 => Duration::ZERO,
-            count => (Duration::from_millis(50) * (1 << count.min(10))).min(LONGEST_WAIT),
+            count => (Duration::from_millis(50) * (1 << count.min(10))).min(MAX_DELAY),
         }
     }
 }
@@ -285,8 +284,8 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn an_erased_tenant_is_removed_from_memory() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let runtime = start_runtime(folder.path()).await;
+        let directory = tempfile::tempdir().expect("a directory");
+        let runtime = start_runtime(directory.path()).await;
         runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
         let tenant = runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer");
         let tenant = tenant.expect("the tenant");

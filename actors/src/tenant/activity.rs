@@ -17,7 +17,7 @@ pub(super) const DELAY: Duration = Duration::from_secs(1);
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(3);
 
 /// Maximum number of buffered activities. Excess ones are recorded at a later request of their session.
-const MOST: usize = 50_000;
+const MAX_ACTIVITIES: usize = 50_000;
 
 /// Maximum number of activities in one command, so that other commands are not delayed.
 const AT_ONCE: usize = 100;
@@ -30,7 +30,7 @@ impl ActivityBuffer {
     /// Adds an activity. Returns true if it is the first one.
     pub fn add(&mut self, activity: Activity) -> bool {
         let is_first = self.0.is_empty();
-        if self.0.len() < MOST {
+        if self.0.len() < MAX_ACTIVITIES {
             self.0.insert((activity.user, activity.session), activity.seen);
         }
         is_first

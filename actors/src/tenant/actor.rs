@@ -16,10 +16,9 @@ use super::concurrency::{ConcurrencyLimits, LimitKey, PermitSender};
 pub(crate) enum TenantMessage {
     /// Requests a permit for a key.
     RequestPermit {
-        /// The key of the limit.
         key: LimitKey,
         /// Maximum number of concurrent requests with the key.
-        most: usize,
+        max: usize,
         /// Channel for the permit, or for an error if too many requests are waiting.
         permit: PermitSender,
     },
@@ -75,8 +74,8 @@ impl Actor for TenantActor {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         match message {
-            TenantMessage::RequestPermit { key, most, permit } => {
-                state.limits.enter(key, most, permit, &myself);
+            TenantMessage::RequestPermit { key, max, permit } => {
+                state.limits.enter(key, max, permit, &myself);
             }
             TenantMessage::ReturnPermit(key) => state.limits.leave(&key, &myself),
             TenantMessage::RecordActivity(activity) => {

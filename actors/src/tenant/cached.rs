@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use janua_base::seal::Key;
+use janua_base::encryption::Key;
 use janua_engine::View as ShardView;
 use janua_state::capability::tenants::{SigningKey, Tenant};
 use janua_state::command::Rejection;
@@ -51,7 +51,7 @@ impl CachedTenant {
 }
 
 fn decrypt_tenant_key(cluster: &Key, tenant: &Tenant) -> Result<Key, RequestError> {
-    let bytes = cluster.open(TENANT_KEY, &tenant.key)?;
+    let bytes = cluster.decrypt(TENANT_KEY, &tenant.key)?;
     let bytes =
         bytes.try_into().map_err(|_| RequestError::unavailable("a tenant key of wrong length"))?;
     Ok(Key::new(bytes))

@@ -12,10 +12,10 @@ use super::{TenantMessage, TenantRef};
 use crate::error::RequestError;
 
 /// Maximum number of requests of a tenant that wait for its permits.
-const MOST_WAITING: usize = 8192;
+const MAX_WAITING: usize = 8192;
 
 /// Maximum number of requests that wait for one key, so that one user cannot block all others.
-const MOST_WAITING_AT_ONE: usize = 256;
+const MAX_WAITING_PER_KEY: usize = 256;
 
 /// Key of a concurrency limit.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -54,7 +54,7 @@ pub(super) struct ConcurrencyLimits {
 
 struct Waiters {
     inside: usize,
-    most: usize,
+    max: usize,
     waiting: VecDeque<PermitSender>,
 }
 
@@ -65,14 +65,14 @@ impl ConcurrencyLimits {
     pub fn enter(
         &mut self,
         key: LimitKey,
-        most: usize,
+        max: usize,
         permit: PermitSender,
         actor: &ActorRef<TenantMessage>,
     ) {
         // A request that need not wait is never rejected, so that one party cannot block all keys.
         let is_full = |waiters: &Waiters| {
-            waiters.inside >= waiters.most
-                && (self.waiting >= MOST_WAITING || waiters.waiting.len() >= MOST_WAITING_AT_ONE)
+            waiters.inside >= waiters.max
+                && (self.waiting >= MAX_WAITING || waiters.waiting.len() >= MAX_WAITING_PER_KEY)
         };
         if self.open.get(&key).is_some_and(is_full) {
             let _ =
@@ -81,7 +81,7 @@ impl ConcurrencyLimits {
         }
         let waiters = self.open.entry(key.clone()).or_insert_with(|| Waiters {
             inside: 0,
-            most,
+            max,
             waiting: VecDeque::new(),
         });
         waiters.waiting.push_back(permit);
@@ -100,7 +100,7 @@ impl ConcurrencyLimits {
     /// `Leave`.
     fn admit(&mut self, key: &LimitKey, actor: &ActorRef<TenantMessage>) {
         let Some(waiters) = self.open.get_mut(key) else { return };
-        while waiters.inside < waiters.most
+        while waiters.inside < waiters.max
             && let Some(next) = waiters.waiting.pop_front()
         {
             self.waiting -= 1;
@@ -116,9 +116,9 @@ impl ConcurrencyLimits {
 }
 
 impl TenantRef {
-    /// Waits for a permit of `key`, which admits `most` requests at the same time.
-    pub(crate) async fn enter(&self, key: LimitKey, most: usize) -> Result<Permit, RequestError> {
-        let permit = self.send(|permit| TenantMessage::RequestPermit { key, most, permit }).await?;
+    /// Waits for a permit of `key`, which admits `max` requests at the same time.
+    pub(crate) async fn enter(&self, key: LimitKey, max: usize) -> Result<Permit, RequestError> {
+        let permit = self.send(|permit| TenantMessage::RequestPermit { key, max, permit }).await?;
         // Without a reply, the actor was stopped, and the request had no effect.
         permit.unwrap_or_else(|| Err(self.0.shard.not_leader()))
     }
@@ -134,15 +134,15 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_request_fails_at_once_if_too_many_wait_for_its_key() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let runtime = start_runtime(folder.path()).await;
+        let directory = tempfile::tempdir().expect("a directory");
+        let runtime = start_runtime(directory.path()).await;
         runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
         let tenant = runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer");
         let tenant = tenant.expect("the tenant");
         let enter = || tenant.enter(LimitKey::Registrations("user@example.com".into()), 1);
         let first = enter().await;
         assert!(first.is_ok());
-        let others = (0..=MOST_WAITING_AT_ONE).map(|_| Box::pin(enter()));
+        let others = (0..=MAX_WAITING_PER_KEY).map(|_| Box::pin(enter()));
         let (surplus, ..) = futures::future::select_all(others).await;
         let error = surplus.err();
         assert!(matches!(error, Some(RequestError::Overloaded { .. })), "{error:?}");

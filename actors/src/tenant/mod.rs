@@ -9,8 +9,8 @@ mod reading;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
-use janua_base::seal::Key;
 use janua_base::secret::SecretHash;
 use janua_engine::View as ShardView;
 use janua_state::command::Rejection;

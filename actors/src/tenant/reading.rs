@@ -84,8 +84,8 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn endless_scans_of_one_party_delay_no_scan_of_another() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let runtime = start_runtime(folder.path()).await;
+        let directory = tempfile::tempdir().expect("a directory");
+        let runtime = start_runtime(directory.path()).await;
         runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
         let tenant = runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer");
         let tenant = tenant.expect("the default tenant");

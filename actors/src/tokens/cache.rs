@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 const PARTS: usize = 64;
 
 /// Maximum number of tokens that remain in a full part. A third more still fit into 32,768 slots of 21 bytes.
-const MOST_KEPT: usize = 21_000;
+const MAX_KEPT: usize = 21_000;
 
 /// The first 128 bits of the SHA-256 of a token. A forged token with the digest of another token takes more than 2¹⁰⁰ attempts,
 /// even if the cache is full.
@@ -64,7 +64,7 @@ impl TokenCache {
 fn with_free_space(part: &Part, now: Timestamp) -> Part {
     let valid = || part.iter().filter(|(_, expires)| **expires >= minutes(now));
     let count = valid().count();
-    let step = if count > MOST_KEPT { 2 } else { 1 };
+    let step = if count > MAX_KEPT { 2 } else { 1 };
     let mut kept = Part::with_capacity(count / step * 4 / 3 + 1);
     kept.extend(valid().step_by(step));
     kept
@@ -93,7 +93,7 @@ mod tests {
             assert!(cache.contains(token(number)));
             assert!(cache.0[0].read().capacity() < 32_768);
         }
-        assert!(cache.0[0].read().len() > MOST_KEPT / 2);
+        assert!(cache.0[0].read().len() > MAX_KEPT / 2);
         assert!(!cache.contains(TokenDigest::of("another token")));
     }
 

@@ -9,9 +9,9 @@ use aws_lc_rs::signature::{
 };
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
-use janua_base::seal::Key;
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::Clock;
 use janua_state::capability::sessions::Claims;
@@ -68,7 +68,7 @@ pub fn generate(
         jwk["use"] = json!("sig");
         jwk.to_string()
     });
-    let private = tenant_key.seal(clock.random(), PRIVATE_KEY, &private)?;
+    let private = tenant_key.encrypt(clock.random(), PRIVATE_KEY, &private)?;
     Ok(SigningKey { number, kid, algorithm, created: clock.now(), retires: None, private, public })
 }
 
@@ -158,7 +158,7 @@ impl Keys {
             .iter()
             .find(|key| key.number == current)
             .ok_or_else(|| KeyError::new("the tenant has no key to sign with"))?;
-        let private = Zeroizing::new(tenant_key.open(PRIVATE_KEY, &signing.private)?);
+        let private = Zeroizing::new(tenant_key.decrypt(PRIVATE_KEY, &signing.private)?);
         let mut header = Header::new(jose(signing.algorithm));
         header.kid = Some(signing.kid.clone());
         let header = serde_json::to_vec(&header).map_err(KeyError::new)?;
@@ -232,7 +232,7 @@ fn verifying(key: &SigningKey, tenant_key: &Key) -> Result<VerifyingKey, KeyErro
             DecodingKey::from_jwk(&jwk).map_err(KeyError::new)?
         }
         None => {
-            let secret = Zeroizing::new(tenant_key.open(PRIVATE_KEY, &key.private)?);
+            let secret = Zeroizing::new(tenant_key.decrypt(PRIVATE_KEY, &key.private)?);
             DecodingKey::from_secret(&secret).map_err(KeyError::new)?
         }
     };

@@ -129,7 +129,6 @@ struct ReadClaims {
 /// Id of a signing key: `tenant.number.tag`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyId {
-    /// The tenant.
     pub tenant: TenantNumber,
     /// Number of the key in the tenant.
     pub number: u32,

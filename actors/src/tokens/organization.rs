@@ -6,7 +6,7 @@ use janua_state::capability::sessions::Claims;
 use janua_state::view::View;
 
 /// Maximum length of all permissions in a token, in bytes. Proxies reject requests with long headers.
-const LONGEST: usize = 4096;
+const MAX_PERMISSIONS_BYTES: usize = 4096;
 
 /// The organization, roles and permissions of an access token. The server itself does not read them: it checks the current
 /// records.
@@ -30,7 +30,7 @@ impl OrganizationClaims {
         Ok(Some(Self {
             org: Some(organization.to_string()),
             roles: Some(claims.grants.roles().map(RoleId::name).collect()),
-            permissions: (length <= LONGEST).then_some(permissions),
+            permissions: (length <= MAX_PERMISSIONS_BYTES).then_some(permissions),
         }))
     }
 }

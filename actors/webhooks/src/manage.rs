@@ -156,8 +156,8 @@ impl Webhooks {
         let rotated = self.tenant.propose_with(context, async {
             let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
             let secret = signature::generate(&clock.random());
-            let sealed = signature::encrypt(&key, clock.random(), id, &secret)?;
-            let rotate = RotateSecret { id, secret: sealed, grace_ms: GRACE.as_millis() as u64 };
+            let encrypted = signature::encrypt(&key, clock.random(), id, &secret)?;
+            let rotate = RotateSecret { id, secret: encrypted, grace_ms: GRACE.as_millis() as u64 };
             Ok(PreparedCommand::new(&rotate)?.with_secrets(secret))
         });
         rotated.await?.with_secrets()

@@ -17,7 +17,7 @@ const WINDOW: Duration = Duration::from_secs(3600);
 
 /// Maximum number of deliveries of a webhook that are retried at the same time. Later events wait until there are
 /// fewer, so that an endpoint that never responds costs neither memory nor records.
-const MOST_RETRYING: usize = 100;
+const MAX_RETRYING: usize = 100;
 
 /// The number of events that are read together.
 const READ_AT_ONCE: usize = 100;
@@ -156,7 +156,7 @@ impl Progress {
         }
         let held =
             self.retrying.values().filter_map(|delivery| held_until(delivery, ordering)).max();
-        let is_full = self.retrying.len() >= MOST_RETRYING;
+        let is_full = self.retrying.len() >= MAX_RETRYING;
         match (held.filter(|until| *until > now), next) {
             (Some(until), Some((retry, _))) => Step::Wait(until.min(retry)),
             (None, Some((retry, _))) if is_full => Step::Wait(retry),
@@ -326,7 +326,7 @@ mod tests {
     #[test]
     fn an_endpoint_without_ordering_has_a_limited_number_of_failed_deliveries() {
         let mut progress = progress();
-        for number in 0..MOST_RETRYING as u8 {
+        for number in 0..MAX_RETRYING as u8 {
             assert_eq!(progress.step(Ordering::None, NOW), Step::Proceed);
             progress.record(delivery(number), &[MINUTE]);
         }

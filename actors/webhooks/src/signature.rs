@@ -3,8 +3,8 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use janua_base::encryption::{Encrypted, Key, mac};
 use janua_base::ids::EventId;
-use janua_base::seal::{Key, Sealed, mac};
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_services::outbound;
@@ -37,8 +37,8 @@ pub(crate) fn encrypt(
     nonce: [u8; 12],
     webhook: WebhookId,
     secret: &Secret,
-) -> Result<Sealed, RequestError> {
-    Ok(key.seal(nonce, &context(webhook), secret.expose().as_bytes())?)
+) -> Result<Encrypted, RequestError> {
+    Ok(key.encrypt(nonce, &context(webhook), secret.expose().as_bytes())?)
 }
 
 fn context(webhook: WebhookId) -> Vec<u8> {
@@ -49,9 +49,10 @@ impl Secrets {
     /// Decrypts the secrets that are valid at this time.
     pub fn decrypt(key: &Key, webhook: &Webhook, now: Timestamp) -> Result<Self, RequestError> {
         let previous = webhook.previous_secret.iter().filter(|previous| previous.expires > now);
-        let sealed = [&webhook.secret].into_iter().chain(previous.map(|previous| &previous.secret));
+        let encrypted =
+            [&webhook.secret].into_iter().chain(previous.map(|previous| &previous.secret));
         let context = context(webhook.id);
-        let secrets = sealed.map(|sealed| text(key.open(&context, sealed)?));
+        let secrets = encrypted.map(|encrypted| text(key.decrypt(&context, encrypted)?));
         secrets.collect::<Result<_, _>>().map(Self)
     }
 

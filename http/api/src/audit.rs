@@ -107,11 +107,11 @@ async fn head(call: Call, _: Empty) -> Result<Data<AuditHead>, Error> {
 
 async fn export(call: Call, _: Empty) -> Result<Raw, Error> {
     let export = call.tenant()?.export_audit_log().await?;
-    let pieces = stream::try_unfold(export, |mut export| async move {
-        let piece = export.next().await.map_err(|error| Broken::from(error.to_string()))?;
-        Ok::<_, Broken>(piece.map(|piece| (Bytes::from(piece), export)))
+    let chunks = stream::try_unfold(export, |mut export| async move {
+        let chunk = export.next().await.map_err(|error| Broken::from(error.to_string()))?;
+        Ok::<_, Broken>(chunk.map(|chunk| (Bytes::from(chunk), export)))
     });
-    let mut response = Response::new(Body::stream(pieces));
+    let mut response = Response::new(Body::stream(chunks));
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(NDJSON));
     Ok(Raw(response))
 }

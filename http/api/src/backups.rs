@@ -102,11 +102,11 @@ async fn back_up(call: Call, _: Empty) -> Result<Raw, Error> {
         return Ok(backup(Body::stream(stream::empty()), key));
     }
     let (archive, key) = runtime.back_up().await?;
-    let pieces = stream::unfold(archive, |mut archive| async move {
-        let piece = archive.next().await?;
-        Some((piece.map(Bytes::from).map_err(Broken::from), archive))
+    let chunks = stream::unfold(archive, |mut archive| async move {
+        let chunk = archive.next().await?;
+        Some((chunk.map(Bytes::from).map_err(Broken::from), archive))
     });
-    Ok(backup(Body::stream(pieces), key))
+    Ok(backup(Body::stream(chunks), key))
 }
 
 fn backup(body: Body, key: RecoveryPublicKey) -> Raw {

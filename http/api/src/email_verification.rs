@@ -1,4 +1,4 @@
-//! Verification of e-mail addresses.
+//! Verification of email addresses.
 
 use garde::Validate;
 use janua_actors::capability::email_verification::TokenHolder;
@@ -15,7 +15,7 @@ use janua_http::output::Done;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-/// The endpoints for e-mail verification.
+/// The endpoints for email verification.
 pub fn capability() -> Capability {
     Capability::new(endpoints())
 }

@@ -52,8 +52,8 @@ fn endpoints() -> Vec<Endpoint> {
 
 async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Events>, Error> {
     let types = parse_types("types", query.types.as_deref())?;
-    let (after, most) = (query.after.unwrap_or_default(), query.limit.unwrap_or(100) as usize);
-    let batch = call.tenant()?.next_events(&call.authorization, types, after, most).await?;
+    let (after, max) = (query.after.unwrap_or_default(), query.limit.unwrap_or(100) as usize);
+    let batch = call.tenant()?.next_events(&call.authorization, types, after, max).await?;
     Ok(Data(Events {
         events: batch.events.iter().map(audit::to_payload).collect(),
         next: batch.last,

@@ -70,7 +70,7 @@ fn endpoints() -> Vec<Endpoint> {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "displayName": "Alice Smith" })))]
 pub struct BeginRegistrationRequest {
-    /// Name that authenticators display for the user. The default is the user's name or e-mail
+    /// Name that authenticators display for the user. The default is the user's name or email
     /// address.
     #[garde(dive)]
     display_name: Option<Name>,
@@ -87,7 +87,7 @@ pub struct BeginRegistrationRequest {
 #[serde(rename_all = "camelCase")]
 #[schema(examples(json!({ "email": "alice@example.com" })))]
 pub struct BeginLogInRequest {
-    /// E-mail address of the user. Without it, any discoverable passkey is accepted.
+    /// Email address of the user. Without it, any discoverable passkey is accepted.
     #[garde(dive)]
     email: Option<Email>,
     /// Token of a login that uses the passkey as second factor.

@@ -31,7 +31,7 @@ const CONFIRM_FIRST: &str = "Open the link that was sent to the address, then lo
 const REGISTRATION_CLOSED: &str = "Registration is not open; ask an administrator for an account";
 
 /// Message after a failed login. It does not reveal which of the two is wrong.
-const LOGIN_FAILED: &str = "Invalid e-mail address or password";
+const LOGIN_FAILED: &str = "Invalid email address or password";
 
 /// OpenAPI tag of all sign-in methods.
 const TAG: Tag = Tag {
@@ -48,11 +48,11 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/register", Access::Public, Limit::Authentication, register)
-            .describes("Create a new user account with e-mail and password")
+            .describes("Create a new user account with email and password")
             .errors(NEW_PASSWORD)
             .errors(&[Code::EmailAlreadyExists, Code::InsufficientPermissions]),
         post("/auth/login", Access::Public, Limit::Authentication, log_in)
-            .describes("Authenticate with e-mail and password")
+            .describes("Authenticate with email and password")
             .errors(&[
                 Code::InvalidCredentials,
                 Code::AccountLocked,

@@ -3,7 +3,7 @@
 //! Names and types are derived from `Settings`, so a new setting is documented automatically. This
 //! module adds only constraints that a type does not express.
 
-use janua_actors::settings::{LONGEST_ACCESS_TTL, Settings, UpstreamProvider};
+use janua_actors::settings::{MAX_ACCESS_TTL, Settings, UpstreamProvider};
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
 use serde_json::{Map, Value};
@@ -62,7 +62,7 @@ fn check_objects(patch: &Map<String, Value>) -> Result<(), Error> {
 fn bounds(at: &str) -> (u64, u64) {
     const YEAR: u64 = 366 * 24 * 3600;
     match at {
-        "tokens.accessTtl" => (10, LONGEST_ACCESS_TTL),
+        "tokens.accessTtl" => (10, MAX_ACCESS_TTL),
         "tokens.sessionTtl" => (10, YEAR),
         "passwords.minLength" => (8, 256),
         "passwords.minScore" => (0, 4),
@@ -140,9 +140,9 @@ impl Shape {
             }
             Value::Bool(_) => self.plain(Type::Boolean).enum_values(values(at)).build().into(),
             Value::Number(_) => {
-                let (least, most) = bounds(at);
+                let (min, max) = bounds(at);
                 let number = self.plain(Type::Integer).format(None);
-                number.minimum(Some(least as f64)).maximum(Some(most as f64)).build().into()
+                number.minimum(Some(min as f64)).maximum(Some(max as f64)).build().into()
             }
             _ => self
                 .plain(Type::String)

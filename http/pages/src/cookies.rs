@@ -16,7 +16,7 @@ pub enum Cookie {
     Session,
     /// Pending second factor of a login: the temporary token and the accepted methods.
     SecondFactor,
-    /// Token of a set-up link, while its page redirects the browser.
+    /// Token of a setup link, while its page redirects the browser.
     Setup,
     /// Token of an invitation, while the visitor signs in.
     Invitation,

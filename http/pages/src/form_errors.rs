@@ -1,6 +1,6 @@
 //! Errors of a form, in the visitor's language and beside the fields that they concern.
 
-use janua_actors::capability::passwords::LONGEST;
+use janua_actors::capability::passwords::MAX_PASSWORD_LENGTH;
 use janua_http::error::{Code, Detail, Error, Problem};
 
 use super::frame::Frame;
@@ -82,11 +82,14 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
         ("email", _) => ("email", t.email_invalid),
         ("password", Problem::Missing) => ("password", t.password_missing),
         ("password", Problem::TooShort) => {
-            let shortest = frame.shortest_password.to_string();
-            return Some(("password", fill(t.password_short, "number", &shortest)));
+            let min_length = frame.min_password_length.to_string();
+            return Some(("password", fill(t.password_short, "number", &min_length)));
         }
         ("password", Problem::TooLong) => {
-            return Some(("password", fill(t.password_long, "number", &LONGEST.to_string())));
+            return Some((
+                "password",
+                fill(t.password_long, "number", &MAX_PASSWORD_LENGTH.to_string()),
+            ));
         }
         ("password", Problem::Invalid) => ("password", t.password_guessable),
         ("currentPassword", _) => ("currentPassword", t.password_missing),
@@ -120,7 +123,7 @@ mod tests {
     use janua_http::language::Language;
 
     fn explain(error: Error) -> FormErrors {
-        let frame = Frame { shortest_password: 8, ..Frame::plain(Language::English) };
+        let frame = Frame { min_password_length: 8, ..Frame::plain(Language::English) };
         FormErrors::explain(error, &frame).expect("a form can show it")
     }
 

@@ -50,7 +50,6 @@ pub struct Frame {
     pub t: &'static Texts,
     /// Language of the texts.
     pub language: Language,
-    /// Branding of the page.
     pub branding: PageBranding,
     /// Parameters of the flow that the page belongs to.
     pub flow: HostedFlow,
@@ -60,8 +59,7 @@ pub struct Frame {
     pub form_token: String,
     /// Errors of the submitted form.
     pub form_errors: FormErrors,
-    /// Minimum length of a password.
-    pub shortest_password: usize,
+    pub min_password_length: usize,
     /// True if anyone may create an account.
     pub registration_is_open: bool,
     /// True if the pages must not reveal which addresses have an account.
@@ -98,7 +96,7 @@ impl Frame {
             path: None,
             form_token: String::new(),
             form_errors: FormErrors::default(),
-            shortest_password: 0,
+            min_password_length: 0,
             registration_is_open: false,
             hides_accounts: false,
         }
@@ -133,6 +131,6 @@ impl Frame {
 
     /// Returns the requirements for a password.
     pub fn password_hint(&self) -> String {
-        fill(self.t.password_hint, "number", &self.shortest_password.to_string())
+        fill(self.t.password_hint, "number", &self.min_password_length.to_string())
     }
 }

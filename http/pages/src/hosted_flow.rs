@@ -18,7 +18,7 @@ use url::{Url, form_urlencoded};
 use super::PREFIX;
 
 /// Maximum length of the `state` that is returned to the application.
-const LONGEST_STATE: usize = 512;
+const MAX_STATE_LENGTH: usize = 512;
 
 /// Parameters of a hosted flow.
 #[derive(Debug, Clone, Default)]
@@ -57,7 +57,7 @@ impl HostedFlow {
             given.map(|given| redirect::checked(settings, name, &given)).transpose()
         };
         let state = parameter(query, "state");
-        if state.as_ref().is_some_and(|state| state.len() > LONGEST_STATE) {
+        if state.as_ref().is_some_and(|state| state.len() > MAX_STATE_LENGTH) {
             let rule = "must have at most 512 bytes";
             return Err(Error::invalid(vec![Detail::new("state", rule)]));
         }

@@ -78,8 +78,8 @@ mod tests {
 
     #[test]
     fn every_attribute_with_an_address_is_known() {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/templates");
-        for file in std::fs::read_dir(folder).unwrap() {
+        let directory = concat!(env!("CARGO_MANIFEST_DIR"), "/templates");
+        for file in std::fs::read_dir(directory).unwrap() {
             let template = std::fs::read_to_string(file.unwrap().path()).unwrap();
             for value in ["=\"/", "=\"{{ page.flow."] {
                 for (at, _) in template.match_indices(value) {

@@ -63,7 +63,7 @@ pub struct Confirm<'a> {
 pub struct AddressForm {
     /// CSRF token that binds the form to the browser.
     pub form_token: String,
-    /// E-mail address.
+    /// Email address.
     pub email: Email,
 }
 

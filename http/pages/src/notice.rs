@@ -99,7 +99,7 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
             Notice::new(frame, t.signed_out_title, [t.signed_out_lead]).with(sign_in())
         }
         Some("deleted") => Notice::new(frame, t.deleted_title, [t.signed_out_lead]),
-        Some("set-up") => Notice::new(frame, t.setup_done_title, [t.setup_done_lead]),
+        Some("setup") => Notice::new(frame, t.setup_done_title, [t.setup_done_lead]),
         Some("setup-saved") => Notice::new(frame, t.setup_saved_title, [t.setup_saved_lead]),
         Some("expired") => {
             Notice::new(frame, t.mfa_expired_title, [t.mfa_expired_lead]).with(sign_in())

@@ -40,7 +40,6 @@ const REGISTERED: &str = "registered";
 
 /// A hosted page that responds to a request.
 pub struct Page {
-    /// Tenant of the page.
     pub owner: TenantRef,
     /// Common template data.
     pub frame: Frame,
@@ -124,7 +123,7 @@ impl Page {
             path,
             form_token: cookie.unwrap_or_else(draw),
             form_errors: FormErrors::default(),
-            shortest_password: settings.passwords.shortest(),
+            min_password_length: settings.passwords.min_length(),
             registration_is_open: settings.registration == Registration::Open,
             hides_accounts: settings.hide_existing_accounts,
         };

@@ -1,4 +1,4 @@
-//! Hosted page that sets up the single sign-on of an organization. A set-up link opens it for a customer's administrator,
+//! Hosted page that sets up the single sign-on of an organization. A setup link opens it for a customer's administrator,
 //! who needs no account.
 //!
 //! Every form contains the token of the link. A cookie repeats it for redirects, and for the script that updates the list
@@ -40,9 +40,9 @@ const COOKIE_TTL: u64 = 3600;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(SETUP_PAGE, Access::Public, Limit::Api, show)
-            .describes("Hosted page: set up the single sign-on of an organization, with the token of a set-up link"),
+            .describes("Hosted page: set up the single sign-on of an organization, with the token of a setup link"),
         post(SETUP_PAGE, Access::Public, Limit::Authentication, act)
-            .describes("Hosted page: prove a domain, connect an identity provider, test it")
+            .describes("Hosted page: verify a domain, connect an identity provider, test it")
             .errors(&[
                 Code::InsufficientPermissions,
                 Code::ResourceNotFound,
@@ -79,7 +79,7 @@ struct ScimAccess {
     token: Secret,
 }
 
-/// A domain, with the record that proves it.
+/// A domain, with the record that verifies it.
 struct DomainRow {
     domain: String,
     txt_name: String,
@@ -110,7 +110,7 @@ struct RequestRow {
 #[garde(allow_unvalidated)]
 pub struct SetupForm {
     form_token: String,
-    /// Token of the set-up link.
+    /// Token of the setup link.
     token: String,
     /// Action: `add-domain`, `verify-domain`, `remove-domain`, `connect`, `issue-scim-token`, `test` or
     /// `finish`.
@@ -164,7 +164,7 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
         "finish" => {
             let is_enabled = page.owner.complete_setup(&context).await?;
             let mut response =
-                page.go_to(if is_enabled { "/ui/done/set-up" } else { "/ui/done/setup-saved" })?;
+                page.go_to(if is_enabled { "/ui/done/setup" } else { "/ui/done/setup-saved" })?;
             Cookie::Setup.clear(&call.app, &mut response);
             return Ok(Raw(response));
         }
@@ -231,7 +231,7 @@ fn update(form: &SetupForm) -> Result<ConnectionUpdate, Error> {
     })
 }
 
-/// Returns the state of the set-up; `None` if the link has ended.
+/// Returns the state of the setup; `None` if the link has ended.
 async fn find(page: &Page, token: &Secret) -> Result<Option<Setup>, Error> {
     match page.owner.setup(token).await {
         Ok(setup) => Ok(Some(setup)),

@@ -1,4 +1,4 @@
-//! Hosted page that verifies an e-mail address. The link in the mail opens it.
+//! Hosted page that verifies an email address. The link in the mail opens it.
 //!
 //! A new address needs a session of the account. A cookie keeps its token while the visitor signs in.
 

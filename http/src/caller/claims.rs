@@ -24,7 +24,6 @@ const PLACEHOLDER_KEY: &str = "your-api-key";
 pub struct Claims<'a> {
     /// The bearer token of `Authorization`, of any kind.
     pub bearer: Option<&'a str>,
-    /// The API key.
     pub api_key: Option<&'a str>,
     /// The tenant in `X-Tenant-ID`.
     pub tenant: Option<TenantId>,

@@ -46,7 +46,6 @@ pub trait Client: Any + Send + Sync {
 pub struct ClientRequest<'a> {
     /// The state of the HTTP layer.
     pub app: &'a App,
-    /// The headers of the request.
     pub headers: &'a HeaderMap,
     /// The body; empty unless the protocol has credentials in it.
     pub body: &'a [u8],

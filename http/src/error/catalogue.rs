@@ -30,7 +30,7 @@ catalogue! {
     InvalidCredentials(InvalidCredentials) = row(S::UNAUTHORIZED, "invalid_credentials",
         "Invalid credentials")
         .form(None,
-            "Invalid e-mail address or password.",
+            "Invalid email address or password.",
             "Dirección de correo o contraseña incorrecta.");
     /// The token or key is unknown, expired, revoked or another tenant's.
     InvalidToken(InvalidToken) = row(S::UNAUTHORIZED, "invalid_token",
@@ -108,15 +108,15 @@ catalogue! {
     /// The path exists, but does not support the method.
     MethodNotAllowed() = row(S::METHOD_NOT_ALLOWED, "method_not_allowed",
         "The path does not support this method; see the Allow header");
-    /// Another user already has the e-mail address.
+    /// Another user already has the email address.
     EmailAlreadyExists(EmailAlreadyExists) = row(S::CONFLICT, "email_already_exists",
-        "An account with this e-mail address already exists")
+        "An account with this email address already exists")
         .form(Some("email"),
             "An account with this address exists already. Sign in, or reset the password.",
             "Ya existe una cuenta con esta dirección. Inicia sesión o restablece la contraseña.");
-    /// The e-mail address has an account, whose owner must link the provider.
+    /// The email address has an account, whose owner must link the provider.
     AccountLinkRequired(AccountLinkRequired) = row(S::CONFLICT, "account_link_required",
-        "An account with this e-mail address already exists; sign in to it and link the provider there");
+        "An account with this email address already exists; sign in to it and link the provider there");
     /// Another tenant has this id or slug.
     SlugTaken(SlugTaken) = row(S::CONFLICT, "slug_taken",
         "The id or slug is taken; choose another one");
@@ -138,7 +138,7 @@ catalogue! {
         .form(None,
             "Your organization manages your membership. Ask its administrator to remove you.",
             "Tu organización gestiona tu pertenencia. Pide a quien la administra que te dé de baja.");
-    /// Another organization has proven the domain.
+    /// Another organization has verified the domain.
     DomainTaken(DomainTaken) = row(S::CONFLICT, "domain_taken",
         "Another organization has verified the domain; remove it there first")
         .form(Some("domain"),
@@ -171,21 +171,21 @@ catalogue! {
     /// The endpoint does not support the media type of the body.
     UnsupportedMediaType() = row(S::UNSUPPORTED_MEDIA_TYPE, "unsupported_media_type",
         "Send the body as Content-Type: application/json");
-    /// The organization does not accept e-mail addresses of the domain.
+    /// The organization does not accept email addresses of the domain.
     EmailDomainNotAllowed(DomainNotAllowed, AddressNotManaged, UnverifiedDomain) = row(S::UNPROCESSABLE_ENTITY, "email_domain_not_allowed",
-        "The organization does not accept e-mail addresses of this domain; see its allowedDomains")
+        "The organization does not accept email addresses of this domain; see its allowedDomains")
         .form(Some("email"),
             "The organization does not accept addresses of this domain.",
             "La organización no acepta direcciones de este dominio.");
-    /// The TXT record that proves a domain was not found.
+    /// The TXT record that verifies a domain was not found.
     DomainNotVerified(DomainNotVerified) = row(S::UNPROCESSABLE_ENTITY, "domain_not_verified",
         "The TXT record was not found; create it with txtName and txtValue, and try again after some minutes")
         .form(Some("domain"),
             "The TXT record was not found. A new record can take some minutes, sometimes hours. Try again later.",
             "No se ha encontrado el registro TXT. Un registro nuevo puede tardar minutos, a veces horas. Inténtalo más tarde.");
-    /// The provider sent no e-mail address, and an account requires one.
+    /// The provider sent no email address, and an account requires one.
     EmailRequired(EmailRequired) = row(S::UNPROCESSABLE_ENTITY, "email_required",
-        "The provider sent no e-mail address; allow it to, or sign up another way");
+        "The provider sent no email address; allow it to, or sign up another way");
     /// The password is too easy to guess.
     WeakPassword(WeakPassword) = row(S::UNPROCESSABLE_ENTITY, "weak_password",
         "Choose a password that is harder to guess")
@@ -237,7 +237,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             "The identity provider must send a verified address of the organization's domains; verify the domain first"
         }
         Rejection::InvitedAddressDiffers => {
-            "The invitation is for another e-mail address; sign in with that one"
+            "The invitation is for another email address; sign in with that one"
         }
         Rejection::UnverifiedDomain => {
             "The address is in no verified domain of the organization; verify the domain, or invite the person"

@@ -138,9 +138,9 @@ pub(super) fn read_request(mut from: Bytes, buckets: &[&'static str]) -> Option<
 }
 
 /// Encodes a response without its body, which follows at once or in chunks.
-pub(super) fn answer(head: &response::Parts, in_pieces: bool) -> Bytes {
+pub(super) fn answer(head: &response::Parts, in_chunks: bool) -> Bytes {
     let mut out = Vec::with_capacity(512);
-    out.put_u8(if in_pieces { 3 } else { 0 });
+    out.put_u8(if in_chunks { 3 } else { 0 });
     out.put_u16(head.status.as_u16());
     write_headers(&mut out, &head.headers, |_| false);
     out.into()

@@ -235,7 +235,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             replied = async {
                 if lines {
                     let mut body = OutgoingBody(self.body, settings);
-                    gateway.forward_pieces(peer, head, &mut body, left).await
+                    gateway.forward_chunks(peer, head, &mut body, left).await
                 } else {
                     gateway.forward(peer, head, body, left).await
                 }

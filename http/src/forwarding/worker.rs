@@ -7,13 +7,13 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use http_body_util::{BodyExt, Collected, Full};
-use janua_actors::gateway::{Piece, Pieces, ReplyContent, RequestHandler};
+use janua_actors::gateway::{Chunk, Chunks, ReplyContent, RequestHandler};
 use tokio::time::Instant;
 
 use super::RetryReason;
 use super::codec::{self, NotLeaderReply};
 use crate::app::App;
-use crate::body::{BodyError, END, PIECE, RequestBody};
+use crate::body::{BodyError, CHUNK, END, RequestBody};
 use crate::event_stream;
 use crate::pipeline::{self, RequestContext};
 use crate::stream::Body;
@@ -32,7 +32,7 @@ impl RequestHandler for ForwardedRequestHandler {
     fn work(
         &self,
         request: Bytes,
-        pieces: Option<Pieces>,
+        chunks: Option<Chunks>,
         within: Duration,
     ) -> BoxFuture<'static, ReplyContent> {
         let app = self.0.upgrade();
@@ -46,7 +46,7 @@ impl RequestHandler for ForwardedRequestHandler {
             let (Some(app), Some(request)) = (app, request) else {
                 return ReplyContent::Whole(Bytes::new(), Bytes::new());
             };
-            answer(&app, request, pieces, deadline).await
+            answer(&app, request, chunks, deadline).await
         })
     }
 }
@@ -54,12 +54,12 @@ impl RequestHandler for ForwardedRequestHandler {
 async fn answer(
     app: &Arc<App>,
     request: codec::Request,
-    pieces: Option<Pieces>,
+    chunks: Option<Chunks>,
     deadline: Instant,
 ) -> ReplyContent {
     let mut context = RequestContext::of_forwarded(&request);
-    let mut body: RequestBody<Full<Bytes>> = match pieces {
-        Some(pieces) => RequestBody::Remote(pieces),
+    let mut body: RequestBody<Full<Bytes>> = match chunks {
+        Some(chunks) => RequestBody::Remote(chunks),
         None => RequestBody::Buffered(request.body),
     };
     let answered = pipeline::attempt(app, &request.head, &mut body, &mut context, deadline).await;
@@ -75,7 +75,7 @@ async fn answer(
                     ReplyContent::Whole(codec::answer(&head, false), whole)
                 }
                 Body::Stream(..) => {
-                    ReplyContent::Pieces(codec::answer(&head, true), pieces_of(body))
+                    ReplyContent::Chunks(codec::answer(&head, true), chunks_of(body))
                 }
             }
         }
@@ -94,13 +94,13 @@ async fn answer(
 }
 
 /// Streams the rest of a response body, and then its end or the error.
-fn pieces_of(body: Body) -> BoxStream<'static, Piece> {
+fn chunks_of(body: Body) -> BoxStream<'static, Chunk> {
     let next = |body: Option<Body>| async {
         let mut body = body?;
         loop {
             return Some(match body.frame().await {
                 Some(Ok(frame)) => match frame.into_data() {
-                    Ok(piece) => ((PIECE, piece), Some(body)),
+                    Ok(chunk) => ((CHUNK, chunk), Some(body)),
                     Err(_) => continue,
                 },
                 Some(Err(_)) => ((BodyError::Broken.code(), Bytes::new()), None),
@@ -112,16 +112,16 @@ fn pieces_of(body: Body) -> BoxStream<'static, Piece> {
 }
 
 /// Returns the streamed response body of another node.
-pub(super) fn body_of(pieces: Pieces) -> Body {
-    let next = |pieces: Option<Pieces>| async {
-        let mut pieces = pieces?;
-        match pieces.next().await {
-            Some(mut piece) if piece.first() == Some(&PIECE) => {
-                Some((Ok(piece.split_off(1)), Some(pieces)))
+pub(super) fn body_of(chunks: Chunks) -> Body {
+    let next = |chunks: Option<Chunks>| async {
+        let mut chunks = chunks?;
+        match chunks.next().await {
+            Some(mut chunk) if chunk.first() == Some(&CHUNK) => {
+                Some((Ok(chunk.split_off(1)), Some(chunks)))
             }
-            Some(piece) if piece.first() == Some(&END) => None,
+            Some(chunk) if chunk.first() == Some(&END) => None,
             _ => Some((Err("the other node aborted the transfer".into()), None)),
         }
     };
-    Body::stream(stream::unfold(Some(pieces), next))
+    Body::stream(stream::unfold(Some(chunks), next))
 }

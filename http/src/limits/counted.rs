@@ -1,4 +1,4 @@
-//! Rate limits of e-mail addresses. The replicated state counts the mails; this module only reports
+//! Rate limits of email addresses. The replicated state counts the mails; this module only reports
 //! the limits.
 
 use janua_state::capability::limits::{Bucket, Exhausted, Level};
@@ -9,7 +9,7 @@ use crate::error::Error;
 use crate::input::Schemas;
 use crate::output::{Output, Response};
 
-/// A response to a request that was counted for an e-mail address.
+/// A response to a request that was counted for an email address.
 pub struct Counted<O, B = Bucket>(pub O, pub Option<Level<B>>);
 
 impl<O: Output, B: Into<&'static str> + Send + 'static> Output for Counted<O, B> {

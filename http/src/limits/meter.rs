@@ -101,17 +101,17 @@ impl Meter {
         Level { limit, remaining: limit.saturating_sub(used), full_in }
     }
 
-    /// Removes counters that are full again. If more than `most` remain, it also removes those that
+    /// Removes counters that are full again. If more than `max` remain, it also removes those that
     /// are more than half full. If that is not enough, it removes all. This bounds the memory under
     /// a flood of addresses, at the cost of some accuracy.
-    pub fn tidy(&self, most: usize) {
+    pub fn tidy(&self, max: usize) {
         let now = self.ticks.now().saturating_sub(self.started);
         let cells = &self.cells.0;
         cells.retain(|_, cell| full_at(cell) > now);
-        if cells.len() > most {
+        if cells.len() > max {
             cells.retain(|_, cell| full_at(cell) > now + self.rate.per() / 2);
         }
-        if cells.len() > most {
+        if cells.len() > max {
             tracing::warn!(keys = cells.len(), "too many rate limit counters: all were reset");
             cells.clear();
         }

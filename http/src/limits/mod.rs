@@ -23,10 +23,10 @@ use rate::Rate;
 use ticks::Ticks;
 
 /// Maximum number of counters in memory for each meter.
-const MOST_KEYS: usize = 500_000;
+const MAX_KEYS: usize = 500_000;
 
 /// Maximum number of distinct rates of API keys. Beyond it, the default rate applies.
-const MOST_RATES: usize = 256;
+const MAX_RATES: usize = 256;
 
 /// Subject of the rate limits: the client that a request is counted for.
 #[derive(Debug, Clone, Copy)]
@@ -173,8 +173,8 @@ impl Limits {
     pub fn tidy(&self) {
         let meters = [&self.authentication, &self.all_tenants, &self.api];
         let meters = meters.into_iter().chain(self.clients.values());
-        meters.flatten().for_each(|meter| meter.tidy(MOST_KEYS));
-        self.own_rates.iter().filter_map(|own| own.clone()).for_each(|own| own.tidy(MOST_KEYS));
+        meters.flatten().for_each(|meter| meter.tidy(MAX_KEYS));
+        self.own_rates.iter().filter_map(|own| own.clone()).for_each(|own| own.tidy(MAX_KEYS));
         self.own_rates.retain(|_, own| own.as_ref().is_some_and(|own| own.len() > 0));
     }
 
@@ -202,7 +202,7 @@ impl Limits {
         if let Some(own) = self.own_rates.get(&rate) {
             return Some(own.clone());
         }
-        if self.own_rates.len() >= MOST_RATES {
+        if self.own_rates.len() >= MAX_RATES {
             return None;
         }
         let meter = || Meter::new(rate, self.ticks.clone()).map(Arc::new);

@@ -40,7 +40,7 @@ const LICENSE: &str = "https://www.apache.org/licenses/LICENSE-2.0";
 /// Group of endpoints in the API documents. A capability declares it beside its endpoints.
 #[derive(Clone, Copy)]
 pub struct Tag {
-    /// Name of the tag in OpenAPI and of the folder in Postman.
+    /// Name of the tag in OpenAPI and of the directory in Postman.
     pub name: &'static str,
     /// One line about the endpoints of the group.
     pub description: &'static str,
@@ -54,7 +54,6 @@ pub struct ClientScheme {
     pub name: &'static str,
     /// Noun phrase for the description of an operation: "the secret of a client".
     pub credential: &'static str,
-    /// The security scheme.
     pub scheme: SecurityScheme,
 }
 

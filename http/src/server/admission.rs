@@ -12,8 +12,8 @@ use crate::settings::Settings;
 
 /// Counter of open connections.
 pub struct Admission {
-    most: usize,
-    most_per_network: u32,
+    max: usize,
+    max_per_network: u32,
     exempt: Vec<IpNet>,
     all: AtomicUsize,
     by_network: DashMap<Network, u32>,
@@ -29,8 +29,8 @@ impl Admission {
     /// Creates a counter with the limits of the settings.
     pub fn new(settings: &Settings) -> Self {
         Self {
-            most: settings.connections.total,
-            most_per_network: settings.connections.per_address,
+            max: settings.connections.total,
+            max_per_network: settings.connections.per_address,
             exempt: settings.trusted_proxies.clone(),
             all: AtomicUsize::new(0),
             by_network: DashMap::new(),
@@ -40,7 +40,7 @@ impl Admission {
     /// Returns a permit, or `None` if a limit is reached. A trusted proxy serves many clients, so
     /// the limit for a single network does not apply to it.
     pub fn admit(self: &Arc<Self>, peer: IpAddr) -> Option<ConnectionPermit> {
-        if self.all.fetch_add(1, Ordering::Relaxed) >= self.most {
+        if self.all.fetch_add(1, Ordering::Relaxed) >= self.max {
             self.all.fetch_sub(1, Ordering::Relaxed);
             return reject("total");
         }
@@ -51,7 +51,7 @@ impl Admission {
         }
         let network = Network::of(peer);
         let mut open = self.by_network.entry(network).or_insert(0);
-        if *open >= self.most_per_network {
+        if *open >= self.max_per_network {
             drop(open);
             return reject("address");
         }

@@ -109,8 +109,8 @@ where
                 return Err(Detached::new(response));
             }
             let is_persistent = !is_http2 && !response.headers().contains_key(CONNECTION);
-            let most = app.settings.sizes.body;
-            let has_rest = is_persistent && !discard_rest(&mut body, expects_continue, most).await;
+            let max = app.settings.sizes.body;
+            let has_rest = is_persistent && !discard_rest(&mut body, expects_continue, max).await;
             if has_rest || (is_persistent && app.is_stopping()) {
                 // Otherwise the end of the connection could meet the client's next request.
                 response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
@@ -158,6 +158,6 @@ where
 }
 
 /// Returns the interval between two checks. A timeout is at most a quarter late.
-fn check_interval(shortest: Duration) -> Duration {
-    (shortest / 4).max(Duration::from_millis(10))
+fn check_interval(min_timeout: Duration) -> Duration {
+    (min_timeout / 4).max(Duration::from_millis(10))
 }

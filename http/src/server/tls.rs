@@ -132,8 +132,8 @@ mod tests {
 
     #[test]
     fn a_mismatched_certificate_and_key_are_rejected() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = |name| folder.path().join(name);
+        let directory = tempfile::tempdir().unwrap();
+        let path = |name| directory.path().join(name);
         let files = TlsFiles { certificate: path("tls.crt"), key: path("tls.key") };
         let (old, new) = (issue(), issue());
         write(&files, &old, &old);

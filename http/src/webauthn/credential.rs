@@ -10,7 +10,7 @@ use crate::fields::{Binary, FieldValue, Name};
 use crate::{json, validation};
 
 /// Maximum length of a credential id in bytes (WebAuthn §5.8.3).
-const LONGEST_ID: usize = 1023;
+const MAX_ID_LENGTH: usize = 1023;
 
 /// Maximum number of transports that are stored for an authenticator.
 const TRANSPORTS: usize = 8;
@@ -140,7 +140,7 @@ pub struct SignedResponse {
     #[garde(dive)]
     #[schema(required = true)]
     signature: Binary,
-    /// User handle of the passkey's owner, base64url. Required if the login began without an e-mail
+    /// User handle of the passkey's owner, base64url. Required if the login began without an email
     /// address.
     #[garde(dive)]
     user_handle: Option<Binary>,
@@ -150,7 +150,7 @@ pub struct SignedResponse {
 fn credential(id: &str, raw_id: &Binary) -> Result<Vec<u8>, Error> {
     let invalid = |field, message| Err(Error::invalid(vec![Detail::new(field, message)]));
     let raw = raw_id.value()?;
-    if raw.len() > LONGEST_ID {
+    if raw.len() > MAX_ID_LENGTH {
         return invalid("rawId", "is too long");
     }
     if id.as_bytes() == raw || Binary::new(id).checked("id").is_ok_and(|bytes| bytes == raw) {

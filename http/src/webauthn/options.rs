@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 pub struct Selection {
     #[garde(skip)]
     authenticator_attachment: Option<Attachment>,
-    /// Requirement for a discoverable credential, which needs no e-mail address at login;
+    /// Requirement for a discoverable credential, which needs no email address at login;
     /// `preferred` by default.
     #[garde(skip)]
     resident_key: Option<Requirement>,

@@ -127,11 +127,11 @@ fn secrets(config: &Config, layers: &mut Layers) {
 
 fn tokens_and_passwords(config: &Config, layers: &mut Layers) {
     let tokens = &config.tokens;
-    for (key, span, most, text) in [
+    for (key, span, max, text) in [
         ("tokens.access_ttl", tokens.access_ttl, DAY, "from 10s to 1d"),
         ("tokens.session_ttl", tokens.session_ttl, 366 * DAY, "from 10s to 366d"),
     ] {
-        let good = (10..=most).contains(&span.0.as_secs());
+        let good = (10..=max).contains(&span.0.as_secs());
         layers.require(good, key, format!("must be {text}"));
     }
     let ordered = tokens.access_ttl <= tokens.session_ttl;
@@ -267,8 +267,8 @@ pub fn warnings(config: &Config) -> Vec<String> {
         warnings.push(format!("requests without a key are accepted for the tenant {tenant}, although {url} is not a loopback address: clear tenancy.default_tenant to reject them"));
     }
     if config.storage.key_file.is_none() && config.storage.key_secret.is_none() {
-        let folder = config.node.data_dir.display();
-        warnings.push(format!("the cluster key is stored unencrypted in the data folder ({folder}): anyone who copies the folder can read every secret, and can join the cluster if its secret was generated; set storage.key_file or storage.key_secret to encrypt both"));
+        let directory = config.node.data_dir.display();
+        warnings.push(format!("the cluster key is stored unencrypted in the data directory ({directory}): anyone who copies the directory can read every secret, and can join the cluster if its secret was generated; set storage.key_file or storage.key_secret to encrypt both"));
     }
     if config.mail.smtp_url.is_none() && !config.http.public_url.is_loopback() {
         warnings.push("mail delivery is off: mails are only kept for GET /admin/outbox until mail.smtp_url is set".into());

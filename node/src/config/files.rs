@@ -14,7 +14,7 @@ use super::Config;
 use super::layers::Layers;
 
 /// Minimum length of a wrapping key's material, in bytes.
-const SHORTEST_KEY: usize = 16;
+const MIN_KEY_LENGTH: usize = 16;
 
 /// Records a problem for every file that would prevent a start.
 pub fn check(config: &Config, layers: &mut Layers) {
@@ -58,7 +58,9 @@ pub fn check(config: &Config, layers: &mut Layers) {
 pub fn key_material(file: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
     let material = Zeroizing::new(read(file)?);
     match material.len() {
-        0..SHORTEST_KEY => Err(format!("{} holds fewer than {SHORTEST_KEY} bytes", file.display())),
+        0..MIN_KEY_LENGTH => {
+            Err(format!("{} holds fewer than {MIN_KEY_LENGTH} bytes", file.display()))
+        }
         _ => Ok(material),
     }
 }

@@ -31,7 +31,6 @@ pub struct Request<'a> {
     pub method: Method,
     /// Path with a leading slash.
     pub path: &'a str,
-    /// Credentials.
     pub credential: Credential<'a>,
     /// JSON body; null for none.
     pub body: Value,

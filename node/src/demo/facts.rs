@@ -11,9 +11,8 @@ use super::workload::Tenant;
 pub enum Fact {
     /// An account exists.
     Account {
-        /// Account id.
         id: String,
-        /// E-mail address.
+        /// Email address.
         email: String,
     },
     /// A session is valid.

@@ -1,7 +1,7 @@
 //! Node processes of the demo. Only the user can read their configuration files, so that secrets do
 //! not appear in process lists.
 //!
-//! Invariant: dropping `Nodes` ends all node processes and removes their folder. Each node also
+//! Invariant: dropping `Nodes` ends all node processes and removes their directory. Each node also
 //! exits when its standard input closes, even if the demo was killed with signal 9.
 
 use std::fs::{File, OpenOptions};
@@ -28,7 +28,6 @@ use crate::failure::{Failure, failed};
 pub enum ProcessState {
     /// Killed, or not started yet.
     Killed,
-    /// Running.
     Running,
     /// Suspended with SIGSTOP.
     Stopped,
@@ -42,7 +41,6 @@ pub struct NodeProcess {
     pub name: String,
     /// Address of the API.
     pub address: SocketAddr,
-    /// State of the process.
     pub state: ProcessState,
     config: PathBuf,
     log: PathBuf,
@@ -52,9 +50,9 @@ pub struct NodeProcess {
 /// All nodes of the demo.
 pub struct Nodes {
     program: PathBuf,
-    // Declared, and so dropped, before the folder that they write to.
+    // Declared, and so dropped, before the directory that they write to.
     nodes: Vec<NodeProcess>,
-    folder: TempDir,
+    directory: TempDir,
     /// The operator token of the cluster.
     pub operator_token: Secret,
 }
@@ -63,7 +61,8 @@ impl Nodes {
     /// Writes the configurations of `count` nodes without starting them.
     pub fn prepare(count: usize) -> Result<Self, Failure> {
         let program = std::env::current_exe().map_err(unusable)?;
-        let folder = tempfile::Builder::new().prefix("janua-demo-").tempdir().map_err(unusable)?;
+        let directory =
+            tempfile::Builder::new().prefix("janua-demo-").tempdir().map_err(unusable)?;
         let operator_token = Secret::given(&format!("jop_{}", random().as_str()));
         let secret = random();
         let addresses = free_addresses(2 * count).map_err(unusable)?;
@@ -88,13 +87,13 @@ impl Nodes {
                 "log": { "level": "warn" },
             });
             let settings = Table::try_from(settings).map_err(unusable)?;
-            let config = folder.path().join(format!("{name}.toml"));
+            let config = directory.path().join(format!("{name}.toml"));
             write_private(&config, &settings).map_err(unusable)?;
-            let log = folder.path().join(format!("{name}.log"));
+            let log = directory.path().join(format!("{name}.log"));
             let (address, state, child) = (http[number], ProcessState::Killed, None);
             nodes.push(NodeProcess { name, address, state, config, log, child });
         }
-        Ok(Self { program, nodes, folder, operator_token })
+        Ok(Self { program, nodes, directory, operator_token })
     }
 
     /// Returns all nodes.
@@ -111,7 +110,7 @@ impl Nodes {
 
     /// Starts a node that has no process.
     pub fn start(&mut self, node: usize) -> Result<(), Failure> {
-        self.nodes[node].start(&self.program, self.folder.path()).map_err(unusable)
+        self.nodes[node].start(&self.program, self.directory.path()).map_err(unusable)
     }
 
     /// Kills a node with signal 9.
@@ -136,11 +135,11 @@ impl Nodes {
         Ok(())
     }
 
-    /// Ends all nodes and removes their folder.
+    /// Ends all nodes and removes their directory.
     pub fn close(self) -> Result<(), Failure> {
-        let Self { nodes, folder, .. } = self;
+        let Self { nodes, directory, .. } = self;
         drop(nodes);
-        folder.close().map_err(unusable)
+        directory.close().map_err(unusable)
     }
 }
 
@@ -153,10 +152,10 @@ impl NodeProcess {
         }
     }
 
-    fn start(&mut self, program: &Path, folder: &Path) -> io::Result<()> {
+    fn start(&mut self, program: &Path, directory: &Path) -> io::Result<()> {
         let log = private(OpenOptions::new().append(true).create(true)).open(&self.log)?;
         let mut command = Command::new(program);
-        command.args(["serve", "--attached", "--config"]).arg(&self.config).current_dir(folder);
+        command.args(["serve", "--attached", "--config"]).arg(&self.config).current_dir(directory);
         for (name, _) in std::env::vars_os() {
             if name.to_string_lossy().starts_with("JANUA_") {
                 command.env_remove(name);
@@ -245,10 +244,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_and_their_folder_are_gone_after_a_panic() {
+    fn nodes_and_their_directory_are_gone_after_a_panic() {
         let mut nodes = Nodes::prepare(3).unwrap();
-        let folder = nodes.folder.path().to_owned();
-        nodes.program = folder.join("program");
+        let directory = nodes.directory.path().to_owned();
+        nodes.program = directory.join("program");
         fs::write(&nodes.program, "#!/bin/sh\nexec sleep 600\n").unwrap();
         fs::set_permissions(&nodes.program, Permissions::from_mode(0o700)).unwrap();
         nodes.start_all().unwrap();
@@ -261,7 +260,7 @@ mod tests {
             panic!("as this test wants");
         }));
         assert!(ended.is_err());
-        assert!(!folder.exists());
+        assert!(!directory.exists());
         assert!(!processes.iter().any(|process| process.exists()));
     }
 }

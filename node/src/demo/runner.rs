@@ -106,7 +106,7 @@ impl Runner {
         }
     }
 
-    /// Ends the nodes, removes their folder, and returns the final state.
+    /// Ends the nodes, removes their directory, and returns the final state.
     pub fn finish(mut self) -> Result<State, Failure> {
         self.state.counts = self.workload.client.statistics.counts();
         self.state.phase = Phase::Ended;

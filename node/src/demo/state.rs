@@ -61,7 +61,6 @@ pub struct NodeState {
     pub name: String,
     /// Address of the API.
     pub address: SocketAddr,
-    /// Condition of the node.
     pub condition: Condition,
 }
 
@@ -75,7 +74,6 @@ pub enum Condition {
     Serving,
     /// Suspended; the other nodes cannot distinguish it from a slow one.
     Stopped,
-    /// Killed.
     Killed,
     /// Exited by itself, which is an error.
     Ended,

@@ -29,8 +29,8 @@ use crate::config::Config;
 use crate::failure::{Failure, failed};
 use crate::founding;
 
-/// Error if neither the configuration nor the data folder contains a secret.
-pub const NO_SECRET: &str = "cluster.secret is neither configured nor in the data folder";
+/// Error if neither the configuration nor the data directory contains a secret.
+pub const NO_SECRET: &str = "cluster.secret is neither configured nor in the data directory";
 const TICKET: &str = "join.ticket";
 /// Time in which the members of an earlier cluster connect to a node that they miss.
 const SEARCH: Duration = Duration::from_millis(400);
@@ -81,16 +81,16 @@ impl ClusterPort {
         wrapping: &WrappingKeys,
         clock: &SharedClock,
     ) -> Result<Identity, Failure> {
-        let folder = &config.node.data_dir;
-        let outdated = rejoin::begin(folder)?;
-        let mut node_identity = NodeIdentity::read(folder).map_err(failed)?;
+        let directory = &config.node.data_dir;
+        let outdated = rejoin::begin(directory)?;
+        let mut node_identity = NodeIdentity::read(directory).map_err(failed)?;
         let data_versions = DataVersions::new(wiring::supported_version(config));
         data_versions
             .record_agreed(node_identity.as_ref().map_or(OLDEST, |identity| identity.agreed));
         data_versions
             .check_node(data_versions.supported())
             .map_err(|problem| unable(problem.into()))?;
-        let has_data = node_identity.is_some() || folder.join("format").exists();
+        let has_data = node_identity.is_some() || directory.join("format").exists();
         let process = ProcessInfo {
             name: config.node.name.clone(),
             address: self.cluster_address.clone(),
@@ -102,7 +102,7 @@ impl ClusterPort {
         let joins = !has_data && !members.is_empty();
         if self.replace && !joins {
             tracing::warn!(
-                "--replace has no effect: the data folder is not empty, or cluster.join is empty"
+                "--replace has no effect: the data directory is not empty, or cluster.join is empty"
             );
         }
         if !has_data && !joins {
@@ -119,7 +119,7 @@ impl ClusterPort {
                 is_recovered: node_identity
                     .as_ref()
                     .is_some_and(|identity| !identity.supersedes.is_empty())
-                    || !founding::superseded(folder).is_empty(),
+                    || !founding::superseded(directory).is_empty(),
             };
             data_versions.record_agreed(check_in.run(clock.now()).await.map_err(failed)?);
             data_versions
@@ -133,7 +133,7 @@ impl ClusterPort {
                 secrets: &secrets,
                 run: process.run,
                 now: &|| self.clock.system_time(),
-                rank: &|| founding::is_permitted(folder).then_some(process.run),
+                rank: &|| founding::is_permitted(directory).then_some(process.run),
             };
             node_identity = self.join(config, wrapping, &members, &lobby, replace, clock).await?;
         }
@@ -150,17 +150,17 @@ impl ClusterPort {
     /// Checks that a node without data and without `cluster.join` may create a cluster.
     ///
     /// Decision: without an explicit step, a node creates a cluster only if its cluster port is on
-    /// loopback. Elsewhere an empty folder is more often a lost disk than a new cluster. On loopback
+    /// loopback. Elsewhere an empty directory is more often a lost disk than a new cluster. On loopback
     /// a short wait shows whether members of an earlier cluster look for this node. Without a
     /// configured secret the node does not wait, so that the first start of a trial is immediate.
     async fn check_founding(&self, config: &Config, run: u64) -> Result<(), Failure> {
-        let folder = config.node.data_dir.display();
+        let directory = config.node.data_dir.display();
         if founding::is_permitted(&config.node.data_dir) {
             return Ok(());
         }
         if !config.cluster.listen.ip().is_loopback() {
             return Err(failed(format!(
-                "data folder {folder} is empty. If this node has lost its data, start it with \
+                "data directory {directory} is empty. If this node has lost its data, start it with \
                  --replace and with the address of another member in cluster.join; it receives a copy \
                  of the data. To create a new cluster, run `janua cluster init` with the same settings \
                  once"
@@ -185,7 +185,7 @@ impl ClusterPort {
                     None => "one of its nodes".into(),
                 };
                 Err(failed(format!(
-                    "data folder {folder} is empty, but a running cluster expects {expected} at \
+                    "data directory {directory} is empty, but a running cluster expects {expected} at \
                      this address: this node has lost its data. Start it with cluster.join={member} and \
                      --replace, and it receives a copy of the data. To create a new cluster \
                      nevertheless, run `janua cluster init` with the same settings once"
@@ -206,13 +206,13 @@ impl ClusterPort {
         replace: bool,
         clock: &SharedClock,
     ) -> Result<Option<NodeIdentity>, Failure> {
-        let folder = &config.node.data_dir;
+        let directory = &config.node.data_dir;
         let message = Join {
             name: config.node.name.clone(),
             http_address: self.http_address.clone(),
             cluster_address: self.cluster_address.clone(),
             version: membership::version(wiring::supported_version(config)),
-            ticket: ticket(folder, clock)?,
+            ticket: ticket(directory, clock)?,
             replace,
         };
         let joined = join::join(members, lobby, message).await;
@@ -221,7 +221,7 @@ impl ClusterPort {
             error => failed(error),
         })?;
         let Some(joined) = joined else { return Ok(None) };
-        cluster_key::write(folder, &joined.key(), wrapping, clock.random()).map_err(failed)?;
+        cluster_key::write(directory, &joined.key(), wrapping, clock.random()).map_err(failed)?;
         let node_identity = NodeIdentity {
             node: joined.node,
             cluster: joined.cluster,
@@ -233,21 +233,22 @@ impl ClusterPort {
             supersedes: Vec::new(),
             peers: joined.peers,
         };
-        node_identity.write(folder).map_err(|error| unusable(folder, &error))?;
-        rejoin::finish(folder);
+        node_identity.write(directory).map_err(|error| unusable(directory, &error))?;
+        rejoin::finish(directory);
         // The ticket is no longer needed, and harmless if it remains.
-        drop(fs::remove_file(folder.join(TICKET)));
+        drop(fs::remove_file(directory.join(TICKET)));
         tracing::info!(node = node_identity.node, "joined the cluster");
         Ok(Some(node_identity))
     }
 }
 
 /// Returns the ticket that makes repeated join requests idempotent.
-fn ticket(folder: &Path, clock: &SharedClock) -> Result<SecretHash, Failure> {
-    let path = folder.join(TICKET);
+fn ticket(directory: &Path, clock: &SharedClock) -> Result<SecretHash, Failure> {
+    let path = directory.join(TICKET);
     let known = fs::read_to_string(&path).ok().filter(|known| known.len() == 64);
     let text = known.unwrap_or_else(|| hex(&clock.random::<32>()));
-    write_durably(&RealDisk, &path, text.as_bytes()).map_err(|error| unusable(folder, &error))?;
+    write_durably(&RealDisk, &path, text.as_bytes())
+        .map_err(|error| unusable(directory, &error))?;
     Ok(SecretHash::of(&text))
 }
 
@@ -268,13 +269,13 @@ fn secrets(
         ));
     }
     let text = Zeroizing::new(hex(&*Zeroizing::new(clock.random::<32>())));
-    let folder = &config.node.data_dir;
-    let written = CLUSTER_SECRET.write(folder, text.as_bytes(), wrapping, clock.random());
+    let directory = &config.node.data_dir;
+    let written = CLUSTER_SECRET.write(directory, text.as_bytes(), wrapping, clock.random());
     written.map_err(failed)?;
     Ok(with_previous(config, Secret::given(&text)))
 }
 
-/// Returns the secrets of the cluster from the configuration or the data folder.
+/// Returns the secrets of the cluster from the configuration or the data directory.
 pub fn known_secrets(
     config: &Config,
     wrapping: &WrappingKeys,
@@ -287,11 +288,11 @@ pub fn known_secrets(
 }
 
 fn stored_secret(
-    folder: &Path,
+    directory: &Path,
     wrapping: &WrappingKeys,
 ) -> Result<Option<Secret>, SecretFileError> {
-    let Some(stored) = CLUSTER_SECRET.read(folder, wrapping)? else { return Ok(None) };
-    let text = str::from_utf8(&stored).map_err(|_| CLUSTER_SECRET.damaged(folder))?;
+    let Some(stored) = CLUSTER_SECRET.read(directory, wrapping)? else { return Ok(None) };
+    let text = str::from_utf8(&stored).map_err(|_| CLUSTER_SECRET.damaged(directory))?;
     Ok(Some(Secret::given(text)))
 }
 
@@ -307,6 +308,6 @@ pub fn unable(error: StartError) -> Failure {
     }
 }
 
-fn unusable(folder: &Path, error: &std::io::Error) -> Failure {
-    failed(format!("data folder {} cannot be used: {error}", folder.display()))
+fn unusable(directory: &Path, error: &std::io::Error) -> Failure {
+    failed(format!("data directory {} cannot be used: {error}", directory.display()))
 }

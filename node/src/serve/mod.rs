@@ -17,7 +17,7 @@ use std::time::Duration;
 use janua_actors::capability::tenants::{Bootstrap, cluster_exists};
 use janua_actors::gateway::MemberLinks;
 use janua_actors::runtime::Runtime;
-use janua_base::seal::Key;
+use janua_base::encryption::Key;
 use janua_base::secret::Secret;
 use janua_engine::files::RealDisk;
 use janua_engine::{Claim, Components, Shards};
@@ -92,7 +92,7 @@ async fn serve(
     let (stop, sighups) = (shutdown::watch_signals()?, shutdown::watch_sighup()?);
     let mut settings = wiring::http_settings(config)?;
     settings.connections.total = usize::try_from(connections).unwrap_or(usize::MAX);
-    // Bind the ports first: a second process must fail before it touches the data folder.
+    // Bind the ports first: a second process must fail before it touches the data directory.
     let public = listen(config.http.listen).await?;
     let admin = match config.http.admin_listen {
         Some(address) => Some(listen(address).await?),
@@ -152,17 +152,17 @@ async fn open(
     clock: SharedClock,
     output: Output,
 ) -> Result<Opened, Failure> {
-    let folder = &config.node.data_dir;
-    make_private(folder)?;
-    let claim = Claim::take(&RealDisk, folder).map_err(failed)?;
+    let directory = &config.node.data_dir;
+    make_private(directory)?;
+    let claim = Claim::take(&RealDisk, directory).map_err(failed)?;
     // Warnings are logged only now, so that an earlier failure prints nothing but its error.
     for warning in config::warnings(config) {
         tracing::warn!("{warning}");
     }
-    if folder.join(INCOMPLETE).exists() {
-        let folder = folder.display();
+    if directory.join(INCOMPLETE).exists() {
+        let directory = directory.display();
         return Err(failed(format!(
-            "a restore into {folder} is incomplete: empty the folder and restore again, or run `janua cluster recover` again if that was interrupted"
+            "a restore into {directory} is incomplete: empty the directory and restore again, or run `janua cluster recover` again if that was interrupted"
         )));
     }
     let wrapping = wiring::wrapping_keys(config)?;
@@ -179,7 +179,7 @@ async fn open(
     let shards = storage.get_or_init(|| Arc::new(shards)).clone();
     let started = async {
         // Rewrap only after all checks: a rejected start must leave the files unchanged.
-        rewrap(folder, &wrapping, &clock)?;
+        rewrap(directory, &wrapping, &clock)?;
         let founds = identity.node_identity.is_none();
         let (runtime, key, founded) =
             start_actors(config, &shards, &wrapping, &clock, founds, output).await?;
@@ -189,7 +189,7 @@ async fn open(
             data_dir: config.node.data_dir.clone(),
             identity: identity.node_identity,
             founded,
-            supersedes: founding::superseded(folder),
+            supersedes: founding::superseded(directory),
             replicas: wiring::replicas(config),
             removal_delay: wiring::shutdown_delay(config),
             secrets,
@@ -197,7 +197,7 @@ async fn open(
         let stamp: TimeAndSeed = Arc::new(move || (clock.now(), clock.random()));
         let membership = Membership::start(shards.clone(), about, key, stamp);
         let membership = membership.map_err(membership::unable)?;
-        founding::end_permission(folder);
+        founding::end_permission(directory);
         let known = membership.as_ref().map(Membership::known);
         if let Some(links) = known.and_then(|known| MemberLinks::of(&shards, known)) {
             runtime.connect(links).await.map_err(failed)?;
@@ -214,7 +214,7 @@ async fn open(
         Err(failure) => {
             let rejection = shards.rejection();
             shards.close().await;
-            Err(rejection.map_or(failure, |refusal| rejoin::rejected(folder, &refusal)))
+            Err(rejection.map_or(failure, |refusal| rejoin::rejected(directory, &refusal)))
         }
     }
 }
@@ -263,23 +263,23 @@ async fn reload_on_sighup(mut sighups: Signal, command: &Serve, opened: &Opened)
     std::future::pending().await
 }
 
-/// Wraps the secret files of a data folder with the current key, including those that a recovery
+/// Wraps the secret files of a data directory with the current key, including those that a recovery
 /// kept.
-fn rewrap(folder: &Path, wrapping: &WrappingKeys, clock: &SharedClock) -> Result<(), Failure> {
+fn rewrap(directory: &Path, wrapping: &WrappingKeys, clock: &SharedClock) -> Result<(), Failure> {
     for file in secret_file::ALL {
-        file.rewrap(folder, wrapping, clock.random()).map_err(failed)?;
-        if let Err(error) = file.rewrap(&folder.join(REPLACED_FILES), wrapping, clock.random()) {
+        file.rewrap(directory, wrapping, clock.random()).map_err(failed)?;
+        if let Err(error) = file.rewrap(&directory.join(REPLACED_FILES), wrapping, clock.random()) {
             tracing::warn!(%error, "a secret file from before the recovery is not rewrapped");
         }
     }
     Ok(())
 }
 
-/// Creates the data folder, if it is missing, with access for this user only.
-pub fn make_private(folder: &Path) -> Result<(), Failure> {
-    let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
+/// Creates the data directory, if it is missing, with access for this user only.
+pub fn make_private(directory: &Path) -> Result<(), Failure> {
+    let made = DirBuilder::new().recursive(true).mode(0o700).create(directory);
     made.map_err(|error| {
-        failed(format!("data folder {} cannot be used: {error}", folder.display()))
+        failed(format!("data directory {} cannot be used: {error}", directory.display()))
     })
 }
 
@@ -293,13 +293,14 @@ async fn start_actors(
     founds: bool,
     output: Output,
 ) -> Result<(Runtime, Key, bool), Failure> {
-    // The records decide, not the folder: a crash can leave a folder without a founded cluster.
+    // The records decide, not the directory: a crash can leave a directory without a founded
+    // cluster.
     let fresh = founds && !cluster_exists(shards).await.map_err(failed)?;
-    let folder = &config.node.data_dir;
-    let key = match cluster_key::open(folder, wrapping) {
+    let directory = &config.node.data_dir;
+    let key = match cluster_key::open(directory, wrapping) {
         Err(ClusterKeyError::Missing(_)) if fresh => {
             let key = Key::new(clock.random());
-            cluster_key::write(folder, &key, wrapping, clock.random()).map_err(failed)?;
+            cluster_key::write(directory, &key, wrapping, clock.random()).map_err(failed)?;
             key
         }
         opened => opened.map_err(failed)?,

@@ -1,6 +1,6 @@
-//! Rejoining of a node whose data folder lacks data that the node once had, for example after an old
+//! Rejoining of a node whose data directory lacks data that the node once had, for example after an old
 //! disk image was restored. Such a node has also lost its votes. It rejoins the cluster, with
-//! another number and an empty folder.
+//! another number and an empty directory.
 
 use std::fs;
 use std::path::Path;
@@ -12,47 +12,47 @@ use janua_storage::membership::node_identity::NodeIdentity;
 use super::make_private;
 use crate::failure::{Failure, failed};
 
-/// File that marks an outdated folder until the node has rejoined.
+/// File that marks an outdated directory until the node has rejoined.
 const MARKER: &str = "outdated";
-/// Subfolder that keeps the outdated files.
+/// Subdirectory that keeps the outdated files.
 const OLD_FILES: &str = "before-rejoin";
 /// The outdated files. The identity is last, and shows that all others were moved.
 const NAMES: [&str; 6] = ["format", "clean", "log", "state", "snapshots", "node"];
 
-/// Returns the failure of a node that the others have rejected. An outdated folder is marked.
-pub fn rejected(folder: &Path, refusal: &Refusal) -> Failure {
+/// Returns the failure of a node that the others have rejected. An outdated directory is marked.
+pub fn rejected(directory: &Path, refusal: &Refusal) -> Failure {
     if !matches!(refusal, Refusal::Outdated(_)) {
         return failed(refusal);
     }
-    match write_durably(&RealDisk, &folder.join(MARKER), b"") {
+    match write_durably(&RealDisk, &directory.join(MARKER), b"") {
         Ok(()) => failed(format!(
             "{refusal}. The next start moves the old files to {} and joins the cluster again",
-            folder.join(OLD_FILES).display()
+            directory.join(OLD_FILES).display()
         )),
-        Err(error) => failed(format!("{refusal}, and the folder cannot be written: {error}")),
+        Err(error) => failed(format!("{refusal}, and the directory cannot be written: {error}")),
     }
 }
 
-/// Moves the files of an outdated folder aside. Returns the identity that the node had.
-pub fn begin(folder: &Path) -> Result<Option<NodeIdentity>, Failure> {
-    if !folder.join(MARKER).exists() {
+/// Moves the files of an outdated directory aside. Returns the identity that the node had.
+pub fn begin(directory: &Path) -> Result<Option<NodeIdentity>, Failure> {
+    if !directory.join(MARKER).exists() {
         return Ok(None);
     }
-    let unusable = |error: std::io::Error| failed(format!("{}: {error}", folder.display()));
-    let old = folder.join(OLD_FILES);
-    if folder.join("node").exists() && old.join("node").exists() {
+    let unusable = |error: std::io::Error| failed(format!("{}: {error}", directory.display()));
+    let old = directory.join(OLD_FILES);
+    if directory.join("node").exists() && old.join("node").exists() {
         // The files of an earlier rejoin.
         fs::remove_dir_all(&old).map_err(unusable)?;
     }
     make_private(&old)?;
-    for name in NAMES.iter().filter(|name| folder.join(name).exists()) {
-        fs::rename(folder.join(name), old.join(name)).map_err(unusable)?;
+    for name in NAMES.iter().filter(|name| directory.join(name).exists()) {
+        fs::rename(directory.join(name), old.join(name)).map_err(unusable)?;
     }
     NodeIdentity::read(&old).map_err(failed)
 }
 
 /// Removes the marker, after the node has joined.
-pub fn finish(folder: &Path) {
+pub fn finish(directory: &Path) {
     // A remaining marker is removed by the next call.
-    drop(fs::remove_file(folder.join(MARKER)));
+    drop(fs::remove_file(directory.join(MARKER)));
 }

@@ -8,8 +8,8 @@ use janua::ExtensionOptions;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Settings, Tokens, Webauthn};
+use janua_base::encryption::{Key, mac};
 use janua_base::ids::TenantId;
-use janua_base::seal::{Key, mac};
 use janua_base::secret::Secret;
 use janua_base::version;
 use janua_engine::Options as Storage;
@@ -29,7 +29,7 @@ use crate::config::files::{authority, key_material};
 use crate::config::{self, Config, Number, OrOff, SigningAlgorithm, WebUrl};
 use crate::failure::{Failure, failed};
 
-/// Reads the keys that wrap the secret files of the data folder. Each command calls this once,
+/// Reads the keys that wrap the secret files of the data directory. Each command calls this once,
 /// because a file may be a pipe.
 pub fn wrapping_keys(config: &Config) -> Result<WrappingKeys, Failure> {
     let storage = &config.storage;

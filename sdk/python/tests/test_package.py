@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 PROJECT = Path(__file__).parent.parent
-# `tests/peers/install` downloads the dependencies of the package into this folder.
+# `tests/peers/install` downloads the dependencies of the package into this directory.
 WHEELS = Path(sys.prefix) / "wheels"
 
 PROGRAM = """

@@ -195,7 +195,7 @@ def generate_sync(project: Path) -> None:
 
 
 def generate(document: dict[str, Any], project: Path = PROJECT) -> None:
-    """Writes all generated files of a project folder."""
+    """Writes all generated files of a project directory."""
     # The order of the members depends on the build of the server.
     generate_types(json.loads(json.dumps(document, sort_keys=True)), project)
     generate_sync(project)

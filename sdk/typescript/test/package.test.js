@@ -25,19 +25,19 @@ test('the compressed bundle has less than 15 KB', async () => {
 });
 
 test('the packed package installs offline and works with import, require and TypeScript', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'janua-package-'));
-  const run = (command, ...args) => execFileSync(command, args, { cwd: folder, encoding: 'utf8' });
-  const packed = execFileSync('npm', ['pack', '--ignore-scripts', '--json', '--pack-destination', folder], {
+  const directory = await mkdtemp(join(tmpdir(), 'janua-package-'));
+  const run = (command, ...args) => execFileSync(command, args, { cwd: directory, encoding: 'utf8' });
+  const packed = execFileSync('npm', ['pack', '--ignore-scripts', '--json', '--pack-destination', directory], {
     encoding: 'utf8',
   });
   const [{ filename, files }] = JSON.parse(packed);
   assert.ok(['README.md', 'LICENSE'].every((name) => files.some(({ path }) => path === name)));
 
   // Both tools report problems with a status other than 0.
-  execFileSync('node_modules/.bin/publint', [join(folder, filename), '--strict']);
-  execFileSync('node_modules/.bin/attw', [join(folder, filename)]);
+  execFileSync('node_modules/.bin/publint', [join(directory, filename), '--strict']);
+  execFileSync('node_modules/.bin/attw', [join(directory, filename)]);
 
-  await writeFile(join(folder, 'package.json'), '{ "private": true }');
+  await writeFile(join(directory, 'package.json'), '{ "private": true }');
   run('npm', 'install', '--offline', '--no-audit', '--no-fund', filename);
   const print = "console.log(typeof new JanuaClient({ baseUrl: 'http://localhost:3000' }).auth.login)";
   assert.equal(
@@ -50,7 +50,7 @@ test('the packed package installs offline and works with import, require and Typ
   );
 
   await writeFile(
-    join(folder, 'types.mts'),
+    join(directory, 'types.mts'),
     `import { type Organization, JanuaClient, JanuaError } from '@janua/sdk';
     const janua = new JanuaClient({ baseUrl: 'http://localhost:3000' });
     export const organization: Promise<Organization> = janua.organizations.get('org_1');
@@ -62,6 +62,6 @@ test('the packed package installs offline and works with import, require and Typ
     janua.request('GET /nothing', {});`,
   );
   const options = ['--strict', '--noEmit', '--target', 'es2022', '--module', 'nodenext'];
-  execFileSync('node_modules/.bin/tsc', [...options, join(folder, 'types.mts')], { stdio: 'inherit' });
-  await rm(folder, { recursive: true });
+  execFileSync('node_modules/.bin/tsc', [...options, join(directory, 'types.mts')], { stdio: 'inherit' });
+  await rm(directory, { recursive: true });
 });

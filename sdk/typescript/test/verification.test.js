@@ -52,7 +52,7 @@ test('a received webhook is verified', async () => {
   const received = [];
   const receiver = http.createServer(async (request, response) => {
     let payload = '';
-    for await (const piece of request) payload += piece;
+    for await (const chunk of request) payload += chunk;
     received.push({ payload, headers: request.headers });
     response.end();
   });

@@ -1,22 +1,22 @@
-//! E-mail addresses, validated when a request is parsed.
+//! Email addresses, validated when a request is parsed.
 
 use std::fmt;
 use std::str::FromStr;
 
 use unicode_normalization::UnicodeNormalization;
 
-/// An e-mail address in its canonical form for storage, comparison and responses: lower case, NFC,
+/// An email address in its canonical form for storage, comparison and responses: lower case, NFC,
 /// domain in Unicode (RFC 5321 §2.3.11, RFC 5890, RFC 6530 §10.1).
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct EmailAddress(String);
 
-/// The text is not an e-mail address.
+/// The text is not an email address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("Invalid email format")]
 pub struct InvalidEmail;
 
 /// Maximum length: RFC 5321 §4.5.3.1.3, without the angle brackets.
-const LONGEST: usize = 254;
+const MAX_LENGTH: usize = 254;
 
 impl EmailAddress {
     /// The normalised text.
@@ -32,7 +32,7 @@ impl FromStr for EmailAddress {
         // Keyboards of phones add a space after an address. Copied text can have invisible characters around it.
         let text = text.trim_matches(is_invisible);
         // Normalization is expensive, and shortens no usual text by as much.
-        if text.len() > 8 * LONGEST {
+        if text.len() > 8 * MAX_LENGTH {
             return Err(InvalidEmail);
         }
         let (local, domain) = text.rsplit_once('@').ok_or(InvalidEmail)?;
@@ -47,7 +47,7 @@ impl FromStr for EmailAddress {
             .without_domain_literal()
             .with_required_tld();
         let quoted = local.starts_with('"');
-        if address.len() > LONGEST
+        if address.len() > MAX_LENGTH
             || quoted
             || address.chars().any(char::is_control)
             || email_address::EmailAddress::parse_with_options(&address, options).is_err()
@@ -64,11 +64,11 @@ fn is_invisible(character: char) -> bool {
         || matches!(character, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}')
 }
 
-/// Domain of e-mail addresses, in the form that it has in an [`EmailAddress`].
+/// Domain of email addresses, in the form that it has in an [`EmailAddress`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EmailDomain(String);
 
-/// The text is not the domain of e-mail addresses.
+/// The text is not the domain of email addresses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("must be a domain such as example.com")]
 pub struct InvalidDomain;

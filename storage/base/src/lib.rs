@@ -3,6 +3,7 @@
 
 pub mod codec;
 pub mod email;
+pub mod encryption;
 pub mod error;
 pub mod ids;
 pub mod key_part;
@@ -11,7 +12,6 @@ pub mod password;
 pub mod pkce;
 pub mod rate;
 pub mod records;
-pub mod seal;
 pub mod secret;
 pub mod timestamp;
 pub mod transaction;

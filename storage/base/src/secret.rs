@@ -43,7 +43,6 @@ pub enum Purpose {
     PublishableKey,
     /// API key of a server.
     SecretKey,
-    /// The operator's token.
     OperatorToken,
     /// Replaces a first factor until the second one is verified.
     TempToken,

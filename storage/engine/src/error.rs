@@ -4,74 +4,72 @@ use std::path::PathBuf;
 
 use janua_base::version::TooNew;
 
-/// Reasons why a data folder cannot be opened.
+/// Reasons why a data directory cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// The folder cannot be created, read or written.
-    #[error("data folder {path} cannot be used: {problem}", path = path.display())]
-    Folder {
+    /// The directory cannot be created, read or written.
+    #[error("data directory {path} cannot be used: {problem}", path = path.display())]
+    DataDirectory {
         /// Path that failed.
         path: PathBuf,
         /// Error of the operating system.
         problem: String,
     },
-    /// Another process uses the folder.
-    #[error("data folder {path} is in use by another process", path = .0.display())]
+    /// Another process uses the directory.
+    #[error("data directory {path} is in use by another process", path = .0.display())]
     Locked(PathBuf),
-    /// A newer version of the program wrote the folder.
+    /// A newer version of the program wrote the directory.
     #[error(
-        "data folder {path} has data version {found}, this program reads up to {known}: start a \
+        "data directory {path} has data version {found}, this program reads up to {known}: start a \
          newer version of it",
         path = path.display()
     )]
     Newer {
-        /// Path of the data folder.
+        /// Path of the data directory.
         path: PathBuf,
         /// Version in the `format` file.
         found: u32,
         /// Newest version that this program supports.
         known: u32,
     },
-    /// The folder was created with another number of shards.
+    /// The directory was created with another number of shards.
     #[error(
-        "data folder {path} was founded with {found} shards, not {configured}: the number is \
+        "data directory {path} was founded with {found} shards, not {configured}: the number is \
          fixed when a cluster is founded",
         path = path.display()
     )]
     Shards {
-        /// Path of the data folder.
+        /// Path of the data directory.
         path: PathBuf,
         /// Number in the `format` file.
         found: u32,
         /// Number that was configured.
         configured: u16,
     },
-    /// The folder is not a Janua data folder, or its `format` file is missing.
-    #[error("{path} is no Janua data folder: {problem}", path = path.display())]
+    /// The directory is not a Janua data directory, or its `format` file is missing.
+    #[error("{path} is no Janua data directory: {problem}", path = path.display())]
     Foreign {
-        /// Path of the data folder.
+        /// Path of the data directory.
         path: PathBuf,
         /// Description of the problem.
         problem: String,
     },
     /// The log is damaged, and no other replica can repair it.
     #[error(
-        "log file {file} is damaged ({problem}): restore the data folder from a backup",
+        "log file {file} is damaged ({problem}): restore the data directory from a backup",
         file = file.display()
     )]
     LogDamaged {
-        /// Path of the damaged file.
         file: PathBuf,
         /// Description of the damage.
         problem: String,
     },
     /// A required snapshot is damaged, and no other replica can repair it.
     #[error(
-        "snapshot {file} is damaged ({problem}): restore the data folder from a backup",
+        "snapshot {file} is damaged ({problem}): restore the data directory from a backup",
         file = file.display()
     )]
     SnapshotDamaged {
-        /// Path of the damaged file.
         file: PathBuf,
         /// Description of the damage.
         problem: String,

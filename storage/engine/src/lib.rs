@@ -6,10 +6,10 @@
 
 pub mod backup;
 mod blocking;
+mod data_directory;
 pub mod error;
 mod fatal_state;
 pub mod files;
-mod folder;
 mod health;
 mod heartbeat_scheduler;
 mod leader_liveness;
@@ -42,8 +42,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+pub use self::data_directory::{Claim, VERSION as DATA_VERSION, is_in_use, shards_of};
 pub use self::error::{Cause, OpenError, Unavailable};
-pub use self::folder::{Claim, VERSION as DATA_VERSION, is_in_use, shards_of};
 pub use self::health::Health;
 pub use self::logic::{Change, Logic, Observer, ReadRecord, Timeline};
 pub use self::members::Members;
@@ -62,13 +62,13 @@ const MIB: u64 = 1024 * 1024;
 /// Options for opening storage.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// Data folder; created if it does not exist.
+    /// Data directory; created if it does not exist.
     pub data_dir: PathBuf,
     /// Raft id of this node.
     pub node: u64,
     /// Number of Raft groups. Fixed when the cluster is created.
     pub shards: u16,
-    /// This node creates a new cluster, unless its data folder already belongs to one.
+    /// This node creates a new cluster, unless its data directory already belongs to one.
     pub founds: bool,
     /// Newest version of commands and records that the node supports.
     pub supported: u16,
@@ -110,7 +110,7 @@ impl Options {
 
 /// Components that the caller provides when it opens storage.
 pub struct Components {
-    /// Locked data folder, if it was locked before.
+    /// Locked data directory, if it was locked before.
     pub claim: Option<Claim>,
     /// Disk for log, snapshots and markers.
     pub disk: Arc<dyn Disk>,
@@ -126,9 +126,7 @@ pub struct ClusterListener {
     pub listener: std::net::TcpListener,
     /// This process, as other nodes see it.
     pub process: ProcessInfo,
-    /// Secrets of the cluster.
     pub secrets: Secrets,
-    /// Clock of the node.
     pub clock: Arc<NodeClock>,
     /// Cluster id, if the cluster exists. Until it is known, no connection is accepted.
     pub cluster: Option<[u8; 16]>,

@@ -1,4 +1,4 @@
-//! Steps of opening a node: the folder, the log, the state, and then each shard separately.
+//! Steps of opening a node: the directory, the log, the state, and then each shard separately.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -13,9 +13,9 @@ use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::task::JoinHandle;
 
+use super::data_directory::{Claim, DataDirectory};
 use super::error::OpenError;
 use super::fatal_state::FatalState;
-use super::folder::{Claim, Folder};
 use super::leader_liveness::LeaderLiveness;
 use super::link::{Identity, IdentityError, Link};
 use super::log::store::ShardLog;
@@ -31,11 +31,11 @@ use super::tree::store::Store;
 use super::tree_loading::{self, StartAttempts};
 use super::{ClusterListener, Components, Options};
 
-/// Data folder that is being opened, with the components that its shards share.
+/// Data directory that is being opened, with the components that its shards share.
 pub struct Opening {
     pub options: Options,
     pub components: Components,
-    pub folder: Folder,
+    pub directory: DataDirectory,
     pub log: Arc<Log>,
     pub store: Arc<Store>,
     pub snapshots: Arc<Snapshots>,
@@ -45,30 +45,33 @@ pub struct Opening {
 }
 
 impl Opening {
-    /// Locks the folder and opens its log, snapshots and state. Blocks.
+    /// Locks the directory and opens its log, snapshots and state. Blocks.
     pub fn begin(options: Options, mut components: Components) -> Result<Self, OpenError> {
         let dir = options.data_dir.clone();
         let claim = match components.claim.take() {
             Some(claim) => claim,
             None => Claim::take(&*components.disk, &dir)?,
         };
-        let folder = claim.open(&components.disk, options.shards)?;
+        let directory = claim.open(&components.disk, options.shards)?;
         let unusable = |path: PathBuf| {
-            move |error: std::io::Error| OpenError::Folder { path, problem: error.to_string() }
+            move |error: std::io::Error| OpenError::DataDirectory {
+                path,
+                problem: error.to_string(),
+            }
         };
         let fatal_state = Arc::new(FatalState::default());
         let log_options = LogOptions {
             dir: dir.join("log"),
             file_bytes: options.log_file_bytes,
             purge_bytes: options.log_purge_bytes,
-            clean: folder.clean_log,
+            clean: directory.clean_log,
         };
         components.disk.create_dir(&log_options.dir).map_err(unusable(dir.join("log")))?;
         let log = Arc::new(Log::open(log_options, &components.disk, &fatal_state)?);
         let snapshots = Snapshots::open(&components.disk, dir.join("snapshots"));
         let snapshots = Arc::new(snapshots.map_err(unusable(dir.join("snapshots")))?);
         components.disk.sync_dir(&dir).map_err(unusable(dir.clone()))?;
-        folder.begin_state().map_err(unusable(dir.clone()))?;
+        directory.begin_state().map_err(unusable(dir.clone()))?;
         let state = dir.join("state");
         let store = Store::open(&state, options.cache_bytes).map_err(unusable(state.clone()))?;
         let (store, changed) = (Arc::new(store), Arc::new(Notify::new()));
@@ -77,7 +80,7 @@ impl Opening {
         Ok(Self {
             options,
             components,
-            folder,
+            directory,
             log,
             store,
             snapshots,
@@ -117,7 +120,7 @@ impl Opening {
         runtime: &Handle,
     ) -> Result<Arc<Link>, OpenError> {
         let node = self.options.node;
-        let unmade = |error: IdentityError| OpenError::Folder {
+        let unmade = |error: IdentityError| OpenError::DataDirectory {
             path: self.options.data_dir.clone(),
             problem: error.to_string(),
         };
@@ -155,7 +158,7 @@ impl Opening {
             store: self.store,
             fatal_state: self.fatal_state,
             data_versions: self.data_versions,
-            folder: Mutex::new(Some(self.folder)),
+            directory: Mutex::new(Some(self.directory)),
             link,
             pending_listener: Mutex::default(),
             scheduler: Mutex::default(),
@@ -193,11 +196,11 @@ pub async fn gather<T>(
 /// Restores a shard without writing to its log.
 pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepared, OpenError> {
     let core = opening.core(id)?;
-    let state_failed = |error: StorageError| OpenError::Folder {
+    let state_failed = |error: StorageError| OpenError::DataDirectory {
         path: opening.options.data_dir.join("state"),
         problem: error.to_string(),
     };
-    tree_loading::open_tree(&core, opening.folder.clean_state).map_err(state_failed)?;
+    tree_loading::open_tree(&core, opening.directory.clean_state).map_err(state_failed)?;
     if core.log.is_removal_pending() {
         core.snapshots.forget(id).map_err(|error| state_failed(error.into()))?;
     }
@@ -238,10 +241,10 @@ pub async fn start_shard(prepared: Prepared, start: Start) -> Result<(), OpenErr
 
 /// Requests a snapshot once the log has grown larger than the last one. So snapshots cause no more
 /// writes than the log.
-fn watch_growth(shard: &Arc<Shard>, least: u64) {
+fn watch_growth(shard: &Arc<Shard>, min_bytes: u64) {
     let (core, wanted) = (Arc::downgrade(&shard.core), shard.snapshot_wanted.clone());
     shard.core.log.on_growth(move |grown| {
-        if core.upgrade().is_some_and(|core| core.wants_snapshot(grown, least)) {
+        if core.upgrade().is_some_and(|core| core.wants_snapshot(grown, min_bytes)) {
             wanted.notify_one();
         }
     });

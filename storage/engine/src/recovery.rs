@@ -1,5 +1,5 @@
-//! Recovery of shards into the data folder of a new cluster of one node. The source is a snapshot
-//! and a log for each shard. They come from a backup, or from the folder of a node whose peers are
+//! Recovery of shards into the data directory of a new cluster of one node. The source is a snapshot
+//! and a log for each shard. They come from a backup, or from the directory of a node whose peers are
 //! lost.
 //!
 //! Invariant: the new node is the only member of each shard, so no node of the old cluster can take
@@ -23,10 +23,10 @@ use janua_base::transaction::Transaction;
 use openraft::EntryPayload;
 use openraft::storage::RaftLogStorage;
 
+use super::data_directory::DataDirectory;
 use super::error::OpenError;
 use super::fatal_state::FatalState;
 use super::files::{Disk, RealDisk};
-use super::folder::Folder;
 use super::log::store::ShardLog;
 use super::log::{Log, LogOptions};
 use super::payload::payload_of;
@@ -51,33 +51,33 @@ pub enum CutOff {
     Index(u64),
 }
 
-/// Data folder that is being created.
+/// Data directory that is being created.
 pub struct RecoveryTarget {
     node: u64,
     logic: Arc<dyn Logic>,
     disk: Arc<dyn Disk>,
-    folder: Folder,
+    directory: DataDirectory,
     log: Arc<Log>,
     store: Arc<Store>,
     snapshots: Arc<Snapshots>,
 }
 
 impl RecoveryTarget {
-    /// Starts in a folder, which must be empty.
+    /// Starts in a directory, which must be empty.
     pub fn begin(options: &Options, logic: impl Logic) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
         let dir = &options.data_dir;
         let unusable = |path: PathBuf| {
-            move |error: io::Error| OpenError::Folder { path, problem: error.to_string() }
+            move |error: io::Error| OpenError::DataDirectory { path, problem: error.to_string() }
         };
-        let folder = Folder::open(&disk, dir, options.shards)?;
+        let directory = DataDirectory::open(&disk, dir, options.shards)?;
         let log = open_log(&disk, options, &Arc::default())?;
         let snapshots = Snapshots::open(&disk, dir.join("snapshots"));
         let snapshots = Arc::new(snapshots.map_err(unusable(dir.join("snapshots")))?);
         let state = dir.join("state");
         let store = Store::open(&state, options.cache_bytes).map_err(unusable(state.clone()))?;
         let (logic, store) = (Arc::new(logic), Arc::new(store));
-        Ok(Self { node: options.node, logic, disk, folder, log, store, snapshots })
+        Ok(Self { node: options.node, logic, disk, directory, log, store, snapshots })
     }
 
     /// Starts a shard with its snapshot, if it has one.
@@ -116,11 +116,11 @@ impl RecoveryTarget {
         Ok(RecoveredShard { shard, last: position(&last), time: target.time })
     }
 
-    /// Writes everything to disk and unlocks the folder.
+    /// Writes everything to disk and unlocks the directory.
     pub fn close(self) -> io::Result<()> {
         self.store.close()?;
         let whole = self.log.close();
-        drop(self.folder);
+        drop(self.directory);
         if whole { Ok(()) } else { Err(io::Error::other("the log could not be written")) }
     }
 }
@@ -128,7 +128,6 @@ impl RecoveryTarget {
 /// Final position of a recovered shard.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RecoveredShard {
-    /// Id of the shard.
     pub shard: ShardId,
     /// Position of the last entry.
     pub last: Position,
@@ -192,10 +191,9 @@ impl RecoveringShard {
     }
 }
 
-/// Data of a shard in the folder of a stopped node.
+/// Data of a shard in the directory of a stopped node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RecoverableShard {
-    /// Id of the shard.
     pub shard: ShardId,
     /// Last entry that this node knew to be acknowledged by a quorum.
     pub committed: Option<Position>,
@@ -216,24 +214,24 @@ impl RecoverableShard {
     }
 }
 
-/// Data folder of a stopped node, opened for reading.
+/// Data directory of a stopped node, opened for reading.
 pub struct RecoverySource {
     logic: Box<dyn Logic>,
     log: Arc<Log>,
     snapshots: Snapshots,
-    _folder: Folder,
+    _directory: DataDirectory,
 }
 
 impl RecoverySource {
-    /// Locks and opens the folder. A torn last write is truncated from the log, as at any start.
+    /// Locks and opens the directory. A torn last write is truncated from the log, as at any start.
     pub fn open(options: &Options, logic: impl Logic) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-        let folder = Folder::open_present(&disk, &options.data_dir, options.shards)?;
+        let directory = DataDirectory::open_present(&disk, &options.data_dir, options.shards)?;
         let log = open_log(&disk, options, &Arc::default())?;
         let dir = options.data_dir.join("snapshots");
         let snapshots = Snapshots::open(&disk, dir.clone())
-            .map_err(|error| OpenError::Folder { path: dir, problem: error.to_string() })?;
-        Ok(Self { logic: Box::new(logic), log, snapshots, _folder: folder })
+            .map_err(|error| OpenError::DataDirectory { path: dir, problem: error.to_string() })?;
+        Ok(Self { logic: Box::new(logic), log, snapshots, _directory: directory })
     }
 
     /// Returns the data of a shard; `None` if this node is not a member of its group.
@@ -326,8 +324,10 @@ fn open_log(
     fatal_state: &Arc<FatalState>,
 ) -> Result<Arc<Log>, OpenError> {
     let dir = options.data_dir.join("log");
-    let unusable =
-        |error: io::Error| OpenError::Folder { path: dir.clone(), problem: error.to_string() };
+    let unusable = |error: io::Error| OpenError::DataDirectory {
+        path: dir.clone(),
+        problem: error.to_string(),
+    };
     disk.create_dir(&dir).map_err(unusable)?;
     let options = LogOptions {
         dir,

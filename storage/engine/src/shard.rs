@@ -104,7 +104,6 @@ pub struct Shard {
     pub(super) confirmations: mpsc::Sender<Confirmation>,
     pub(super) snapshot_wanted: Arc<Notify>,
     pub(super) stop: Notify,
-    /// Liveness of the leader.
     pub(super) liveness: LeaderLiveness,
     /// Notified when the server state or the members change.
     pub(super) changed: Arc<Notify>,

@@ -1,4 +1,5 @@
-//! Shards of a node: opening and closing the data folder, and the components that the shards share.
+//! Shards of a node: opening and closing the data directory, and the components that the shards
+//! share.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -14,9 +15,9 @@ use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
+use super::data_directory::DataDirectory;
 use super::error::OpenError;
 use super::fatal_state::FatalState;
-use super::folder::Folder;
 use super::health::Health;
 use super::heartbeat_scheduler::HeartbeatScheduler;
 use super::link::{Link, Refusal};
@@ -35,7 +36,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// Time limit for the shards to get a leader during opening; after it, `health` reports the others.
 const LEAD_DEADLINE: Duration = Duration::from_secs(10);
 
-/// Shards of a node with an open data folder.
+/// Shards of a node with an open data directory.
 pub struct Shards {
     pub(super) node: u64,
     pub(super) founds: bool,
@@ -44,7 +45,7 @@ pub struct Shards {
     pub(super) store: Arc<Store>,
     pub(super) fatal_state: Arc<FatalState>,
     pub(super) data_versions: Arc<DataVersions>,
-    pub(super) folder: Mutex<Option<Folder>>,
+    pub(super) directory: Mutex<Option<DataDirectory>>,
     pub(super) link: Option<Arc<Link>>,
     /// Listener of the cluster's port, until the cluster is known.
     pub(super) pending_listener: Mutex<Option<TcpListener>>,
@@ -55,19 +56,22 @@ pub struct Shards {
 }
 
 impl Shards {
-    /// Opens the data folder, initializes an empty one, and waits until each shard has a leader.
+    /// Opens the data directory, initializes an empty one, and waits until each shard has a leader.
     ///
     /// Decision: the future is boxed. Each calling crate would otherwise compile OpenRaft again.
     pub fn open(
         options: Options,
         components: Components,
     ) -> BoxFuture<'static, Result<Self, OpenError>> {
-        Box::pin(Self::open_folder(options, components))
+        Box::pin(Self::open_directory(options, components))
     }
 
-    async fn open_folder(options: Options, mut components: Components) -> Result<Self, OpenError> {
+    async fn open_directory(
+        options: Options,
+        mut components: Components,
+    ) -> Result<Self, OpenError> {
         let dir = options.data_dir.clone();
-        let failed = move |problem: String| OpenError::Folder { path: dir.clone(), problem };
+        let failed = move |problem: String| OpenError::DataDirectory { path: dir.clone(), problem };
         let cluster = components.cluster.take();
         let opening = blocking::run(move || Opening::begin(options, components)).await;
         let opening = opening.map_err(|error| failed(error.to_string()))??;
@@ -85,7 +89,7 @@ impl Shards {
         let (prepared, mut problem) = gather(prepared, &failed).await;
         let shards: Vec<_> = prepared.iter().map(|prepared| prepared.shard.clone()).collect();
         problem = problem
-            .or_else(|| opening.folder.begin_log().err().map(|error| failed(error.to_string())));
+            .or_else(|| opening.directory.begin_log().err().map(|error| failed(error.to_string())));
         if problem.is_none() {
             let started = prepared.into_iter();
             let started = started.map(|shard| runtime.spawn(start_shard(shard, start.clone())));
@@ -93,13 +97,13 @@ impl Shards {
         }
         let opening = Arc::into_inner(opening)
             .ok_or_else(|| failed("a shard is still being opened".into()))?;
-        let unread = opening.folder.clean_state;
+        let unread = opening.directory.clean_state;
         let changed = opening.changed.clone();
         let opened = opening.finish(shards, link, threads);
         let problem =
             problem.or_else(|| opened.start(cluster, changed).err().map(|e| failed(e.to_string())));
         if let Some(problem) = problem {
-            opened.close_folder(false).await;
+            opened.close_directory(false).await;
             return Err(problem);
         }
         // `health` reports shards without a leader.
@@ -118,10 +122,10 @@ impl Shards {
         &self.data_versions
     }
 
-    /// Raises the version of the data folder, before it contains data that older programs cannot
+    /// Raises the version of the data directory, before it contains data that older programs cannot
     /// read.
     pub fn raise_version(&self, version: u16) -> io::Result<()> {
-        self.folder.lock().as_ref().map_or(Ok(()), |folder| folder.raise(version))
+        self.directory.lock().as_ref().map_or(Ok(()), |directory| directory.raise(version))
     }
 
     /// Returns the links to other nodes, if there are any.
@@ -234,13 +238,13 @@ impl Shards {
         (self.log.bytes(), self.store.bytes())
     }
 
-    /// Stops serving, writes everything to disk, and unlocks the folder.
+    /// Stops serving, writes everything to disk, and unlocks the directory.
     pub async fn close(&self) {
-        self.close_folder(true).await;
+        self.close_directory(true).await;
     }
 
-    /// Closes the folder. `whole` must be `true` only if opening has completed all its checks.
-    async fn close_folder(&self, whole: bool) {
+    /// Closes the directory. `whole` must be `true` only if opening has completed all its checks.
+    async fn close_directory(&self, whole: bool) {
         let Some(runtime) = self.runtime.lock().take() else { return };
         self.scheduler.lock().take();
         self.watches.lock().clear();
@@ -249,13 +253,13 @@ impl Shards {
         }
         join_all(self.shards.iter().map(stop)).await;
         let (store, log) = (self.store.clone(), self.log.clone());
-        let folder = self.folder.lock().take();
+        let directory = self.directory.lock().take();
         let closing = blocking::run(move || {
             runtime.end(Duration::from_secs(1));
             let state = store.close();
             let clean = log.close() && whole;
-            match folder {
-                Some(folder) if clean => state.and_then(|()| folder.mark_clean()),
+            match directory {
+                Some(directory) if clean => state.and_then(|()| directory.mark_clean()),
                 _ => Ok(()),
             }
         });

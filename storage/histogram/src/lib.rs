@@ -32,7 +32,6 @@ impl<T> Histogram<T> {
 
 /// Percentiles of the samples of a histogram.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[expect(missing_docs, reason = "each is the percentile in its name")]
 pub struct PercentileStats {
     /// Number of samples.
     pub samples: u64,

@@ -24,9 +24,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// Returning node that contacts the members of its cluster.
 pub struct CheckIn<'a> {
-    /// Identity in the data folder; `None` if the folder contains a cluster that never ran.
+    /// Identity in the data directory; `None` if the directory contains a cluster that never ran.
     pub identity: Option<&'a NodeIdentity>,
-    /// This process.
     pub process: &'a ProcessInfo,
     /// Addresses in `cluster.join`.
     pub seeds: &'a [String],
@@ -46,20 +45,19 @@ pub enum CheckInError {
     Refused(Refusal),
     /// The node has left the cluster for good.
     #[error(
-        "node {0} has been removed from the cluster. To join again it needs an empty data folder: this \
+        "node {0} has been removed from the cluster. To join again it needs an empty data directory: this \
          one contains an old copy of the cluster's data"
     )]
     Removed(u64),
     /// The configuration names another cluster.
     #[error(
-        "cluster.join names {address}, which belongs to another cluster than the data folder: clear \
-         cluster.join to continue with the cluster of this folder ({cluster}), or use another, empty \
-         data folder to join the other one. The accounts in this folder exist nowhere else"
+        "cluster.join names {address}, which belongs to another cluster than the data directory: clear \
+         cluster.join to continue with the cluster of this directory ({cluster}), or use another, empty \
+         data directory to join the other one. The accounts in this directory exist nowhere else"
     )]
     OtherCluster {
-        /// Address of the other cluster.
         address: String,
-        /// Id of the cluster in the data folder.
+        /// Id of the cluster in the data directory.
         cluster: String,
     },
     /// The node's certificate could not be created.
@@ -76,7 +74,7 @@ struct Response {
 
 impl CheckIn<'_> {
     /// Returns the agreed version, if it is newer than this node supports. A node that was offline may
-    /// not have it in its own folder.
+    /// not have it in its own directory.
     pub async fn run(&self, now: Timestamp) -> Result<u16, CheckInError> {
         let node = self.identity.map_or(0, |identity| identity.node);
         let identity = Identity::new(self.secrets, node, now)?;
@@ -98,7 +96,7 @@ impl CheckIn<'_> {
             Some(identity) => (identity.peers.values().collect(), identity.address.as_ref()),
             None => (Vec::new(), None),
         };
-        // Another process may use a copy of the folder at the last address of this node.
+        // Another process may use a copy of the directory at the last address of this node.
         let own = own.filter(|address| **address != self.process.address);
         let known = peers.into_iter().chain(own).map(|address| (address, false));
         let targets = known.chain(self.seeds.iter().map(|seed| (seed, true)));

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::encryption::Key;
 use janua_base::ids::ShardId;
-use janua_base::seal::Key;
 use janua_engine::Members;
 use janua_state::capability::cluster::Join;
 use janua_state::command::{EncodedCommand, Outcome};

@@ -1,5 +1,5 @@
 //! Liveness of a cluster's members, as determined by a stopped node from the addresses in its
-//! folder.
+//! directory.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -89,8 +89,8 @@ fn belongs_elsewhere(error: &io::Error) -> bool {
     matches!(Rejected::reason(error), Some(Refusal::OtherCluster | Refusal::NoCluster(_)))
 }
 
-/// Checks whether a group would have a quorum if this folder's node ran again beside the live ones.
-/// During a change both sets of voters need one.
+/// Checks whether a group would have a quorum if this directory's node ran again beside the live
+/// ones. During a change both sets of voters need one.
 pub fn would_have_quorum(voters: &[BTreeSet<u64>], me: u64, members: &[LiveMember]) -> bool {
     let is_there = |id: &&u64| **id == me || members.iter().any(|other| other.node == **id);
     let has_quorum = |set: &BTreeSet<u64>| 2 * set.iter().filter(is_there).count() > set.len();

@@ -89,7 +89,7 @@ impl Lobby<'_> {
             let identity = Identity::new(self.secrets, expected.unwrap_or(0), (self.now)());
             let identity = identity.map_err(io::Error::other)?;
             let mut stream = handshake.into_stream(identity.server()).await?;
-            let hello: Hello = wire::read(&mut stream, wire::LARGEST_HELLO).await?;
+            let hello: Hello = wire::read(&mut stream, wire::MAX_HELLO_BYTES).await?;
             let refusal = if hello.run == self.run {
                 Refusal::SameProcess
             } else {

@@ -35,9 +35,9 @@ pub use self::propose::ProposalError;
 pub use self::set_time::TimeNotSet;
 pub use self::version_agreement::{ClusterSettings, StartError, UnsupportedCommand};
 use janua_base::codec;
+use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
-use janua_base::seal::Key;
 use janua_base::timestamp::Timestamp;
 use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
 use janua_engine::{Members, Shards};
@@ -55,13 +55,12 @@ pub type TimeAndSeed = Arc<dyn Fn() -> (Timestamp, [u8; 32]) + Send + Sync>;
 
 /// Parameters of a node.
 pub struct NodeOptions {
-    /// Name of the node.
     pub name: String,
     /// Address for clients.
     pub http_address: String,
-    /// Data folder.
+    /// Data directory.
     pub data_dir: PathBuf,
-    /// Identity from the data folder at the start.
+    /// Identity from the data directory at the start.
     pub identity: Option<NodeIdentity>,
     /// The node has just created the cluster.
     pub founded: bool,
@@ -130,7 +129,6 @@ pub struct Status {
 /// State of one shard.
 #[derive(Debug, Clone)]
 pub struct ShardStatus {
-    /// Id of the shard.
     pub id: ShardId,
     /// Leader, and the members that it reports; `None` if no node claims to lead.
     pub leader: Option<(u64, Members)>,
@@ -139,7 +137,7 @@ pub struct ShardStatus {
 }
 
 impl Membership {
-    /// Starts the membership. The cluster's id must be in the records or in the folder.
+    /// Starts the membership. The cluster's id must be in the records or in the directory.
     pub fn start(
         shards: Arc<Shards>,
         options: NodeOptions,

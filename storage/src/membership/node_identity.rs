@@ -1,4 +1,4 @@
-//! Identity of a node in its cluster, stored in the file `node` of its data folder. A folder
+//! Identity of a node in its cluster, stored in the file `node` of its data directory. A directory
 //! without this file is empty, older than clusters, or of a node that has not yet created its
 //! cluster.
 
@@ -12,7 +12,7 @@ use janua_engine::files::{RealDisk, read_all, write_durably};
 
 const FILE: &str = "node";
 
-/// Identity of a node, as stored in its data folder.
+/// Identity of a node, as stored in its data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeIdentity {
     /// Raft id of the node.
@@ -25,7 +25,7 @@ pub struct NodeIdentity {
     pub incarnation: u64,
     /// Last agreed data version that the node has received.
     pub agreed: u16,
-    /// The node has created the cluster in this folder.
+    /// The node has created the cluster in this directory.
     pub founded: bool,
     /// Address of this node in its current or last run.
     pub address: Option<String>,
@@ -44,7 +44,7 @@ pub struct NodeIdentityError {
 }
 
 impl NodeIdentity {
-    /// Reads the identity from a data folder, if it has one.
+    /// Reads the identity from a data directory, if it has one.
     pub fn read(data_dir: &Path) -> Result<Option<Self>, NodeIdentityError> {
         let path = data_dir.join(FILE);
         let failed = |problem: String| NodeIdentityError { path: path.clone(), problem };
@@ -96,7 +96,7 @@ impl NodeIdentity {
             cluster: unhex(line("cluster")?)?,
             shards: line("shards")?.parse().ok()?,
             incarnation: line("incarnation")?.parse().ok()?,
-            // Folders of the first version have no such line.
+            // Directories of the first version have no such line.
             agreed: line("agreed").map_or(Some(OLDEST), |agreed| agreed.parse().ok())?,
             founded: line("founded") == Some("here"),
             address: line("address").map(str::to_owned),
@@ -123,9 +123,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_contains_the_identity_of_its_node() {
-        let folder = tempfile::tempdir().expect("a folder");
-        assert_eq!(NodeIdentity::read(folder.path()).expect("an empty folder"), None);
+    fn a_directory_contains_the_identity_of_its_node() {
+        let directory = tempfile::tempdir().expect("a directory");
+        assert_eq!(NodeIdentity::read(directory.path()).expect("an empty directory"), None);
         let identity = NodeIdentity {
             node: 3,
             cluster: [7; 16],
@@ -137,7 +137,7 @@ mod tests {
             supersedes: vec![[5; 16], [6; 16]],
             peers: [(1, "127.0.0.1:7000".into()), (2, "node-2.internal:7000".into())].into(),
         };
-        identity.write(folder.path()).expect("a written file");
-        assert_eq!(NodeIdentity::read(folder.path()).expect("a read file"), Some(identity));
+        identity.write(directory.path()).expect("a written file");
+        assert_eq!(NodeIdentity::read(directory.path()).expect("a read file"), Some(identity));
     }
 }

@@ -32,9 +32,7 @@ pub enum Step {
     Wait,
     /// Adds this node as a learner.
     AddLearner(u64),
-    /// Sets the voters.
     SetVoters(BTreeSet<u64>),
-    /// Removes these learners.
     RemoveLearners(BTreeSet<u64>),
     /// Transfers leadership to this node.
     TransferLeadership(u64),

@@ -1,8 +1,8 @@
-//! Reset of the operator token of a running cluster, requested with a node's data folder. The
+//! Reset of the operator token of a running cluster, requested with a node's data directory. The
 //! client has the cluster's secret, or no node would respond, and proves that it has the cluster's
 //! key.
 
-use janua_base::seal::Key;
+use janua_base::encryption::Key;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_base::version::NEWEST;
@@ -99,7 +99,7 @@ impl Inner {
         };
         match decided {
             Ok(outcome) => {
-                tracing::warn!("the operator token has been reset, from a node's data folder");
+                tracing::warn!("the operator token has been reset, from a node's data directory");
                 ControlResponse::Outcome(Box::new(outcome))
             }
             Err(problem) => ControlResponse::Unavailable(problem),

@@ -72,13 +72,13 @@ fn process(node: u64, address: &str) -> ProcessInfo {
 
 struct Member {
     membership: Membership,
-    folder: TempDir,
+    directory: TempDir,
     address: String,
 }
 
 impl Member {
     /// Starts a node that supports this version.
-    async fn start(folder: TempDir, identity: NodeIdentity, supported: u16) -> Self {
+    async fn start(directory: TempDir, identity: NodeIdentity, supported: u16) -> Self {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let address = listener.local_addr().expect("an address").to_string();
         let listener = ClusterListener {
@@ -95,15 +95,15 @@ impl Member {
             founds: identity.founded,
             shards: identity.shards,
             supported,
-            ..Options::new(folder.path())
+            ..Options::new(directory.path())
         };
         let components = Components { cluster: Some(listener), ..Components::new(StateMachine) };
         let shards =
-            Arc::new(Shards::open(options, components).await.expect("an open data folder"));
+            Arc::new(Shards::open(options, components).await.expect("an open data directory"));
         let options = NodeOptions {
             name: format!("node-{}", identity.node),
             http_address: String::new(),
-            data_dir: folder.path().into(),
+            data_dir: directory.path().into(),
             founded: identity.founded,
             supersedes: Vec::new(),
             identity: Some(identity),
@@ -114,18 +114,18 @@ impl Member {
         let stamp: TimeAndSeed = Arc::new(|| (now(), [0; 32]));
         let membership = Membership::start(shards, options, Key::new([9; 32]), stamp);
         let membership = membership.expect("a start").expect("a link");
-        Self { membership, folder, address }
+        Self { membership, directory, address }
     }
 
     /// Stops the node and starts it again with a newer program.
     async fn upgrade(self) -> Self {
-        let Self { membership, folder, .. } = self;
+        let Self { membership, directory, .. } = self;
         let shards = membership.inner.shards.clone();
         drop(membership);
         shards.close().await;
         drop(shards);
-        let identity = NodeIdentity::read(folder.path()).expect("a file").expect("a identity");
-        Self::start(folder, identity, LATER).await
+        let identity = NodeIdentity::read(directory.path()).expect("a file").expect("a identity");
+        Self::start(directory, identity, LATER).await
     }
 
     async fn join(&self, name: &str, supported: u16) -> Result<Joined, JoinError> {
@@ -165,11 +165,11 @@ async fn until(what: &str, mut holds: impl FnMut() -> bool) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_newer_command_waits_until_every_node_supports_it() {
-    let folder = || tempfile::tempdir().expect("a folder");
-    let first = Member::start(folder(), identity(1, BTreeMap::new()), OLDEST).await;
+    let directory = || tempfile::tempdir().expect("a directory");
+    let first = Member::start(directory(), identity(1, BTreeMap::new()), OLDEST).await;
     until("the first node is a member", || first.has_versions(OLDEST, &[OLDEST])).await;
     let joined = first.join("node-2", LATER).await.expect("a place");
-    let second = Member::start(folder(), identity(joined.node, joined.peers), LATER).await;
+    let second = Member::start(directory(), identity(joined.node, joined.peers), LATER).await;
     until("both are members", || {
         [&first, &second].iter().all(|node| node.has_versions(OLDEST, &[OLDEST, LATER]))
     })

@@ -119,7 +119,7 @@ impl Inner {
             std::mem::replace(replicas, wanted) != wanted
         });
         if let Err(error) = self.shards.raise_version(settings.version) {
-            tracing::warn!(%error, "the version of the data folder was not stored");
+            tracing::warn!(%error, "the version of the data directory was not stored");
         }
         let mut node_identity = self.identity.lock();
         if node_identity.agreed < settings.version {
@@ -164,7 +164,7 @@ impl std::fmt::Display for UnsupportedCommand {
 /// Reasons why a node cannot take part in the cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The folder or the records cannot be used.
+    /// The directory or the records cannot be used.
     #[error(transparent)]
     StorageError(#[from] StorageError),
     /// The node does not support the agreed version.

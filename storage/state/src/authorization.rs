@@ -1,4 +1,4 @@
-//! Authorization of proposals: the party that acts, and the permission that the request requires.
+//! Authorization of proposals: the principal, and the permission that the request requires.
 //!
 //! Invariant: a credential authorizes a command only while it is valid. `apply` verifies it again.
 //! A request in progress therefore changes nothing after the end of its session or key was
@@ -23,30 +23,21 @@ use crate::permission::{Permission, Permissions};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
-/// The party that acts.
+/// Originator of a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Principal {
     /// Client of a public endpoint. The command verifies what the request presents.
     Anonymous,
     /// User with a session.
-    User {
-        /// The user.
-        user: UserId,
-        /// Session of the user.
-        session: SessionId,
-    },
+    User { user: UserId, session: SessionId },
     /// Server with a secret API key.
     ApiKey {
-        /// The key.
         key: ApiKeyId,
         /// Hash of the secret that was presented. During a rotation, a key has two.
         secret: SecretHash,
     },
     /// SCIM client of an organization, with its SCIM token.
-    ScimClient {
-        /// Hash of the token.
-        token: SecretHash,
-    },
+    ScimClient { token: SecretHash },
     /// Operator of the cluster.
     Operator,
     /// The cluster itself: a background job, or a step of an operation that spans shards.
@@ -58,7 +49,6 @@ pub enum Principal {
 /// Authorization of a proposal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Authorization {
-    /// The party that acts.
     pub principal: Principal,
     /// The permission that the request requires, if any.
     pub permission: Option<Permission>,

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use janua_base::codec;
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantNumber, UserId};
-use janua_base::seal::Sealed;
 use janua_base::timestamp::Timestamp;
 use janua_base::version::OLDEST;
 use serde::de::DeserializeOwned;
@@ -78,11 +78,9 @@ impl Reply for TenantNumber {
 /// A command as the log contains it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EncodedCommand {
-    /// Name of the command.
     pub name: String,
     /// The data version that it requires.
     pub since: u16,
-    /// The encoded command.
     pub content: Vec<u8>,
 }
 
@@ -112,14 +110,13 @@ pub struct Proposal {
     pub mail_channel: Channel,
     /// Address and program of the client, for events.
     pub origin: Origin,
-    /// The party that acts, and the permission that it needs.
+    /// The principal, and the permission that it needs.
     pub authorization: Authorization,
     /// The keys under which the outcome is recorded, so that a repeated request changes nothing.
     pub idempotency_keys: Vec<IdempotencyKey>,
     /// The secrets that the response will contain, encrypted with the tenant's key. They are recorded with the
     /// outcome.
-    pub secrets: Option<Sealed>,
-    /// The command.
+    pub secrets: Option<Encrypted>,
     pub command: EncodedCommand,
 }
 
@@ -129,7 +126,7 @@ pub struct Outcome {
     /// The encoded reply, or the reason of the rejection.
     pub result: Result<Vec<u8>, Rejection>,
     /// The secrets of the first response, if the request was answered before.
-    pub secrets: Option<Sealed>,
+    pub secrets: Option<Encrypted>,
 }
 
 impl Outcome {
@@ -238,17 +235,17 @@ pub enum Rejection {
     UnknownPermission(Permission),
     /// The permission is defined already.
     PermissionAlreadyExists,
-    /// The organization does not accept e-mail addresses of the domain.
+    /// The organization does not accept email addresses of the domain.
     DomainNotAllowed,
     /// The organization has no such role.
     RoleNotFound,
-    /// The invitation is for another e-mail address.
+    /// The invitation is for another email address.
     InvitedAddressDiffers,
     /// The resource does not have the version that the client expects.
     PreconditionFailed,
-    /// The TXT record that proves the domain was not found.
+    /// The TXT record that verifies the domain was not found.
     DomainNotVerified,
-    /// Another organization of the tenant has proven the domain.
+    /// Another organization of the tenant has verified the domain.
     DomainTaken,
     /// The identity provider of an organization has sent no verified address of the organization's domains.
     AddressNotManaged,

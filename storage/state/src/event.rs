@@ -33,7 +33,6 @@ pub const PERSONAL_DETAILS: [&str; 2] = ["email", "phoneNumber"];
 pub enum Detail {
     /// Text that the server defines.
     Text(String),
-    /// A number.
     Number(u64),
     /// A boolean.
     Flag(bool),
@@ -83,7 +82,6 @@ pub struct Event {
     pub organization: Option<OrganizationId>,
     /// The organizations that may read it. The chain does not cover them.
     pub audience: Vec<(OrganizationId, Visibility)>,
-    /// Time of the event.
     pub time: Timestamp,
     /// Address of the client.
     pub ip_address: Option<Personal>,
@@ -100,7 +98,6 @@ pub struct Event {
 /// An event of a command, before it is appended to the chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PendingEvent {
-    /// Type of the event.
     pub event_type: EventType,
     /// The user whom it is about.
     pub user: Option<UserId>,

@@ -25,7 +25,6 @@ pub struct EventType {
 /// A detail of events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct DetailType {
-    /// Name of the detail.
     pub name: &'static str,
     /// Meaning of the detail.
     pub description: &'static str,
@@ -36,9 +35,7 @@ pub struct DetailType {
 /// A typical value of a detail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Example {
-    /// A text.
     Text(&'static str),
-    /// A number.
     Number(u64),
     /// A boolean.
     Flag(bool),
@@ -139,8 +136,8 @@ impl DetailType {
 pub mod details {
     use super::DetailType;
 
-    /// The e-mail address.
-    pub const EMAIL: DetailType = DetailType::text("email", "E-mail address", "user@example.com");
+    /// The email address.
+    pub const EMAIL: DetailType = DetailType::text("email", "Email address", "user@example.com");
     /// The method of a login.
     pub const METHOD: DetailType =
         DetailType::text("method", "Method of authentication", "password");
@@ -157,7 +154,6 @@ pub mod details {
         "Names of the changed fields, separated by commas",
         "firstName,lastName",
     );
-    /// A session.
     pub const SESSION_ID: DetailType =
         DetailType::text("sessionId", "Id of the session", "sess_01jhmvcca0000000000000000s");
 }

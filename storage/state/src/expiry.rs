@@ -82,7 +82,7 @@ pub fn earliest(records: &dyn Records) -> Result<Option<Timestamp>, StorageError
 pub fn due_entries(
     records: &dyn Records,
     now: Timestamp,
-    most: usize,
+    max: usize,
     is_kept: impl Fn(u8) -> bool,
 ) -> Result<Vec<(Timestamp, Vec<u8>)>, StorageError> {
     let mut due = Vec::new();
@@ -92,7 +92,7 @@ pub fn due_entries(
             return ControlFlow::Continue(());
         };
         let at = Timestamp(u64::from_be_bytes(*time));
-        if at > now || due.len() >= most {
+        if at > now || due.len() >= max {
             return ControlFlow::Break(());
         }
         if !record::type_of(key).is_some_and(|(_, kind)| is_kept(kind)) {

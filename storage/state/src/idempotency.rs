@@ -9,9 +9,9 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
-use janua_base::seal::Sealed;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -142,7 +142,7 @@ pub fn find(
 pub(crate) fn record(
     context: &mut ApplyContext<'_, '_>,
     idempotency_keys: &[IdempotencyKey],
-    secrets: Option<Sealed>,
+    secrets: Option<Encrypted>,
     answer: &CommandResult,
 ) -> Result<(), StorageError> {
     let mut idempotency_keys = idempotency_keys.iter();

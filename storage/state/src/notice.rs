@@ -19,7 +19,7 @@ use crate::subject_index::Subject;
 /// Time for which a notice is worth sending, in milliseconds.
 const TTL_MS: u64 = 7 * 24 * 3_600_000;
 
-/// The most items that one notice lists.
+/// Maximum number of items that one notice lists.
 const MAX_ITEMS: usize = 50;
 
 /// Limit of the notices about SCIM tokens from one organization to one address. Members can cause any number of them.
@@ -40,12 +40,14 @@ pub enum NoticeKind {
 pub enum Item {
     /// The invitation of an address.
     Invitation(String),
-    /// A setup link.
     SetupLink,
     /// The token of a directory.
     ScimToken,
     /// A thing of an extension, as its line of the mail in each language.
-    Text { english: String, spanish: String },
+    Text {
+        english: String,
+        spanish: String,
+    },
     /// A connection to an identity provider.
     Connection(ConnectionId),
 }
@@ -53,11 +55,9 @@ pub enum Item {
 /// The items of one organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Section {
-    /// The organization.
     pub organization: OrganizationId,
     /// Display name of the organization.
     pub name: String,
-    /// The items.
     pub items: Vec<Item>,
 }
 

@@ -48,7 +48,6 @@ pub enum Grant {
     Session {
         /// User of the token.
         user: UserId,
-        /// The session.
         session: SessionId,
     },
 }
@@ -74,7 +73,6 @@ pub struct OneTimeToken {
     pub grant: Grant,
     /// The PKCE challenge for which the client must present the verifier.
     pub challenge: Option<Challenge>,
-    /// Expiry of the token.
     pub expires: Timestamp,
     /// Time of its use.
     pub used: Option<Timestamp>,

@@ -3,10 +3,10 @@
 //!
 //! Without a mail server, a mail is stored for a while so that the operator can read it.
 
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{MessageId, OrganizationId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
-use janua_base::seal::Sealed;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -32,14 +32,14 @@ pub const CAPABILITY: Capability = Capability {
     ..Capability::EMPTY
 };
 
-/// The most messages of a tenant that may wait for one channel.
-pub const MOST_WAITING: u32 = 10_000;
+/// Maximum number of messages of a tenant that may wait for one channel.
+pub const MAX_WAITING: u32 = 10_000;
 
 /// The part of the outbox that mails of organizations may fill. The rest is reserved, for password resets among others.
 pub const MAX_WAITING_OF_ORGANIZATIONS: u32 = 8_000;
 
-/// The most mails of a tenant that are stored to be read. The oldest one is removed first.
-pub const MOST_STORED: u32 = 500;
+/// Maximum number of mails of a tenant that are stored to be read. The oldest one is removed first.
+pub const MAX_STORED: u32 = 500;
 
 /// Time for which a mail is stored to be read, in milliseconds.
 const STORED_MS: u64 = 7 * 24 * 3_600_000;
@@ -65,7 +65,7 @@ impl KeyPart for Channel {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Content {
     /// Content of the proposer, encrypted with the tenant's key.
-    Sealed(Sealed),
+    Encrypted(Encrypted),
     /// A mail that the state machine has written.
     Notice(Notice),
 }
@@ -141,11 +141,9 @@ impl Record for OrganizationLength {
 /// Address of a message in the outboxes of all tenants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageAddress {
-    /// The tenant.
     pub tenant: TenantNumber,
     /// The way to its recipient.
     pub channel: Channel,
-    /// Id of the message.
     pub id: MessageId,
     /// The organization in which its cause has acted, if any.
     pub organization: Option<OrganizationId>,
@@ -154,12 +152,11 @@ pub struct MessageAddress {
 /// A message that a command may send.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutgoingMessage {
-    /// Id of the message.
     pub id: MessageId,
     /// The way to its recipient.
     pub channel: Channel,
     /// Recipient and content, encrypted with the tenant's key.
-    pub content: Sealed,
+    pub content: Encrypted,
     /// Time for which it is worth sending, in milliseconds.
     pub ttl_ms: u64,
 }
@@ -167,9 +164,7 @@ pub struct OutgoingMessage {
 /// A mail that contains a single-use token. The token expires with the mail.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenMail {
-    /// Hash of the token.
     pub token: SecretHash,
-    /// The mail.
     pub mail: OutgoingMessage,
 }
 
@@ -193,7 +188,6 @@ impl Reply for MailRequested {
 pub struct Remove {
     /// The way to its recipient.
     pub channel: Channel,
-    /// Id of the message.
     pub id: MessageId,
 }
 
@@ -225,7 +219,7 @@ impl OutgoingMessage {
         to: Subject<'_>,
     ) -> Result<(), ApplyError> {
         let Self { id, channel, content, ttl_ms } = self;
-        add(context, to, (channel, id), Content::Sealed(content), ttl_ms)
+        add(context, to, (channel, id), Content::Encrypted(content), ttl_ms)
     }
 }
 
@@ -298,13 +292,13 @@ pub(crate) fn has_space(context: &ApplyContext<'_, '_>) -> Result<bool, StorageE
     has_space_in(context, Channel::Mail)
 }
 
-/// True if the party that acts may add a message. An organization has at most as many as its part has free places, so it
+/// True if the principal may add a message. An organization has at most as many as its part has free places, so it
 /// leaves space for other organizations.
 fn has_space_in(context: &ApplyContext<'_, '_>, channel: Channel) -> Result<bool, StorageError> {
     let Length(length) = length(context, channel)?;
     Ok(match context.organization_id() {
         Some(id) => length + length_of(context, id)? < MAX_WAITING_OF_ORGANIZATIONS,
-        None => length < MOST_WAITING,
+        None => length < MAX_WAITING,
     })
 }
 
@@ -318,7 +312,7 @@ fn length(context: &ApplyContext<'_, '_>, channel: Channel) -> Result<Length, St
 
 /// Removes the oldest mail that is stored to be read, if there is no space for another one.
 fn remove_oldest_stored(context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-    if length(context, Channel::Stored)?.0 < MOST_STORED {
+    if length(context, Channel::Stored)?.0 < MAX_STORED {
         return Ok(());
     }
     let oldest = context.view().first::<Message>(Channel::Stored, 1)?;

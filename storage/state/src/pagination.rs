@@ -18,8 +18,8 @@ use serde::{Deserialize, Serialize};
 use crate::record::{self, Record};
 use crate::view::View;
 
-/// The most records that one request reads besides those that its offset skips. The next page continues where it has stopped.
-pub const MOST_READ: usize = 50_000;
+/// Maximum number of records that one request reads besides those that its offset skips. The next page continues where it has stopped.
+pub const MAX_RECORDS_READ: usize = 50_000;
 
 /// A requested page.
 #[derive(Debug, Clone, Default)]
@@ -28,7 +28,7 @@ pub struct PageRequest {
     pub cursor: Option<Cursor>,
     /// The number of items to skip after the cursor.
     pub offset: usize,
-    /// The most items on the page.
+    /// Maximum number of items on the page.
     pub limit: usize,
 }
 
@@ -97,7 +97,6 @@ impl FromStr for Cursor {
 /// One page of a list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page<T> {
-    /// The items.
     pub items: Vec<T>,
     /// The number of items in the list when its first page was read, or at least this many if the list is very long.
     pub total: u32,
@@ -137,7 +136,7 @@ impl<T> Page<T> {
 /// Collects one page while a list is read in the order of its keys.
 pub struct PageBuilder<'r, T> {
     request: &'r PageRequest,
-    most_read: usize,
+    max_read: usize,
     /// The number of all items, if it is known without reading them.
     total: Option<u32>,
     items: Vec<T>,
@@ -153,12 +152,12 @@ pub struct PageBuilder<'r, T> {
 }
 
 impl<'r, T> PageBuilder<'r, T> {
-    /// Starts a page. At most `most_read` records are read for it, besides those that the offset skips.
-    pub fn new(request: &'r PageRequest, most_read: usize) -> Self {
+    /// Starts a page. At most `max_read` records are read for it, besides those that the offset skips.
+    pub fn new(request: &'r PageRequest, max_read: usize) -> Self {
         let cursor = request.cursor.as_ref();
         Self {
             request,
-            most_read,
+            max_read,
             total: cursor.and_then(Cursor::total),
             items: Vec::new(),
             count: cursor.filter(|cursor| !cursor.is_total).map_or(0, |cursor| cursor.count),
@@ -178,7 +177,7 @@ impl<'r, T> PageBuilder<'r, T> {
 
     /// Adds the next record; `None` for one that is not in the list. Breaks when nothing more has to be read.
     pub fn add(&mut self, position: &[u8], item: Option<T>) -> ControlFlow<()> {
-        if self.read - self.skipped == self.most_read {
+        if self.read - self.skipped == self.max_read {
             self.is_stopped = true;
             return ControlFlow::Break(());
         }
@@ -230,7 +229,7 @@ impl View<'_> {
         mut select: impl FnMut(&R) -> ControlFlow<(), bool>,
     ) -> Result<Page<R>, StorageError> {
         let range = record::range::<R>(self.tenant, parts);
-        self.page_of_range(&range, PageBuilder::new(request, MOST_READ), |value| {
+        self.page_of_range(&range, PageBuilder::new(request, MAX_RECORDS_READ), |value| {
             let record = record::decode(value)?;
             Ok(select(&record).map_continue(|is_selected| is_selected.then_some(record)))
         })
@@ -262,8 +261,8 @@ mod tests {
     use super::*;
 
     /// Reads the page from the list of the even numbers below this one.
-    fn page(request: &PageRequest, below: u8, most_read: usize) -> (Page<u8>, usize) {
-        let mut page = PageBuilder::new(request, most_read);
+    fn page(request: &PageRequest, below: u8, max_read: usize) -> (Page<u8>, usize) {
+        let mut page = PageBuilder::new(request, max_read);
         let start = request.cursor.as_ref().map_or(0, |cursor| cursor.position()[0] + 1);
         let read = (start..below).take_while(|number| {
             page.add(&[*number], (number % 2 == 0).then_some(*number)).is_continue()
@@ -274,11 +273,11 @@ mod tests {
 
     #[test]
     fn the_pages_of_a_list_contain_each_item_once() {
-        for most_read in [3, 100] {
+        for max_read in [3, 100] {
             let mut request = PageRequest { limit: 2, ..PageRequest::default() };
             let (mut found, mut totals) = (Vec::new(), Vec::new());
             loop {
-                let (page, _) = page(&request, 10, most_read);
+                let (page, _) = page(&request, 10, max_read);
                 found.extend(page.items);
                 totals.push(page.total);
                 request.cursor = page.next;

@@ -34,8 +34,8 @@ pub fn catalogue() -> &'static [&'static CatalogueEntry] {
     capability::registry().permissions()
 }
 
-/// The most characters of a resource or an action.
-const LONGEST_NAME: usize = 40;
+/// Maximum number of characters of a resource or an action.
+const MAX_NAME_LENGTH: usize = 40;
 
 /// A permission or a wildcard over permissions.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -60,7 +60,7 @@ impl Permission {
         let is_name = |name: &str| {
             let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-".contains(&byte);
             let is_lower = !name.bytes().any(|byte| byte.is_ascii_uppercase());
-            (1..=LONGEST_NAME).contains(&name.len()) && name.bytes().all(is_plain) && is_lower
+            (1..=MAX_NAME_LENGTH).contains(&name.len()) && name.bytes().all(is_plain) && is_lower
         };
         let is_formed = text == "*"
             || text.split_once(':').is_some_and(|(resource, action)| {
@@ -212,7 +212,7 @@ mod tests {
         for text in ["projects:read", "time_sheets:sign-off", "projects:*", "*"] {
             assert_eq!(Permission::parse_any(text).map(|one| one.to_string()), Ok(text.into()));
         }
-        let long = format!("{}:read", "x".repeat(LONGEST_NAME + 1));
+        let long = format!("{}:read", "x".repeat(MAX_NAME_LENGTH + 1));
         for text in [
             "",
             "projects",

@@ -95,7 +95,6 @@ pub(crate) fn is_revoked(
 /// The person to whom a record belongs.
 #[derive(Debug, Clone, Copy)]
 pub enum Subject<'a> {
-    /// A user.
     User(UserId),
     /// The owner of this normalized address.
     Address(&'a str),

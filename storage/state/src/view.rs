@@ -42,14 +42,14 @@ impl<'a> View<'a> {
     pub fn first<R: Record>(
         &self,
         parts: impl KeyPart,
-        most: usize,
+        max: usize,
     ) -> Result<Vec<(Vec<u8>, R)>, StorageError> {
         let range = record::range::<R>(self.tenant, parts);
         let mut found = Vec::new();
-        if most > 0 {
+        if max > 0 {
             self.records.scan(&range, None, &mut |key, value| {
                 found.push((key.to_vec(), value.to_vec()));
-                if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+                if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })?;
         }
         found.into_iter().map(|(key, value)| Ok((key, record::decode(&value)?))).collect()

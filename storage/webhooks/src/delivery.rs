@@ -15,8 +15,8 @@ use janua_state::view::View;
 /// The number of successful deliveries in the log of a webhook.
 pub const LOGGED: usize = 50;
 
-/// The most failed deliveries of a webhook. The oldest dead one is removed first.
-const MOST_FAILED: usize = 500;
+/// Maximum number of failed deliveries of a webhook. The oldest dead one is removed first.
+const MAX_FAILED_DELIVERIES: usize = 500;
 
 /// Time for which a failed delivery is listed, in milliseconds.
 const LISTED_MS: u64 = 30 * 24 * 3_600_000;
@@ -58,19 +58,15 @@ impl Replay {
 /// One event for one webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delivery {
-    /// Id of the delivery.
     pub id: DeliveryId,
     /// Sequence of the event; 0 for a test event.
     pub sequence: u64,
-    /// Id of the event.
     pub event: EventId,
     /// Name of its type in webhooks.
     pub event_type: String,
     /// The number of attempts so far.
     pub attempts: u32,
-    /// The last attempt.
     pub last_attempt: Attempt,
-    /// State of the delivery.
     pub state: DeliveryState,
     /// Time since which later events wait behind it; `None` if they never do.
     pub holds_since: Option<Timestamp>,
@@ -111,11 +107,9 @@ pub enum DeliveryState {
 pub struct Attempt {
     /// Time of the attempt.
     pub at: Timestamp,
-    /// The URL.
     pub url: String,
     /// Time until the response or the failure, in milliseconds.
     pub duration_ms: u64,
-    /// Result of the attempt.
     pub result: AttemptResult,
 }
 
@@ -124,7 +118,6 @@ pub struct Attempt {
 pub enum AttemptResult {
     /// The endpoint has responded.
     Response {
-        /// Status of the response.
         status: u16,
         /// The first characters of its body.
         body: String,
@@ -165,16 +158,13 @@ impl Record for DeliveryLog {
 /// Sends the event of a delivery again at once. Later events do not wait for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Redeliver {
-    /// The webhook.
     pub webhook: WebhookId,
-    /// The delivery.
     pub delivery: DeliveryId,
 }
 
 /// Repeats the events after one sequence up to another. Replaces an unfinished repetition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplayEvents {
-    /// The webhook.
     pub webhook: WebhookId,
     /// Sequence of the event before the first one.
     pub after: u64,
@@ -216,7 +206,10 @@ fn limit_failed(
     webhook: WebhookId,
 ) -> Result<(), StorageError> {
     let range = record::range::<FailedDelivery>(context.tenant, webhook);
-    let excess = context.first_keys(&range, 2 * MOST_FAILED)?.len().saturating_sub(MOST_FAILED);
+    let excess = context
+        .first_keys(&range, 2 * MAX_FAILED_DELIVERIES)?
+        .len()
+        .saturating_sub(MAX_FAILED_DELIVERIES);
     if excess == 0 {
         return Ok(());
     }
@@ -256,7 +249,7 @@ pub(crate) fn remove_all(
     webhook: WebhookId,
 ) -> Result<(), StorageError> {
     let range = record::range::<FailedDelivery>(context.tenant, webhook);
-    for key in context.first_keys(&range, 2 * MOST_FAILED)? {
+    for key in context.first_keys(&range, 2 * MAX_FAILED_DELIVERIES)? {
         context.delete_key(key);
     }
     context.delete::<DeliveryLog>(webhook);

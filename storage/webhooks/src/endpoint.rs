@@ -1,8 +1,8 @@
 //! The endpoints themselves: create, change and delete them.
 
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
-use janua_base::seal::Sealed;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::organizations::{self, Withdrawal};
 use janua_state::command::{ApplyError, Command, Rejection, Reply};
@@ -20,7 +20,6 @@ use crate::{CREATED, DELETED, DISABLED, Ordering, UPDATED, WebhookId};
 /// A webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Webhook {
-    /// Id of the webhook.
     pub id: WebhookId,
     /// The organization whose events it receives; `None` for all events of the tenant.
     pub organization: Option<OrganizationId>,
@@ -33,7 +32,7 @@ pub struct Webhook {
     /// A note for people.
     pub description: Option<String>,
     /// The secret that signs deliveries, encrypted with the tenant's key.
-    pub secret: Sealed,
+    pub secret: Encrypted,
     /// The secret before the last rotation.
     pub previous_secret: Option<PreviousSecret>,
     /// True if it receives events.
@@ -50,7 +49,7 @@ pub struct Webhook {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PreviousSecret {
     /// The secret, encrypted with the tenant's key.
-    pub secret: Sealed,
+    pub secret: Encrypted,
     /// Time until which deliveries are also signed with it.
     pub expires: Timestamp,
 }
@@ -93,7 +92,6 @@ pub(crate) fn owner_key(organization: Option<OrganizationId>) -> [u8; 16] {
 /// Creates a webhook of the tenant, or of the organization that the request selects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
-    /// Id of the webhook.
     pub id: WebhookId,
     /// The URL of the endpoint.
     pub url: String,
@@ -102,7 +100,7 @@ pub struct Create {
     /// A note for people.
     pub description: Option<String>,
     /// The secret that signs deliveries, encrypted with the tenant's key.
-    pub secret: Sealed,
+    pub secret: Encrypted,
     /// True if it receives events from now on.
     pub is_active: bool,
     /// Rule for the events after a failed delivery.
@@ -121,7 +119,7 @@ pub struct Changes {
     /// A note for people; `Some(None)` removes it.
     pub description: Option<Option<String>>,
     /// A new secret, which replaces the others at once.
-    pub secret: Option<Sealed>,
+    pub secret: Option<Encrypted>,
     /// True if it receives events.
     pub is_active: Option<bool>,
     /// Rule for the events after a failed delivery.
@@ -131,19 +129,16 @@ pub struct Changes {
 /// Changes a webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Update {
-    /// The webhook.
     pub id: WebhookId,
-    /// The changes.
     pub changes: Changes,
 }
 
 /// Replaces the secret of a webhook. Deliveries are signed with both for a while.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RotateSecret {
-    /// The webhook.
     pub id: WebhookId,
     /// The new secret, encrypted with the tenant's key.
-    pub secret: Sealed,
+    pub secret: Encrypted,
     /// Time for which the old secret remains valid, in milliseconds.
     pub grace_ms: u64,
 }
@@ -151,7 +146,6 @@ pub struct RotateSecret {
 /// Deletes a webhook with its deliveries.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delete {
-    /// The webhook.
     pub id: WebhookId,
 }
 
@@ -168,7 +162,7 @@ impl Webhook {
         selected.is_none() || selected == self.organization
     }
 
-    /// Finds a webhook that the party that acts may manage.
+    /// Finds a webhook that the principal may manage.
     pub(crate) fn managed(
         context: &ApplyContext<'_, '_>,
         id: WebhookId,

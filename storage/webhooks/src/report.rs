@@ -17,9 +17,7 @@ const DEAD_AFTER: Duration = Duration::from_secs(5 * 24 * 3600);
 /// Progress of one webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeliveryReport {
-    /// The tenant.
     pub tenant: TenantNumber,
-    /// The webhook.
     pub webhook: WebhookId,
     /// New cursor of the webhook; `None` if only a test event was sent.
     pub cursor: Option<Cursor>,

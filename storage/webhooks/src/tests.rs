@@ -10,7 +10,7 @@ use janua_state::golden;
 use janua_state::notice::Item;
 use janua_state::record::Record;
 use janua_state::testing::{
-    DAY, HOUR, START, TENANT, World, acting, decode_reply, new_organization, org, sealed,
+    DAY, HOUR, START, TENANT, World, acting, decode_reply, encrypted, new_organization, org,
 };
 
 use crate::{
@@ -27,7 +27,7 @@ fn create(id: WebhookId) -> Create {
         url: "https://api.example.com/hooks".into(),
         events: vec!["*".into()],
         description: None,
-        secret: sealed(b"secret"),
+        secret: encrypted(b"secret"),
         is_active: true,
         ordering: Ordering::Window,
         max: 20,
@@ -228,7 +228,7 @@ fn an_organization_manages_its_own_webhooks_only() {
 fn a_deleted_webhook_leaves_no_records() {
     let mut world = World::with_webhook();
     let before = world.webhook().secret;
-    let rotate = RotateSecret { id: HOOK, secret: sealed(b"other"), grace_ms: 1000 };
+    let rotate = RotateSecret { id: HOOK, secret: encrypted(b"other"), grace_ms: 1000 };
     let rotated = world.propose(rotate).expect("a webhook");
     assert_eq!(rotated.previous_secret.map(|previous| previous.secret), Some(before));
     world.report(at(1), vec![delivery(1, START, DeliveryState::Dead)]);
@@ -255,7 +255,7 @@ fn active(world: &World) -> Vec<bool> {
 fn the_first_proof_of_an_address_disables_the_webhooks_of_its_account() {
     let mut world = with_webhooks_of(&[1, 2]);
     world.origin.ip_address = Some("192.0.2.7".into());
-    world.prove_address(1);
+    world.verify_ownership(1);
     assert_eq!(active(&world), [false, true]);
     let event = world.all_events().into_iter().find(|event| event.name == "webhook.disabled");
     let event = event.expect("an event");
@@ -269,7 +269,7 @@ fn the_first_proof_of_an_address_disables_the_webhooks_of_its_account() {
 fn the_first_proof_of_the_only_member_disables_the_webhooks_of_former_members() {
     let mut world = with_webhooks_of(&[2]);
     world.propose_as(acting(2), Leave { organization: org(1) }).expect("a removal");
-    world.prove_address(1);
+    world.verify_ownership(1);
     assert_eq!(active(&world), [false]);
 }
 

@@ -1,4 +1,4 @@
-//! Connections, domains and set-up links.
+//! Connections, domains and setup links.
 
 use janua_tests::customers::Customer;
 use janua_tests::issuer::{CLIENT, Issuer, SECRET};
@@ -79,7 +79,7 @@ async fn an_unusable_connection_is_rejected_with_the_field() {
 }
 
 #[tokio::test]
-async fn a_txt_record_proves_a_domain_for_one_organization() {
+async fn a_txt_record_verifies_a_domain_for_one_organization() {
     let (node, dns) = scene().await;
     let acme = Customer::create(&node, "acme").await;
     let added = acme.add_domain().await;

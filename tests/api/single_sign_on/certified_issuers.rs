@@ -15,7 +15,7 @@ async fn two_organizations_of_a_tenant_use_different_issuers() {
     let mut issuers = Vec::new();
     for name in ["acme", "bank"] {
         let customer = Customer::create(&node, name).await;
-        customer.prove_domain(&dns).await;
+        customer.publish_and_verify_domain(&dns).await;
         // The provider needs the callback URL first.
         let draft = json!({ "type": "oidc", "enabled": false });
         let draft = customer.send(Method::POST, "/connections", draft).await.expect_ok(201);

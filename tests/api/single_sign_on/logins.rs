@@ -37,7 +37,7 @@ async fn a_domain_may_have_letters_beyond_ascii() {
     let acme = Customer { domain: name.into(), ..Customer::create(&node, "acme").await };
     let added = acme.add_domain().await;
     assert_eq!(added.text_of("txtName"), format!("_janua-challenge.{ascii}"));
-    acme.prove_domain(&dns).await;
+    acme.publish_and_verify_domain(&dns).await;
     acme.configure(json!({ "allowedDomains": [ascii] })).await;
     let issuer = Issuer::start().await;
     let connection = acme.connect(&issuer, json!({})).await.data().clone();

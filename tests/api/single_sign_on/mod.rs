@@ -23,10 +23,10 @@ async fn scene() -> (Node, DnsServer) {
     (node, dns)
 }
 
-/// Creates an organization with a proven domain and a connection; returns it with its issuer and the connection.
+/// Creates an organization with a verified domain and a connection; returns it with its issuer and the connection.
 async fn connected(node: &Node, dns: &DnsServer, name: &str) -> (Customer, Issuer, Value) {
     let customer = Customer::create(node, name).await;
-    customer.prove_domain(dns).await;
+    customer.publish_and_verify_domain(dns).await;
     let issuer = Issuer::start().await;
     let connection = customer.connect(&issuer, json!({})).await.data().clone();
     (customer, issuer, connection)

@@ -140,11 +140,11 @@ async fn invalid_lines_are_reported_and_the_others_imported() {
 #[tokio::test]
 async fn many_users_are_imported_as_a_stream() {
     let node = Node::with("http.max_body_bytes", 1024).start().await;
-    let pieces = (0..2000).map(|number| {
+    let chunks = (0..2000).map(|number| {
         let line = format!("{}\n", json!({ "email": format!("u{number}@example.com") }));
         Ok::<_, std::io::Error>(Frame::data(Bytes::from(line)))
     });
-    let body = reqwest::Body::wrap(StreamBody::new(futures::stream::iter(pieces)));
+    let body = reqwest::Body::wrap(StreamBody::new(futures::stream::iter(chunks)));
     let imported = answer(importing(&node, body)).await.expect_ok(200);
     assert_eq!(imported.data()["imported"], 2000);
     let listed = answer(node.server(Method::GET, "/users?limit=1")).await;

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
-use janua_base::seal::Key;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_state::authorization::Principal;
@@ -28,8 +28,8 @@ const EVENTS: u32 = 100_000;
 
 /// Measures the row.
 pub async fn measure(effort: Effort, table: &mut Table) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let file = folder.path().join("export");
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let file = directory.path().join("export");
     let export = export();
     std::fs::write(&file, &export).expect("a file");
     let (mut ratios, mut rates) = (Vec::new(), Vec::new());

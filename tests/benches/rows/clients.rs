@@ -162,7 +162,7 @@ pub struct Register {
     left: usize,
     /// Refresh and access tokens.
     pub tokens: Vec<(String, String)>,
-    /// E-mail addresses.
+    /// Email addresses.
     pub emails: Vec<String>,
 }
 

@@ -43,7 +43,7 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let node = setup.with("dns.server", dns.address).with("log.level", "error").start().await;
     let key = quiet_tenant(&node).await;
     let hostile = Customer::create(&node, "hostile").await;
-    hostile.prove_domain(&dns).await;
+    hostile.publish_and_verify_domain(&dns).await;
     let describe = |number| json!({ "email": format!("user-{number}@example.com") }).to_string();
     import(&node.api, &node.keys().secret, 0..SCANNED, describe).await;
     let (mut quiet, mut beside, mut costs) = (vec![], vec![], vec![]);

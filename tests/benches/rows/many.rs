@@ -258,10 +258,10 @@ async fn measure_size(effort: Effort, table: &mut Table) {
         first_uses,
     );
     tokio::time::sleep(QUIET).await;
-    let (idle, most) = memory_of(many.node.process_id());
+    let (idle, peak) = memory_of(many.node.process_id());
     table.add(
         &format!("resident memory with {count} users and sessions, served at random"),
-        format!("{most:.0} MB at most, {idle:.0} MB afterwards"),
+        format!("{peak:.0} MB at most, {idle:.0} MB afterwards"),
         "–".into(),
         "–".into(),
         "130 MB at 100,000; 500 MB at 1,000,000",

@@ -22,9 +22,9 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let (measured, _) = run_at(&node, clients, effort.time).await;
     eprintln!("  `GET /users/me`: {}", measured.summary());
     tokio::time::sleep(QUIET).await;
-    let (after_work, most) = memory_of(node.process_id());
+    let (after_work, peak) = memory_of(node.process_id());
     let ours = format!(
-        "{started:.0} MB; {after_work:.0} MB after requests (at most {most:.0} MB during them)"
+        "{started:.0} MB; {after_work:.0} MB after requests (at most {peak:.0} MB during them)"
     );
     table.add("resident memory when idle", ours, "–".into(), "–".into(), "40 MB (aim 25)");
 }

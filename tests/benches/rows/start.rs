@@ -1,4 +1,4 @@
-//! Time from the start on an empty folder until `/health/ready` succeeds.
+//! Time from the start on an empty directory until `/health/ready` succeeds.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -14,7 +14,7 @@ use crate::table::{Table, spread};
 pub async fn measure(effort: Effort, table: &mut Table) {
     let times: Vec<_> = (0..effort.rounds.max(10)).map(|_| start_once()).collect();
     table.add(
-        "start with an empty folder until ready",
+        "start with an empty directory until ready",
         format!("{} ms", spread(&times)),
         "–".into(),
         "–".into(),
@@ -24,7 +24,7 @@ pub async fn measure(effort: Effort, table: &mut Table) {
 
 /// Returns the milliseconds of one start.
 fn start_once() -> f64 {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary directory");
     let begun = Instant::now();
     let mut command = Command::new(program::janua());
     command.args([
@@ -35,7 +35,7 @@ fn start_once() -> f64 {
         "--set",
         "cluster.listen=127.0.0.1:0",
     ]);
-    command.current_dir(folder.path()).stdout(Stdio::piped()).stderr(Stdio::null());
+    command.current_dir(directory.path()).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut child = command.spawn().expect("janua starts");
     let output = BufReader::new(child.stdout.take().expect("its output is piped"));
     let events = output.lines().map_while(Result::ok);

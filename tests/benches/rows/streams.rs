@@ -25,7 +25,7 @@ pub async fn measure(_: Effort, table: &mut Table) {
     for stream in &mut streams {
         read_until(stream, "bob").await;
     }
-    let (open, most) = memory_of(node.process_id());
+    let (open, peak) = memory_of(node.process_id());
     drop(streams);
     wait::until("the node serves others", async || {
         (node.api.get("/health/ready").await.status == 200).then_some(())
@@ -33,7 +33,7 @@ pub async fn measure(_: Effort, table: &mut Table) {
     .await;
     table.add(
         "resident memory with 10,000 open event streams",
-        format!("{open:.0} MB (at most {most:.0} MB while an event is delivered)"),
+        format!("{open:.0} MB (at most {peak:.0} MB while an event is delivered)"),
         format!("without streams: {before:.0} MB"),
         "–".into(),
         "200 MB",

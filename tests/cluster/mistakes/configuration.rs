@@ -8,12 +8,12 @@ use janua_tests::process::Lines;
 
 use super::{has_members, refusal};
 
-/// Exchanges the data folders of two stopped nodes.
+/// Exchanges the data directories of two stopped nodes.
 fn exchange_volumes(cluster: &Cluster) {
     let (second, third) = (cluster.node(2).data_dir(), cluster.node(3).data_dir());
     let aside = second.with_extension("aside");
     for (from, to) in [(&second, &aside), (&third, &second), (&aside, &third)] {
-        fs::rename(from, to).expect("the folder is moved");
+        fs::rename(from, to).expect("the directory is moved");
     }
 }
 
@@ -30,16 +30,16 @@ async fn mixed_up_settings_are_reported_and_can_be_corrected() {
     process.log.wait_for("another cluster.secret").await;
     drop(process);
 
-    // A wrong path of the data folder, which is empty.
-    let (folder, aside) = (third.data_dir(), third.folder().join("aside"));
-    fs::rename(&folder, &aside).unwrap();
+    // A wrong path of the data directory, which is empty.
+    let (directory, aside) = (third.data_dir(), third.directory().join("aside"));
+    fs::rename(&directory, &aside).unwrap();
     let log = refusal(third.setup(), &[]).await;
     assert!(log.contains("has a node node-3, which does not respond"), "{log}");
-    fs::remove_dir_all(&folder).unwrap();
-    fs::rename(&aside, &folder).unwrap();
+    fs::remove_dir_all(&directory).unwrap();
+    fs::rename(&aside, &directory).unwrap();
 
     // The log is on a volume of its own, which was not mounted.
-    fs::remove_dir_all(folder.join("log")).unwrap();
+    fs::remove_dir_all(directory.join("log")).unwrap();
     let log = refusal(third.setup(), &[]).await;
     assert!(log.contains("joins the cluster again"), "{log}");
     third.restart().await;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use janua_tests::cluster::Cluster;
 use janua_tests::command::Janua;
-use janua_tests::folders;
+use janua_tests::directories;
 use janua_tests::node::Node;
 use janua_tests::process::Lines;
 
@@ -20,8 +20,8 @@ async fn the_cluster_survives_a_power_failure_with_an_old_image_and_lost_disks()
     let cluster = Cluster::of(3).await;
     let (first, second, third) = (cluster.node(1), cluster.node(2), cluster.node(3));
     assert_eq!(third.stop().await, Some(0));
-    let image = third.folder().join("image");
-    folders::copy(&third.data_dir(), &image);
+    let image = third.directory().join("image");
+    directories::copy(&third.data_dir(), &image);
     third.restart().await;
     let alice = third.register("alice").await;
     cluster.wait_until_balanced().await;

@@ -69,7 +69,7 @@ async fn a_node_that_was_started_without_cluster_join_is_refused_later() {
     let join = format!("cluster.join={address}");
     let log = refusal(second.setup(), &["--set", &join]).await;
     assert!(log.contains("belongs to another cluster"), "{log}");
-    assert!(log.contains("accounts in this folder exist nowhere else"), "{log}");
+    assert!(log.contains("accounts in this directory exist nowhere else"), "{log}");
     // Nothing was lost.
     second.restart().await;
     alice.session.expect_active().await;
@@ -87,13 +87,13 @@ async fn nodes_with_one_configuration_wait_until_one_creates_the_cluster() {
             .with("bootstrap.operator_token", OPERATOR_TOKEN)
     };
     let setups = [setup(1), setup(2), setup(3)];
-    let folders: Vec<_> = setups.iter().map(Setup::data_dir).collect();
+    let directories: Vec<_> = setups.iter().map(Setup::data_dir).collect();
     let creates = async {
         let watched = setup(1).with("cluster.listen", free_address()).with("node.name", "node-4");
         let watched = watched.run_with(&[], Lines::default());
         watched.log.wait_for("janua cluster init").await;
         drop(watched);
-        let init = Janua::command(["cluster", "init", "--json", "--data-dir"]).and(&folders[1]);
+        let init = Janua::command(["cluster", "init", "--json", "--data-dir"]).and(&directories[1]);
         init.run().await.expect_success().event("clusterInit")
     };
     let nodes = join_all(setups.map(Setup::start));

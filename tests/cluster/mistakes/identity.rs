@@ -4,7 +4,7 @@ use std::fs;
 
 use janua_tests::Node;
 use janua_tests::cluster::{Cluster, SECRET, free_address, is_ready};
-use janua_tests::folders;
+use janua_tests::directories;
 
 use super::{ends_with_error, has_members, refusal};
 
@@ -23,7 +23,7 @@ async fn a_leftover_member_of_an_earlier_cluster_does_not_stop_a_new_one() {
     production.log.wait_for("it belongs to another cluster").await;
     alice.session.expect_active().await;
     assert!(is_ready(&production.api).await);
-    assert!(!production.log.text().contains("empty its data folder"));
+    assert!(!production.log.text().contains("empty its data directory"));
 }
 
 #[tokio::test]
@@ -43,8 +43,8 @@ async fn a_member_with_an_old_disk_image_joins_again() {
     let cluster = Cluster::of(3).await;
     let third = cluster.node(3);
     assert_eq!(third.stop().await, Some(0));
-    let image = third.folder().join("image");
-    folders::copy(&third.data_dir(), &image);
+    let image = third.directory().join("image");
+    directories::copy(&third.data_dir(), &image);
     third.restart().await;
     let mut users = Vec::new();
     for name in ["alice", "bob", "carol"] {
@@ -52,7 +52,7 @@ async fn a_member_with_an_old_disk_image_joins_again() {
     }
     third.kill_9();
     fs::remove_dir_all(third.data_dir()).unwrap();
-    folders::copy(&image, &third.data_dir());
+    directories::copy(&image, &third.data_dir());
     let log = ends_with_error(third.setup().start_process()).await;
     assert!(log.contains("older than the data that the node once had"), "{log}");
     // A service manager restarts it.
@@ -65,11 +65,11 @@ async fn a_member_with_an_old_disk_image_joins_again() {
 }
 
 #[tokio::test]
-async fn a_copy_of_a_running_members_folder_is_refused() {
+async fn a_copy_of_a_running_members_directory_is_refused() {
     let cluster = Cluster::of(3).await;
     let third = cluster.node(3);
-    let copy = third.folder().join("copy");
-    folders::copy(&third.data_dir(), &copy);
+    let copy = third.directory().join("copy");
+    directories::copy(&third.data_dir(), &copy);
     let listen = free_address();
     let clone = Node::prepare().with_data_in(&copy);
     let clone = clone.with("cluster.listen", &listen).with("cluster.secret", SECRET);

@@ -58,7 +58,7 @@ async fn old_nodes_do_not_start_beside_a_recovered_cluster() {
     let first = cluster.node(1);
     let recover = Janua::command(["cluster", "recover", "--yes", "--data-dir"]);
     let recovered = recover.and(first.data_dir()).run().await.expect_success();
-    assert!(recovered.stdout.contains("empty data folder"), "{recovered:?}");
+    assert!(recovered.stdout.contains("empty data directory"), "{recovered:?}");
     // Old nodes that start before the recovered one stop when it is there.
     let old = [2, 3].map(|number| cluster.node(number).setup().start_process());
     for process in &old {

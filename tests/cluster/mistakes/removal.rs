@@ -8,7 +8,7 @@ use janua_tests::command::Janua;
 use super::{has_members, refusal};
 
 #[tokio::test]
-async fn a_removed_node_returns_only_with_an_empty_folder() {
+async fn a_removed_node_returns_only_with_an_empty_directory() {
     let cluster = Cluster::of(3).await;
     let alice = cluster.node(1).register("alice").await;
     let (first, third) = (cluster.node(1), cluster.node(3));
@@ -25,7 +25,7 @@ async fn a_removed_node_returns_only_with_an_empty_folder() {
     assert!(log.contains("has been removed from the cluster"), "{log}");
     alice.session.expect_active().await;
     has_members(&cluster, 1, &[1, 2]).await;
-    // With an empty folder it is a new node. Its name is free.
+    // With an empty directory it is a new node. Its name is free.
     fs::remove_dir_all(third.data_dir()).unwrap();
     third.restart().await;
     has_members(&cluster, 1, &[1, 2, 4]).await;

@@ -19,7 +19,7 @@ ATTRIBUTES = [
     f"{cases.ENTERPRISE}:manager", f"{cases.ENTERPRISE}:manager.value", "urn:example:other:1.0:User", "urn:example:other:1.0:User:a.b",
 ]
 OPERATORS = ["eq", "ne", "co", "sw", "ew", "gt", "ge", "lt", "le", "EQ", "is", ""]
-PIECES = [*"()[]{}\"'\\.,:;/*%$ \t\n\0", "and", "or", "not", "pr", "\\u0000", "\\ud800", "\u202e", "\U0001f600", "\x7f", "0", "-1", "1e999", "null", "é"]
+CHUNKS = [*"()[]{}\"'\\.,:;/*%$ \t\n\0", "and", "or", "not", "pr", "\\u0000", "\\ud800", "\u202e", "\U0001f600", "\x7f", "0", "-1", "1e999", "null", "é"]
 METHODS = ["POST", "PUT", "PATCH", "DELETE", "GET", ""]
 
 
@@ -31,8 +31,8 @@ class Generator(random.Random):
         if kind < 0.4:
             return self.choice(["work", "home", "ada@example.com", "True", "", "2020-01-01T00:00:00Z", "usr_1", "a"])
         if kind < 0.9:
-            return "".join(self.choice([*string.ascii_letters, *PIECES]) for _ in range(self.randrange(12)))
-        return self.choice([*string.ascii_letters, *PIECES]) * self.choice([100, 5000, 20000])
+            return "".join(self.choice([*string.ascii_letters, *CHUNKS]) for _ in range(self.randrange(12)))
+        return self.choice([*string.ascii_letters, *CHUNKS]) * self.choice([100, 5000, 20000])
 
     def value(self, depth=0):
         kind = self.randrange(9 if depth < 6 else 6)
@@ -78,7 +78,7 @@ class Generator(random.Random):
         characters = list(text)
         for _ in range(self.choice([0, 0, 0, 1, 2, 5])):
             position = self.randrange(len(characters) + 1)
-            characters[position:position + self.randrange(3)] = self.choice([[], [self.choice(PIECES)]])
+            characters[position:position + self.randrange(3)] = self.choice([[], [self.choice(CHUNKS)]])
         return "".join(characters)
 
     def operations(self):

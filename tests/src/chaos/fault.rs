@@ -28,7 +28,7 @@ pub enum Fault {
     Grown(usize),
     /// An older image of the node's disk is restored; the node joins again.
     OldImage(usize),
-    /// A second process starts with a copy of the node's folder, and is rejected.
+    /// A second process starts with a copy of the node's directory, and is rejected.
     Copied(usize),
     /// All nodes get new addresses at once.
     Moved,
@@ -58,8 +58,9 @@ impl Fault {
             4 => Self::Slow(node, 10 + random.below(190)),
             5 => Self::Full(node),
             6 => {
-                let longest = [28_000, 3_600_000, 24 * 24 * 3_600_000][random.below(3) as usize];
-                Self::Ahead(node, 2_000 + random.below(longest))
+                let max_duration =
+                    [28_000, 3_600_000, 24 * 24 * 3_600_000][random.below(3) as usize];
+                Self::Ahead(node, 2_000 + random.below(max_duration))
             }
             7 => Self::Grown(node),
             8 => Self::OldImage(node),

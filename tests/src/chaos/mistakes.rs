@@ -1,4 +1,4 @@
-//! Faults that operators cause: lost disks, old disk images, copied folders and new addresses.
+//! Faults that operators cause: lost disks, old disk images, copied directories and new addresses.
 
 use std::fs;
 
@@ -6,7 +6,7 @@ use futures::future::join_all;
 
 use super::pause;
 use crate::cluster::{Cluster, SECRET};
-use crate::folders;
+use crate::directories;
 use crate::node::Node;
 use crate::process::Lines;
 use crate::random::SeededRandom;
@@ -19,7 +19,7 @@ pub async fn lose_disk(cluster: &Cluster, number: usize, random: &mut SeededRand
     node.kill_9();
     pause(random).await;
     if number == 1 {
-        fs::remove_dir_all(node.data_dir()).expect("a data folder");
+        fs::remove_dir_all(node.data_dir()).expect("a data directory");
         rejects(cluster.node(number).setup(), &[]).await;
     }
     let member = if number == 1 { 2 } else { 1 };
@@ -32,24 +32,24 @@ pub async fn lose_disk(cluster: &Cluster, number: usize, random: &mut SeededRand
 pub async fn restore_old_image(cluster: &Cluster, number: usize, random: &mut SeededRandom) {
     let node = cluster.node(number);
     node.stop().await;
-    let image = node.folder().join("image");
-    folders::copy(&node.data_dir(), &image);
+    let image = node.directory().join("image");
+    directories::copy(&node.data_dir(), &image);
     node.restart().await;
     pause(random).await;
     pause(random).await;
     node.kill_9();
-    fs::remove_dir_all(node.data_dir()).expect("a data folder");
+    fs::remove_dir_all(node.data_dir()).expect("a data directory");
     fs::rename(&image, node.data_dir()).expect("the image in its place");
     rejects(cluster.node(number).setup(), &[]).await;
     node.restart().await;
     cluster.wait_until_balanced().await;
 }
 
-/// Starts a second process with a copy of a node's folder, which must end.
+/// Starts a second process with a copy of a node's directory, which must end.
 pub async fn start_copy(cluster: &mut Cluster, number: usize) {
     let listen = cluster.new_address(number).to_string();
-    let copy = cluster.node(number).folder().join("copy");
-    folders::copy(&cluster.node(number).data_dir(), &copy);
+    let copy = cluster.node(number).directory().join("copy");
+    directories::copy(&cluster.node(number).data_dir(), &copy);
     let setup = Node::prepare()
         .with_data_in(&copy)
         .with("cluster.listen", &listen)

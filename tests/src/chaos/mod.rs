@@ -58,16 +58,16 @@ pub async fn run_faults(
 
 /// Stops all nodes and verifies their audit chains; returns the highest number of events.
 async fn verify_chains(cluster: &Cluster) -> u64 {
-    let mut most = 0;
+    let mut max = 0;
     for node in cluster.nodes() {
         node.stop().await;
     }
     for node in cluster.nodes() {
         let events = audit::verify_member_chain(&node.data_dir(), cluster.shards()).await;
         assert!(events > 0, "a node has no events");
-        most = events.max(most);
+        max = events.max(max);
     }
-    most
+    max
 }
 
 /// Pauses between two steps, because faults at once would not meet any requests.

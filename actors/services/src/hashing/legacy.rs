@@ -23,11 +23,11 @@ pub(super) const LETTERS: &[u8; 64] =
     b"./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
 /// Maximum numbers of rounds: about one second of one core.
-const MOST_SHA_ROUNDS: u32 = 500_000;
-const MOST_MD5_ROUNDS: u64 = 1 << 20;
+const MAX_SHA_ROUNDS: u32 = 500_000;
+const MAX_MD5_ROUNDS: u64 = 1 << 20;
 
 /// Maximum length of a salt of SHA-crypt; further characters do not count.
-const LONGEST_SALT: usize = 16;
+const MAX_SALT_LENGTH: usize = 16;
 
 /// A parsed hash.
 pub enum LegacyHash {
@@ -61,8 +61,8 @@ impl LegacyHash {
     /// True if verifying the hash takes at most about a second.
     pub fn is_affordable(&self) -> bool {
         match self {
-            Self::ShaCrypt { rounds, .. } => *rounds <= MOST_SHA_ROUNDS,
-            Self::Phpass { rounds, .. } => *rounds <= MOST_MD5_ROUNDS,
+            Self::ShaCrypt { rounds, .. } => *rounds <= MAX_SHA_ROUNDS,
+            Self::Phpass { rounds, .. } => *rounds <= MAX_MD5_ROUNDS,
             Self::WordPress(hash) | Self::Firebase { scrypt: hash, .. } => hash.is_affordable(),
         }
     }
@@ -114,7 +114,7 @@ fn sha_crypt(is_long: bool, text: &str) -> Option<LegacyHash> {
     };
     let (salt, output) = text.split_once('$')?;
     let rounds = rounds.parse::<u32>().ok()?.clamp(1000, 999_999_999);
-    let salt: String = salt.chars().take(LONGEST_SALT).collect();
+    let salt: String = salt.chars().take(MAX_SALT_LENGTH).collect();
     let length = if is_long { 86 } else { 43 };
     let is_formed = output.len() == length && output.bytes().all(|byte| LETTERS.contains(&byte));
     is_formed.then(|| LegacyHash::ShaCrypt { is_long, rounds, salt, output: output.into() })

@@ -42,13 +42,13 @@ mod limits {
 }
 
 /// Salt and output stay within these.
-const LONGEST_PART: usize = 128;
+const MAX_PART_LENGTH: usize = 128;
 
 /// As many rounds of scrypt as PBKDF2 takes at both its ends.
 const SCRYPT_ENDS: u64 = 16;
 
 /// Fewer bytes of output would match too much.
-const SHORTEST_OUTPUT: usize = 16;
+const MIN_OUTPUT_LENGTH: usize = 16;
 
 /// Reason why a hash cannot be imported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -359,8 +359,8 @@ fn pbkdf2_of(digest: &str, iterations: &str, salt: Vec<u8>, output: Vec<u8>) -> 
 }
 
 fn usable(salt: &[u8], output: &[u8]) -> bool {
-    (1..=LONGEST_PART).contains(&salt.len())
-        && (SHORTEST_OUTPUT..=LONGEST_PART).contains(&output.len())
+    (1..=MAX_PART_LENGTH).contains(&salt.len())
+        && (MIN_OUTPUT_LENGTH..=MAX_PART_LENGTH).contains(&output.len())
 }
 
 pub(super) fn parts<const N: usize>(text: &str) -> Option<[&str; N]> {

@@ -20,7 +20,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const IDLE: Duration = Duration::from_secs(3);
 
 /// Maximum number of idle connections to one host.
-const MOST_IDLE: usize = 16;
+const MAX_IDLE_CONNECTIONS: usize = 16;
 
 /// Number of slots for deliveries to endpoints that respond in time, and to those that do not.
 const SLOTS: usize = 1024;
@@ -73,7 +73,10 @@ impl DeliveryClient {
     /// Creates a client with the certificate authorities and the permitted addresses of `outbound`.
     pub fn new(outbound: &Outbound, settings: DeliverySettings) -> Result<Self, String> {
         let clients = Trust::new(&outbound.tls, |client| {
-            client.timeout(TIMEOUT).pool_idle_timeout(IDLE).pool_max_idle_per_host(MOST_IDLE)
+            client
+                .timeout(TIMEOUT)
+                .pool_idle_timeout(IDLE)
+                .pool_max_idle_per_host(MAX_IDLE_CONNECTIONS)
         })?;
         let pool = |name| Pool::new(name, SLOTS, MAX_WAITING, MAX_WAIT);
         let (responsive, slow) = (pool(settings.pool), pool(settings.slow_pool));

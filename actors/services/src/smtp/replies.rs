@@ -82,7 +82,7 @@ pub fn concern_sender(code: u16, text: &str) -> bool {
     has_status(&SENDER_STATUSES) || contains(&SENDER_WORDS)
 }
 
-/// Removes e-mail addresses from a reply, because they may contain any of the listed words.
+/// Removes email addresses from a reply, because they may contain any of the listed words.
 fn without_addresses(text: &str) -> String {
     let words: Vec<&str> = text.split_whitespace().filter(|word| !word.contains('@')).collect();
     words.join(" ")

@@ -11,12 +11,11 @@ use super::provider::{Kind, Provider, TokenPolicy};
 pub(super) const GROUPS: &str = "groups";
 
 /// Maximum number of groups that one login considers.
-const MOST_GROUPS: usize = 10_000;
+const MAX_GROUPS: usize = 10_000;
 
 /// Options of a provider that is the connection of an organization.
 #[derive(Debug, Clone)]
 pub struct ConnectionOptions {
-    /// The organization.
     pub organization: OrganizationId,
     /// The groups that map to roles.
     pub groups: Vec<String>,
@@ -96,8 +95,7 @@ impl Provider {
         if mapped.is_empty() {
             return Vec::new();
         }
-        let groups: Vec<_> =
-            claims.into_iter().flat_map(Claims::groups).take(MOST_GROUPS).collect();
+        let groups: Vec<_> = claims.into_iter().flat_map(Claims::groups).take(MAX_GROUPS).collect();
         mapped.iter().filter(|group| groups.contains(group)).cloned().collect()
     }
 }

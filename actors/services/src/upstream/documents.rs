@@ -26,7 +26,7 @@ const REFRESH_WINDOW: Duration = Duration::from_secs(60);
 const REFRESHES: u32 = 4;
 
 /// Maximum number of issuers in the cache.
-const MOST: usize = 1024;
+const MAX_ISSUERS: usize = 1024;
 
 /// Members of the metadata that are URLs, as far as this client uses them.
 const ENDPOINTS: [&str; 4] =
@@ -56,7 +56,6 @@ pub struct Metadata {
 /// Metadata and keys of an issuer.
 #[derive(Debug)]
 pub struct IssuerDocuments {
-    /// Metadata of the issuer.
     pub metadata: Metadata,
     /// Public keys of the issuer.
     pub keys: ProviderKeys,
@@ -92,7 +91,7 @@ impl Slot {
 
 impl DocumentCache {
     pub fn new(clock: SharedClock) -> Self {
-        Self { cached: Cache::new(MOST), clock }
+        Self { cached: Cache::new(MAX_ISSUERS), clock }
     }
 
     /// Returns the documents of a provider, at most an hour old. Concurrent calls for one issuer

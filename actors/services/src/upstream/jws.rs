@@ -36,7 +36,6 @@ struct ProviderKey {
 /// Content of a token whose signature is valid.
 #[derive(Debug)]
 pub struct VerifiedToken {
-    /// Claims of the token.
     pub claims: Map<String, Value>,
     /// Algorithm of the signature.
     pub algorithm: Algorithm,

@@ -42,7 +42,6 @@ const CONVERSATION: Duration = Duration::from_secs(10);
 
 /// Client for all providers of a node.
 pub struct UpstreamClient {
-    /// Providers of the deployment.
     pub configured: BTreeMap<String, DeploymentProvider>,
     outbound: Arc<Outbound>,
     documents: DocumentCache,
@@ -257,8 +256,9 @@ fn rejected_login(provider: &Provider, reason: String) -> UpstreamError {
 }
 
 /// Converts a provider's text for a profile: one line of limited length.
-fn plain(text: Option<&str>, longest: usize) -> Option<String> {
-    let text: String = text?.chars().filter(|letter| !letter.is_control()).take(longest).collect();
+fn plain(text: Option<&str>, max_length: usize) -> Option<String> {
+    let text: String =
+        text?.chars().filter(|letter| !letter.is_control()).take(max_length).collect();
     let text = text.trim();
     (!text.is_empty()).then(|| text.to_owned())
 }

@@ -36,7 +36,7 @@ pub struct OAuthApi {
 pub struct UserFields {
     /// Permanent id.
     pub id: &'static str,
-    /// E-mail address.
+    /// Email address.
     pub email: &'static str,
     /// Verification status of the address. Without one, the address is unverified.
     pub verified: &'static str,

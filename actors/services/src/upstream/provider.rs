@@ -18,16 +18,14 @@ const GITHUB_API: &str = "https://api.github.com";
 const MICROSOFT: &str = "https://login.microsoftonline.com";
 const MICROSOFT_AUTHORIZE: &str = "https://login.microsoftonline.com/common/oauth2/v2.0/authorize";
 
-/// Hosts of Microsoft's clouds. Their e-mail addresses are verified only if a claim confirms it.
+/// Hosts of Microsoft's clouds. Their email addresses are verified only if a claim confirms it.
 const MICROSOFT_HOSTS: [&str; 3] =
     ["login.microsoftonline.com", "login.microsoftonline.us", "login.partner.microsoftonline.cn"];
 
 /// Provider of the deployment.
 #[derive(Debug, Clone, Default)]
 pub struct DeploymentProvider {
-    /// Client id.
     pub client_id: String,
-    /// Client secret.
     pub client_secret: Option<Secret>,
     /// Issuer, for OpenID Connect Discovery.
     pub issuer: Option<String>,
@@ -154,9 +152,7 @@ pub struct Provider {
     pub name: String,
     /// Protocol of the provider.
     pub kind: Kind,
-    /// Client id.
     pub client_id: String,
-    /// Client secret.
     pub client_secret: Option<Secret>,
     /// Redirect URIs that are registered with the provider.
     pub redirect_uris: Vec<String>,
@@ -256,7 +252,7 @@ impl Kind {
     }
 
     /// False if the users of every directory at Microsoft can sign in, as with `common` and `organizations`. Their
-    /// administrators can enter any e-mail address.
+    /// administrators can enter any email address.
     pub(super) fn has_one_directory(&self) -> bool {
         let Self::OpenId { issuer, quirks, .. } = self else { return true };
         let directory = issuer.split('/').nth(3).unwrap_or_default();

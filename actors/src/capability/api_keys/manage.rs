@@ -36,7 +36,6 @@ pub struct NewApiKey {
     pub scopes: Vec<String>,
     /// Time of expiry.
     pub expires: Option<Timestamp>,
-    /// Rate limit of this key.
     pub rate_limit: Option<Rate>,
 }
 
@@ -49,7 +48,6 @@ pub struct ApiKeyChanges {
     pub scopes: Option<Vec<String>>,
     /// Time of expiry.
     pub expires: Option<Option<Timestamp>>,
-    /// Rate limit of this key.
     pub rate_limit: Option<Option<Rate>>,
 }
 

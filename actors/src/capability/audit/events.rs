@@ -80,14 +80,14 @@ impl TenantRef {
         authorization: &Authorization,
         types: Vec<EventType>,
         after: u64,
-        most: usize,
+        max: usize,
     ) -> Result<EventBatch, RequestError> {
         let organization = authorization.organization;
         let filter = EventFilter { types, organization, ..EventFilter::default() };
         let (tenant, records) = (self.0.clone(), self.0.shard.read().await?);
         self.check_position(&records, after)?;
         self.scan(self.party(organization), move || {
-            Ok(tenant.view(&records).next_events(&filter, after, most)?)
+            Ok(tenant.view(&records).next_events(&filter, after, max)?)
         })
         .await
     }

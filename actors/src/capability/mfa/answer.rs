@@ -19,7 +19,6 @@ use crate::tenant::TenantRef;
 pub enum Factor {
     /// Code of an authenticator app.
     Totp(Secret),
-    /// Backup code.
     BackupCode(Secret),
     /// Signed assertion of a passkey.
     Passkey(Box<AssertionResponse>),
@@ -84,7 +83,7 @@ impl TenantRef {
         };
         let records = self.0.shard.read().await?;
         let factors = self.0.view(&records).get::<Factors>(user)?;
-        Ok(factors.is_some_and(|factors| factors.unproven))
+        Ok(factors.is_some_and(|factors| factors.unconfirmed))
     }
 
     /// Reads the first factor of a temporary token that is still valid.

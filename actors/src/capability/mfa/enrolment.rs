@@ -138,8 +138,8 @@ impl TenantRef {
             let confirmed = self.confirm(context, caller, password).await?;
             let clock = &*self.0.node.clock;
             let seed = Seed::generate(clock);
-            let sealed = self.cached().await?.key.seal(clock.random(), SEED, &seed.0)?;
-            let enroll = Enroll { verified: confirmed.verified, seed: sealed };
+            let encrypted = self.cached().await?.key.encrypt(clock.random(), SEED, &seed.0)?;
+            let enroll = Enroll { verified: confirmed.verified, seed: encrypted };
             let prepared = PreparedCommand::new(&enroll)?.with_secrets(seed.secret());
             Ok(prepared.with_permit(confirmed.permit))
         });
@@ -276,8 +276,8 @@ impl TenantRef {
     }
 
     async fn step_of(&self, code: &str, app: &Totp) -> Result<Option<u64>, RequestError> {
-        let opened = self.cached().await?.key.open(SEED, &app.seed)?;
-        Seed(Zeroizing::new(opened)).step_of(code, self.0.node.clock.now())
+        let decrypted = self.cached().await?.key.decrypt(SEED, &app.seed)?;
+        Seed(Zeroizing::new(decrypted)).step_of(code, self.0.node.clock.now())
     }
 }
 

@@ -49,9 +49,7 @@ pub struct NewInvitation {
 /// An invitation, as the holder of its token sees it.
 #[derive(Debug, Clone)]
 pub struct ReceivedInvitation {
-    /// The invitation.
     pub invitation: Invitation,
-    /// The organization.
     pub organization: Organization,
     /// Display name of the role.
     pub role: String,
@@ -75,7 +73,6 @@ pub struct NewMember {
 /// An accepted invitation.
 #[derive(Debug, Clone)]
 pub struct AcceptedInvitation {
-    /// The organization.
     pub organization: Organization,
     /// The main role of the new member.
     pub role: RoleId,

@@ -25,8 +25,8 @@ const PLAN: &str = "free";
 /// Status of its subscription until a server changes it.
 const SUBSCRIPTION_STATUS: &str = "active";
 
-/// The most characters of a slug that is derived from a name. A suffix still fits.
-const LONGEST_DERIVED: usize = 56;
+/// Maximum number of characters of a slug that is derived from a name. A suffix still fits.
+const MAX_DERIVED_SLUG_LENGTH: usize = 56;
 
 /// A new organization.
 #[derive(Debug, Clone, Default)]
@@ -175,7 +175,7 @@ fn slug_of(name: &str) -> String {
     let mut slug = String::new();
     // The decomposition separates letters from their accents (UAX #15).
     for character in name.nfkd().flat_map(char::to_lowercase) {
-        if slug.len() >= LONGEST_DERIVED {
+        if slug.len() >= MAX_DERIVED_SLUG_LENGTH {
             break;
         }
         if character.is_ascii_alphanumeric() {
@@ -203,7 +203,7 @@ mod tests {
             ("  Café Müller & Söhne, 2nd  ", "cafe-muller-sohne-2nd"),
             ("株式会社", "organization"),
             ("--", "organization"),
-            (&long, &long[..LONGEST_DERIVED]),
+            (&long, &long[..MAX_DERIVED_SLUG_LENGTH]),
         ] {
             assert_eq!(slug_of(name), slug, "{name}");
         }

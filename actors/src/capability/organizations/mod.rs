@@ -19,7 +19,6 @@ pub use selection::{AccessToken, SELECTOR};
 /// An organization, as a caller sees it.
 #[derive(Debug, Clone)]
 pub struct OrganizationInfo {
-    /// The organization.
     pub organization: Organization,
     /// The number of its members.
     pub member_count: u32,

@@ -24,7 +24,6 @@ pub const SELECTOR: &str = "X-Organization-ID";
 pub struct AccessToken {
     /// The token: a JWT.
     pub token: String,
-    /// Expiry of the token.
     pub expires: Timestamp,
 }
 

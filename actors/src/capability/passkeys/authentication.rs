@@ -47,7 +47,6 @@ pub struct AssertionResponse {
     pub credential: Vec<u8>,
     /// Client data, as JSON.
     pub client_data: Vec<u8>,
-    /// Authenticator data.
     pub authenticator_data: Vec<u8>,
     /// Signature over authenticator data and client data.
     pub signature: Vec<u8>,

@@ -102,7 +102,8 @@ impl TenantRef {
         options: &impl Serialize,
     ) -> Result<PreparedCommand<()>, RequestError> {
         let nonce = self.0.node.clock.random();
-        let state = self.cached().await?.key.seal(nonce, CEREMONY, challenge.state.as_bytes())?;
+        let state =
+            self.cached().await?.key.encrypt(nonce, CEREMONY, challenge.state.as_bytes())?;
         let challenge = SecretHash::of_bytes(&challenge.challenge);
         let begin = Begin { challenge, ceremony: Ceremony { purpose, state } };
         let options = serde_json::to_string(options).map_err(unreadable)?;
@@ -113,7 +114,7 @@ impl TenantRef {
     async fn ceremony(&self, challenge: &[u8]) -> Result<PendingCeremony, RequestError> {
         let challenge = SecretHash::of_bytes(challenge);
         let Ceremony { purpose, state } = self.unused_token(&challenge).await?;
-        let state = self.cached().await?.key.open(CEREMONY, &state)?;
+        let state = self.cached().await?.key.decrypt(CEREMONY, &state)?;
         Ok(PendingCeremony { challenge, purpose, state })
     }
 

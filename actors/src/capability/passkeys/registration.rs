@@ -2,7 +2,7 @@
 
 use janua_base::ids::{CredentialId, UserId};
 use janua_services::hashing::Plaintext;
-use janua_state::capability::passkeys::{CeremonyPurpose, MOST, Passkey, Register};
+use janua_state::capability::passkeys::{CeremonyPurpose, MAX_PASSKEYS, Passkey, Register};
 use janua_state::command::Rejection;
 use serde::{Deserialize, Serialize};
 
@@ -25,7 +25,7 @@ pub struct RegistrationOptions {
     pub rp_name: String,
     /// Owner of the new passkey.
     pub user: UserId,
-    /// E-mail address of the owner.
+    /// Email address of the owner.
     pub email: String,
     /// Display name of the owner.
     pub display_name: String,
@@ -65,10 +65,10 @@ impl TenantRef {
         let begun = self.propose_with(context, async {
             let permit = self.require_recent(context, caller, password).await?;
             let passkeys = self.passkeys(caller).await?;
-            if passkeys.len() >= MOST {
+            if passkeys.len() >= MAX_PASSKEYS {
                 return Err(RequestError::field(
                     "passkeys",
-                    format!("at most {MOST} for one account"),
+                    format!("at most {MAX_PASSKEYS} for one account"),
                 ));
             }
             let settings = self.settings().await?;

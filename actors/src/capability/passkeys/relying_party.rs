@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::encryption::Key;
 use janua_base::ids::UserId;
-use janua_base::seal::Key;
 use janua_state::capability::passkeys::{POSSIBLE_CLONE, Passkey};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -11,18 +11,18 @@ use crate::error::{Detail, Problem, RequestError};
 use crate::settings::Passwords;
 
 /// Maximum length of a password, in characters (NIST SP 800-63B-4 §3.1.1.2 recommends at least 64).
-pub const LONGEST: usize = 256;
+pub const MAX_PASSWORD_LENGTH: usize = 256;
 
 /// Minimum length of a name or local part that a password must not contain.
 const MIN_NAME_LENGTH: usize = 6;
 
 /// Maximum length of the scored part of a password, in characters. It is a multiple of many
 /// numbers, so that most repeated short texts are recognised.
-const MOST_SCORED: usize = 60;
+const MAX_SCORED_LENGTH: usize = 60;
 
 /// Limit on the work of scoring one password, as [`work`] counts it. At this limit, scoring takes
 /// about as long as one hash of the default cost.
-const MOST_WORK: usize = 100_000;
+const MAX_WORK: usize = 100_000;
 
 /// Symbols that zxcvbn also reads as letters, one text for each letter (its `L33T_TABLE`).
 const SUBSTITUTES: [&str; 12] =
@@ -30,7 +30,7 @@ const SUBSTITUTES: [&str; 12] =
 
 /// Password rules for one user (NIST SP 800-63B-4 §3.1.1.2).
 pub(crate) struct Rules {
-    shortest: usize,
+    min_length: usize,
     score: u8,
     email: String,
     local_part: String,
@@ -52,7 +52,7 @@ impl Rules {
     pub fn of(settings: &Passwords, email: &str, names: [&Option<String>; 2]) -> Self {
         let local_part = email.rsplit_once('@').map_or(email, |(local, _)| local).to_owned();
         Self {
-            shortest: settings.shortest(),
+            min_length: settings.min_length(),
             score: settings.min_score,
             email: email.to_lowercase(),
             local_part: normal(&local_part),
@@ -71,12 +71,12 @@ impl Rules {
     pub fn check(&self, password: &Plaintext) -> Result<(), RequestError> {
         let text = password.expose();
         let length = text.chars().count();
-        if length < self.shortest {
-            let message = format!("must have at least {} characters", self.shortest);
+        if length < self.min_length {
+            let message = format!("must have at least {} characters", self.min_length);
             return Err(weak(Problem::TooShort, message));
         }
-        if length > LONGEST {
-            let message = format!("must have at most {LONGEST} characters");
+        if length > MAX_PASSWORD_LENGTH {
+            let message = format!("must have at most {MAX_PASSWORD_LENGTH} characters");
             return Err(weak(Problem::TooLong, message));
         }
         let lower = normal(text);
@@ -86,7 +86,7 @@ impl Rules {
             || contains_word(&self.local_part)
             || self.names.iter().any(|name| contains_word(name))
         {
-            return Err(weak(Problem::Invalid, "must not contain your name or e-mail address"));
+            return Err(weak(Problem::Invalid, "must not contain your name or email address"));
         }
         let estimate = zxcvbn::zxcvbn(scored_part(text), &[]);
         if u8::from(estimate.score()) < self.score || is_common(&estimate) {
@@ -102,14 +102,14 @@ fn normal(text: &str) -> String {
 }
 
 /// Returns the beginning of a password that is scored: all of it, unless that exceeds
-/// [`MOST_WORK`].
+/// [`MAX_WORK`].
 ///
 /// Decision: the rest is ignored, so it never weakens a strong beginning. A short text reaches the
 /// limit only with a dozen different symbols, and is strong by then.
 fn scored_part(text: &str) -> &str {
     let ends = text.char_indices().map(|(at, char)| at + char.len_utf8());
-    let parts = ends.take(MOST_SCORED).map(|end| &text[..end]);
-    parts.take_while(|part| work(part) <= MOST_WORK).last().unwrap_or_default()
+    let parts = ends.take(MAX_SCORED_LENGTH).map(|end| &text[..end]);
+    parts.take_while(|part| work(part) <= MAX_WORK).last().unwrap_or_default()
 }
 
 /// Computes an upper limit of the look-ups that zxcvbn makes for a text. It looks up every part, in
@@ -246,8 +246,8 @@ mod tests {
         };
         let hash = quickest(Box::new(hashes));
         for text in SLOW {
-            let password: String = text.chars().cycle().take(LONGEST).collect();
-            assert!(work(scored_part(&password)) <= MOST_WORK, "{text}");
+            let password: String = text.chars().cycle().take(MAX_PASSWORD_LENGTH).collect();
+            assert!(work(scored_part(&password)) <= MAX_WORK, "{text}");
             let check = quickest(Box::new(move || drop(check_password(&password))));
             // The factor is generous, because other load on the system also counts.
             assert!(check < hash * 5, "{text}: {check:?}, a hash {hash:?}");
@@ -258,7 +258,7 @@ mod tests {
     fn a_suffix_does_not_weaken_a_strong_password() {
         for strong in ["4@8({[<3691!|70$5+%2", "kT9#vQ2!xLm7$wRz", "correct horse battery staple"] {
             for rest in ["a", "password", strong, "1234567890", "4@8({[<3691!|70$5+%2"] {
-                let rest = rest.chars().cycle().take(LONGEST - strong.len());
+                let rest = rest.chars().cycle().take(MAX_PASSWORD_LENGTH - strong.len());
                 let long: String = strong.chars().chain(rest).collect();
                 assert_eq!(check_password(&long), Ok(()), "{long}");
             }
@@ -268,7 +268,7 @@ mod tests {
     #[test]
     fn a_long_common_password_is_rejected() {
         for weak in ["a", "ab", "password", "1234567890", "qwerty", "4@", "11/11/1999"] {
-            let long: String = weak.chars().cycle().take(LONGEST).collect();
+            let long: String = weak.chars().cycle().take(MAX_PASSWORD_LENGTH).collect();
             assert!(is_weak(&long), "{long}");
         }
     }

@@ -20,11 +20,9 @@ const READ_USERS: Permission = Permission::new("users:read");
 /// Question whether a user has permissions in an organization.
 #[derive(Debug, Clone)]
 pub struct PermissionCheck {
-    /// The user.
     pub user: UserId,
     /// The organization. A user in exactly one may omit it.
     pub organization: Option<OrganizationId>,
-    /// The permissions.
     pub permissions: Vec<Permission>,
 }
 

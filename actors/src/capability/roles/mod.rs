@@ -21,11 +21,9 @@ use crate::tenant::TenantRef;
 /// A role of an organization.
 #[derive(Debug, Clone)]
 pub struct RoleInfo {
-    /// Id of the role.
     pub id: RoleId,
     /// Display name of the role.
     pub name: String,
-    /// Description of the role.
     pub description: String,
     /// The permissions that it grants.
     pub permissions: Vec<Permission>,
@@ -38,7 +36,6 @@ pub struct RoleInfo {
 pub struct NewRole {
     /// Display name of the role.
     pub name: String,
-    /// Description of the role.
     pub description: String,
     /// The permissions that it grants.
     pub permissions: Permissions,
@@ -49,7 +46,6 @@ pub struct NewRole {
 pub struct RoleChanges {
     /// Display name of the role.
     pub name: Option<String>,
-    /// Description of the role.
     pub description: Option<String>,
     /// The permissions that it grants.
     pub permissions: Option<Permissions>,

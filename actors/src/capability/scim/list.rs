@@ -23,8 +23,8 @@ use super::members::{collect_ids, is_members};
 use super::resource::{MANY_ADDRESSES, Members, Reader, ResourceId};
 use crate::error::RequestError;
 
-/// The most resources on one page, and their number if the client does not limit it.
-pub const MOST_RESULTS: usize = 1000;
+/// Maximum number of resources on one page, and their number if the client does not limit it.
+pub const MAX_RESULTS: usize = 1000;
 
 /// The number of values after which a page of large resources ends early.
 const MAX_PAGE_VALUES: usize = 2_000_000;
@@ -41,7 +41,6 @@ const ID_WEIGHT: usize = 20;
 /// A list of resources to be read.
 #[derive(Debug, Clone)]
 pub struct ListQuery {
-    /// The types of the resources.
     pub resource_types: Vec<ResourceType>,
     /// The filter, if there is one.
     pub filter: Option<Filter>,
@@ -51,7 +50,7 @@ pub struct ListQuery {
     pub is_descending: bool,
     /// Position of the first resource on the page, from 1.
     pub start_index: usize,
-    /// The most resources on the page.
+    /// Maximum number of resources on the page.
     pub count: usize,
     /// The attributes of the resources.
     pub projection: Projection,

@@ -33,15 +33,13 @@ pub const MANY_ADDRESSES: &str = "";
 /// The cost of reading one member or one group of a user, in values.
 const ENTRY_WEIGHT: usize = 10;
 
-/// The most characters of a name in an account.
-const LONGEST_NAME: usize = 100;
+/// Maximum number of characters of a name in an account.
+const MAX_NAME_LENGTH: usize = 100;
 
 /// Id of a resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ResourceId {
-    /// A user.
     User(UserId),
-    /// A group.
     Group(GroupId),
 }
 
@@ -88,7 +86,6 @@ pub enum Members {
     None,
     /// Those of these users who are members.
     Among(Vec<UserId>),
-    /// All members.
     All,
 }
 
@@ -320,11 +317,11 @@ pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
     let email = match main {
         Some(email) => {
             let address = email["value"].as_str().unwrap_or_default().parse::<EmailAddress>();
-            address.map_err(|_| invalid("emails.value", "must be an e-mail address"))?
+            address.map_err(|_| invalid("emails.value", "must be an email address"))?
         }
         None => user_name
             .parse()
-            .map_err(|_| invalid("emails", "is required if userName is not an e-mail address"))?,
+            .map_err(|_| invalid("emails", "is required if userName is not an email address"))?,
     };
     let mut indexed = vec![(IndexedAttribute::UserName, user_name.to_lowercase())];
     if let Some(id) = resource.get("externalId").and_then(Value::as_str) {
@@ -388,6 +385,6 @@ fn serialize(resource: Attributes) -> Result<String, RequestError> {
 
 /// A name in the form in which accounts have it.
 fn clean(name: &str) -> Option<String> {
-    let name: String = name.chars().filter(|one| !one.is_control()).take(LONGEST_NAME).collect();
+    let name: String = name.chars().filter(|one| !one.is_control()).take(MAX_NAME_LENGTH).collect();
     Some(name.trim().to_owned()).filter(|name| !name.is_empty())
 }

@@ -23,10 +23,10 @@ pub const SERVICE_PATH: &str = "/scim/v2";
 pub const GRACE: Duration = Duration::from_secs(24 * 3600);
 
 /// Time after which a request is answered without being recorded, such as without a quorum.
-const LONGEST_RECORDING: Duration = Duration::from_secs(1);
+const MAX_RECORDING_TIME: Duration = Duration::from_secs(1);
 
-/// The most characters of a recorded request, and of the reason of its rejection.
-const LONGEST_TEXT: usize = 300;
+/// Maximum number of characters of a recorded request, and of the reason of its rejection.
+const MAX_TEXT_LENGTH: usize = 300;
 
 /// SCIM client that is authenticated by its token.
 #[derive(Clone)]
@@ -35,15 +35,14 @@ pub struct ScimCaller {
     pub tenant: TenantRef,
     /// Organization whose members the directory provisions.
     pub organization: OrganizationId,
-    /// Hash of the token.
     pub token: SecretHash,
 }
 
 impl ScimCaller {
-    /// Records a request, if the organization has a set-up link. The request succeeds even if this fails.
+    /// Records a request, if the organization has a setup link. The request succeeds even if this fails.
     pub async fn record_request(&self, request: String, status: u16, reason: Option<String>) {
         let (tenant, organization) = (&self.tenant.0, self.organization);
-        let shorten = |text: String| text.chars().take(LONGEST_TEXT).collect::<String>();
+        let shorten = |text: String| text.chars().take(MAX_TEXT_LENGTH).collect::<String>();
         let (request, reason) = (shorten(request), reason.map(shorten));
         let recorded = async {
             let links = {
@@ -56,7 +55,7 @@ impl ScimCaller {
             let record = RecordRequest { organization, request, status, reason };
             tenant.node.propose(tenant.number, &record).await
         };
-        let recorded = tokio::time::timeout(LONGEST_RECORDING, recorded).await;
+        let recorded = tokio::time::timeout(MAX_RECORDING_TIME, recorded).await;
         let recorded: Result<(), RequestError> =
             recorded.unwrap_or_else(|late| Err(RequestError::unavailable(late.to_string())));
         if let Err(error) = recorded {

@@ -34,12 +34,11 @@ use crate::tenant::LimitKey;
 const DRY_RUN_WEIGHT: usize = 500;
 
 /// The number of attempts, if other requests change the same resources.
-const MOST_ATTEMPTS: usize = 8;
+const MAX_ATTEMPTS: usize = 8;
 
 /// A change that a client requests.
 #[derive(Debug, Clone)]
 pub struct Operation {
-    /// Type of the resource.
     pub resource_type: ResourceType,
     /// Id of the resource; `None` for a new one.
     pub id: Option<String>,
@@ -164,7 +163,7 @@ impl ScimService {
         let may_register = self.tenant.settings().await?.registration != Registration::Closed;
         let authorization = context.authorization.clone();
         let batch = Arc::new(Batch { operations, hashes, authorization, may_register });
-        for _ in 0..MOST_ATTEMPTS {
+        for _ in 0..MAX_ATTEMPTS {
             let mut failed = None;
             let written = self.tenant.propose_with(context, async {
                 // Changes of one resource run one after the other, so that they seldom have to be repeated.

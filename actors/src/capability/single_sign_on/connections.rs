@@ -2,8 +2,8 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::encryption::Encrypted;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
-use janua_base::seal::Sealed;
 use janua_base::secret::Secret;
 use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider, UpstreamError};
 use janua_state::capability::roles::RoleId;
@@ -25,7 +25,6 @@ const DISCOVERY: &str = "/.well-known/openid-configuration";
 /// Changes of a connection, or the values of a new one. `None` leaves a value, or its default.
 #[derive(Debug, Clone, Default)]
 pub struct ConnectionUpdate {
-    /// Issuer.
     pub issuer: Option<String>,
     /// Client id at the provider.
     pub client_id: Option<String>,
@@ -203,9 +202,9 @@ impl TenantRef {
         &self,
         id: ConnectionId,
         secret: &Secret,
-    ) -> Result<Sealed, RequestError> {
+    ) -> Result<Encrypted, RequestError> {
         let (cached, nonce) = (self.cached().await?, self.0.node.clock.random());
-        Ok(cached.key.seal(nonce, id.as_bytes(), secret.expose().as_bytes())?)
+        Ok(cached.key.encrypt(nonce, id.as_bytes(), secret.expose().as_bytes())?)
     }
 
     /// Returns the provider of a connection, also of a disabled one.
@@ -216,9 +215,10 @@ impl TenantRef {
         let cached = self.cached().await?;
         let records = self.0.shard.read().await?;
         let Some(connection) = self.0.view(&records).connection(id)? else { return Ok(None) };
-        let sealed = connection.client_secret.as_ref();
-        let secret =
-            sealed.map(|sealed| text(cached.key.open(id.as_bytes(), sealed)?)).transpose()?;
+        let encrypted = connection.client_secret.as_ref();
+        let secret = encrypted
+            .map(|encrypted| text(cached.key.decrypt(id.as_bytes(), encrypted)?))
+            .transpose()?;
         Ok(provider_of(&connection, secret))
     }
 }

@@ -10,7 +10,6 @@ use crate::tenant::TenantRef;
 /// Connection for the addresses of a domain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Discovery {
-    /// The connection.
     pub connection: ConnectionId,
     /// True if the organization accepts no other login.
     pub is_required: bool,

@@ -1,4 +1,4 @@
-//! Domains of organizations, which a TXT record proves.
+//! Domains of organizations, which a TXT record verifies.
 
 use std::ops::ControlFlow;
 
@@ -21,12 +21,12 @@ use crate::tenant::TenantRef;
 /// Label of the TXT record below the domain, so that it is apart from other records.
 const LABEL: &str = "_janua-challenge";
 
-/// Returns the name of the TXT record that proves a domain, in ASCII.
+/// Returns the name of the TXT record that verifies a domain, in ASCII.
 pub fn txt_name(domain: &str) -> String {
     format!("{LABEL}.{}", ascii_domain(domain))
 }
 
-/// Returns the host in a URL, or the text itself. People also enter the address of their website or an e-mail address.
+/// Returns the host in a URL, or the text itself. People also enter the address of their website or an email address.
 pub fn without_scheme(text: &str) -> &str {
     let text = text.trim();
     let text = text.split_once("://").map_or(text, |(_, rest)| rest);

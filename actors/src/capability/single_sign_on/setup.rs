@@ -1,4 +1,4 @@
-//! Set-up links: a customer's administrator proves domains and connects an identity provider, without an account.
+//! Setup links: a customer's administrator verifies domains and connects an identity provider, without an account.
 
 use std::time::Duration;
 
@@ -24,10 +24,10 @@ use crate::mail::{MailContent, MailKind};
 use crate::proposal::PreparedCommand;
 use crate::tenant::TenantRef;
 
-/// Validity of a set-up link.
+/// Validity of a setup link.
 const TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// New set-up link.
+/// New setup link.
 #[derive(Debug, Clone)]
 pub struct CreatedSetupLink {
     /// URL of the page, with the token.
@@ -36,14 +36,12 @@ pub struct CreatedSetupLink {
     pub expires: Timestamp,
 }
 
-/// State of a set-up, as its page shows it.
+/// State of a setup, as its page shows it.
 #[derive(Debug, Clone)]
 pub struct Setup {
-    /// The organization.
     pub organization: Organization,
     /// Id of the connection, which may not exist yet.
     pub connection_id: ConnectionId,
-    /// The connection.
     pub connection: Option<Connection>,
     /// The domains of the organization.
     pub domains: Vec<Domain>,
@@ -59,7 +57,7 @@ impl Context {
         self.authorization.organization.ok_or(Rejection::OrganizationNotFound.into())
     }
 
-    /// Returns the same request as an action of the holder of a set-up link.
+    /// Returns the same request as an action of the holder of a setup link.
     pub fn by_setup_link(&self, token: &Secret, setup: &Setup) -> Self {
         let authorization = Authorization {
             principal: Principal::SetupLink(token.hash()),
@@ -71,7 +69,7 @@ impl Context {
 }
 
 impl TenantRef {
-    /// Creates a set-up link for the organization of the request, and mails it if there is an address.
+    /// Creates a setup link for the organization of the request, and mails it if there is an address.
     pub async fn create_setup_link(
         &self,
         context: &Context,
@@ -109,12 +107,12 @@ impl TenantRef {
         Ok(CreatedSetupLink { url, expires: link.expires })
     }
 
-    /// Revokes all set-up links of the organization of the request.
+    /// Revokes all setup links of the organization of the request.
     pub async fn revoke_setup_links(&self, context: &Context) -> Result<(), RequestError> {
         self.propose(context, RevokeSetupLinks).await
     }
 
-    /// Returns the state of the set-up that a link permits.
+    /// Returns the state of the setup that a link permits.
     pub async fn setup(&self, token: &Secret) -> Result<Setup, RequestError> {
         let payload: SetupToken = self.unused_token(&token.hash()).await?;
         let records = self.0.shard.read().await?;
@@ -138,7 +136,7 @@ impl TenantRef {
         })
     }
 
-    /// Creates or changes the connection of a set-up. A new one is disabled until a test login has succeeded.
+    /// Creates or changes the connection of a setup. A new one is disabled until a test login has succeeded.
     pub async fn set_up_connection(
         &self,
         context: &Context,
@@ -151,7 +149,7 @@ impl TenantRef {
         }
     }
 
-    /// Starts a test login. The browser returns to the page of the set-up.
+    /// Starts a test login. The browser returns to the page of the setup.
     pub async fn start_test_login(
         &self,
         context: &Context,
@@ -169,7 +167,7 @@ impl TenantRef {
         self.started(context, self.prepare_flow(&provider, params, FlowPurpose::Test)).await
     }
 
-    /// Completes the set-up, which ends its link. Returns true if members can sign in with the connection.
+    /// Completes the setup, which ends its link. Returns true if members can sign in with the connection.
     pub async fn complete_setup(&self, context: &Context) -> Result<bool, RequestError> {
         self.propose(context, CompleteSetup).await
     }

@@ -120,7 +120,7 @@ impl TenantRef {
     pub(crate) async fn end_all_access(&self, reason: EndReason) -> Result<u64, RequestError> {
         let mut ended = 0;
         loop {
-            let all = EndAll { reason, most: AT_ONCE };
+            let all = EndAll { reason, max: AT_ONCE };
             match self.propose(&Context::system(), all).await? {
                 0 => return Ok(ended),
                 some => ended += u64::from(some),

@@ -7,8 +7,8 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
-use janua_base::seal::Key;
 use janua_base::secret::{Purpose, Secret};
 use janua_state::capability::api_keys::ApiKeyKind;
 use janua_state::capability::tenants::{
@@ -150,14 +150,15 @@ impl Runtime {
             .first()
             .map(|idempotency_key| idempotency_key.digest)
             .unwrap_or_default();
-        proposal.secrets = Some(key.seal(node.clock.random(), &digest, &generated.to_bytes())?);
+        proposal.secrets =
+            Some(key.encrypt(node.clock.random(), &digest, &generated.to_bytes())?);
         let outcome = node.write_anywhere(proposal).await?;
         let recorded = outcome.secrets.clone();
         let number = outcome.reply()?;
         match recorded {
             None => Ok((generated, number)),
-            Some(sealed) => {
-                let bytes = Zeroizing::new(key.open(&digest, &sealed)?);
+            Some(encrypted) => {
+                let bytes = Zeroizing::new(key.decrypt(&digest, &encrypted)?);
                 Ok((GeneratedSecrets::from_bytes(&bytes).ok_or_else(lost)?, number))
             }
         }
@@ -185,7 +186,7 @@ impl Runtime {
             created: node.clock.now(),
             settings: changes.to_string(),
             revision: 0,
-            key: node.cluster_key.seal(node.clock.random(), TENANT_KEY, key.expose())?,
+            key: node.cluster_key.encrypt(node.clock.random(), TENANT_KEY, key.expose())?,
             signing_key: 1,
         };
         let keys = [(publishable, ApiKeyKind::Publishable), (secret, ApiKeyKind::Secret)];
@@ -270,7 +271,7 @@ pub(crate) async fn remove_incomplete(node: &Arc<LocalNode>) -> Result<(), Reque
 }
 
 async fn erase(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
-    let erase = Erase { most: AT_ONCE };
+    let erase = Erase { max: AT_ONCE };
     while node.propose_anywhere(number, &Context::system(), &erase).await? >= AT_ONCE {}
     Ok(())
 }

@@ -32,7 +32,6 @@ use crate::tenant::TenantRef;
 pub struct CallbackParams {
     /// `state`
     pub state: Secret,
-    /// Response of the provider.
     pub response: ProviderResponse,
     /// `iss`: issuer of the response (RFC 9207).
     pub issuer: Option<String>,
@@ -58,7 +57,6 @@ pub struct FlowOwner {
 /// Redirect to the page that started a flow.
 #[derive(Debug)]
 pub struct CallbackRedirect {
-    /// URL of the page.
     pub page: ReturnUrl,
     /// `state` that the page sent at the start.
     pub page_state: Option<String>,
@@ -355,7 +353,7 @@ impl TenantRef {
     /// Decrypts the secrets of a flow.
     async fn secrets(&self, claimed: &ClaimedFlow<'_>) -> Result<Secret, RequestError> {
         let cached = self.cached().await?;
-        text(cached.key.open(&claimed.state.hash().0, &claimed.flow.secrets)?)
+        text(cached.key.decrypt(&claimed.state.hash().0, &claimed.flow.secrets)?)
     }
 }
 

@@ -34,7 +34,6 @@ pub enum ProviderLogin {
     Linked {
         /// Profile of the user.
         profile: Profile,
-        /// The linked identity.
         identity: Identity,
     },
 }

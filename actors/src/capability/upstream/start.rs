@@ -28,13 +28,13 @@ pub const HOSTED_PAGE: &str = "/ui/callback";
 pub const SETUP_PAGE: &str = "/ui/setup";
 
 /// Maximum length of a page's `state`. Hosted pages store the whole login flow in it.
-const LONGEST_PAGE_STATE: usize = 4096;
+const MAX_PAGE_STATE_LENGTH: usize = 4096;
 
 /// Maximum length of the address for the form of the provider.
-const LONGEST_HINT: usize = 256;
+const MAX_HINT_LENGTH: usize = 256;
 
 /// Maximum length of a list of scopes.
-const LONGEST_SCOPE: usize = 512;
+const MAX_SCOPE_LENGTH: usize = 512;
 
 /// Parameters of a flow that a page starts.
 #[derive(Debug, Clone, Default)]
@@ -135,8 +135,8 @@ impl TenantRef {
         purpose: Purpose,
     ) -> Result<PreparedCommand<()>, RequestError> {
         let page = self.page(provider, start.redirect_uri.as_deref()).await?;
-        let page_state = short(start.page_state, "state", LONGEST_PAGE_STATE)?;
-        let scopes = short(start.scope, "scope", LONGEST_SCOPE)?.map(scopes).transpose()?;
+        let page_state = short(start.page_state, "state", MAX_PAGE_STATE_LENGTH)?;
+        let scopes = short(start.scope, "scope", MAX_SCOPE_LENGTH)?.map(scopes).transpose()?;
         let node = &self.0.node;
         let party = self.party(provider.organization());
         let issuer = node.upstream.issuer(party, provider).await?;
@@ -151,15 +151,18 @@ impl TenantRef {
             nonce: &nonce,
             verifier: verifier.expose(),
             scopes,
-            login_hint: short(start.login_hint, "login_hint", LONGEST_HINT)?,
+            login_hint: short(start.login_hint, "login_hint", MAX_HINT_LENGTH)?,
         };
         let location =
             node.upstream.authorization_url(party, provider, authorization).await?.to_string();
         let kept =
             FlowSecrets { verifier: verifier.expose(), nonce: &nonce, challenge: start.challenge };
         let kept = kept.to_text();
-        let secrets =
-            self.cached().await?.key.seal(node.clock.random(), &state.hash().0, kept.as_bytes())?;
+        let secrets = self.cached().await?.key.encrypt(
+            node.clock.random(),
+            &state.hash().0,
+            kept.as_bytes(),
+        )?;
         let flow = Flow {
             provider: provider.name.clone(),
             issuer,
@@ -240,10 +243,10 @@ impl StartedFlow {
     }
 }
 
-fn short(text: Option<String>, field: &str, most: usize) -> Result<Option<String>, RequestError> {
+fn short(text: Option<String>, field: &str, max: usize) -> Result<Option<String>, RequestError> {
     match text {
-        Some(text) if text.len() > most => {
-            Err(RequestError::field(field, format!("must have at most {most} bytes")))
+        Some(text) if text.len() > max => {
+            Err(RequestError::field(field, format!("must have at most {max} bytes")))
         }
         text => Ok(text.filter(|text| !text.is_empty())),
     }

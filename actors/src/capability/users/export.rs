@@ -19,7 +19,7 @@ use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
 /// Maximum number of events in one response.
-pub const MOST_EVENTS: u32 = 1000;
+pub const MAX_EVENTS: u32 = 1000;
 
 /// Page of events. There may be more events than one response can contain.
 #[derive(Debug, Clone, Copy)]
@@ -37,7 +37,6 @@ pub struct Export {
     pub user: ManagedUser,
     /// Devices from which the user logged in.
     pub devices: Vec<Device>,
-    /// Second factors.
     pub factors: SecondFactors,
     /// Passkeys, oldest first.
     pub passkeys: Vec<Passkey>,

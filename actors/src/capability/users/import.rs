@@ -11,8 +11,8 @@
 //! request cannot be repeated when leadership moves.
 
 use janua_base::email::EmailAddress;
+use janua_base::encryption::mac;
 use janua_base::ids::UserId;
-use janua_base::seal::mac;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_services::hashing;
@@ -32,7 +32,6 @@ pub const BATCH: usize = 100;
 pub struct ImportedUser {
     /// Line number in the import.
     pub line: u64,
-    /// E-mail address.
     pub email: EmailAddress,
     /// True if the address is verified.
     pub email_verified: bool,
@@ -40,7 +39,6 @@ pub struct ImportedUser {
     pub first_name: Option<String>,
     /// Family name.
     pub last_name: Option<String>,
-    /// Phone number.
     pub phone_number: Option<PhoneNumber>,
     /// True if the phone number is verified.
     pub phone_verified: bool,
@@ -48,7 +46,6 @@ pub struct ImportedUser {
     pub avatar: Option<String>,
     /// Metadata: a JSON object, as text.
     pub metadata: String,
-    /// Password hash.
     pub password: Option<ForeignHash>,
     /// Id that the user keeps, unless another user has it.
     pub kept_id: Option<UserId>,
@@ -78,7 +75,6 @@ impl std::str::FromStr for ForeignHash {
 
 /// Import that has started.
 pub enum ImportStart {
-    /// New import.
     New(RunningImport),
     /// Retried import, with the summary of the first one.
     Replay(Secret),

@@ -19,7 +19,6 @@ use crate::tenant::{LimitKey, TenantRef};
 /// Account that an administrator creates.
 #[derive(Debug, Clone)]
 pub struct NewUser {
-    /// E-mail address.
     pub email: EmailAddress,
     /// True if the address is verified.
     pub email_verified: bool,
@@ -29,7 +28,6 @@ pub struct NewUser {
     pub first_name: Option<String>,
     /// Family name.
     pub last_name: Option<String>,
-    /// Phone number.
     pub phone_number: Option<PhoneNumber>,
     /// URL of a picture.
     pub avatar: Option<String>,

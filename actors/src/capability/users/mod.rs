@@ -12,7 +12,7 @@ use janua_state::capability::users::{
 };
 use janua_state::command::Rejection;
 
-pub use export::{EventsPage, Export, MOST_EVENTS};
+pub use export::{EventsPage, Export, MAX_EVENTS};
 pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
 pub use managed::{NewUser, UserUpdate};
 pub use search::Search;
@@ -33,9 +33,7 @@ use crate::tenant::{LimitKey, TenantRef};
 /// Registration of a new user.
 #[derive(Debug, Clone)]
 pub struct Registration {
-    /// E-mail address.
     pub email: EmailAddress,
-    /// Password.
     pub password: Plaintext,
     /// Given name.
     pub first_name: Option<String>,
@@ -50,7 +48,6 @@ pub struct Registration {
 /// Address that a user requests.
 #[derive(Debug, Clone)]
 pub struct NewEmail {
-    /// The address.
     pub address: EmailAddress,
     /// The user's password, if the last login is not recent.
     pub password: Option<Plaintext>,

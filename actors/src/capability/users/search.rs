@@ -128,7 +128,7 @@ mod tests {
             suspended_by: Default::default(),
             devices: Vec::new(),
             sessions: 0,
-            owner_proven: false,
+            owner_verified: false,
             password_removed: false,
             external_id: None,
         }

@@ -35,7 +35,7 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
         get("/organizations/{orgId}/invites", READ, Limit::Api, list)
             .describes("List the invitations that were not accepted yet"),
         post("/organizations/{orgId}/invites", WRITE, Limit::Api, invite)
-            .describes("Invite an e-mail address to an organization")
+            .describes("Invite an email address to an organization")
             .errors(&[Code::MemberAlreadyExists, Code::EmailDomainNotAllowed]),
         post("/organizations/{orgId}/invites/{inviteId}/resend", WRITE, Limit::Api, resend)
             .describes("Send an invitation again, with another link"),

@@ -15,7 +15,7 @@ pub struct ListQuery {
     /// a custom role.
     #[garde(dive)]
     role: Option<Role>,
-    /// The beginning of a name or e-mail address, regardless of case.
+    /// The beginning of a name or email address, regardless of case.
     #[garde(length(chars, max = 200))]
     #[schema(max_length = 200, example = "alice")]
     search: Option<String>,

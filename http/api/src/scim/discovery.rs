@@ -1,6 +1,6 @@
 //! Description of the service: its features, types of resources and schemas (RFC 7644 §4).
 
-use janua_actors::capability::scim::list::MOST_RESULTS;
+use janua_actors::capability::scim::list::MAX_RESULTS;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get};
 use janua_http::error::{Code, Error};
@@ -45,7 +45,7 @@ async fn service_provider_config(call: Call, _: Empty) -> Result<Scim<200>, Erro
             "maxOperations": MAX_OPERATIONS,
             "maxPayloadSize": call.app.settings.sizes.body,
         },
-        "filter": { "supported": true, "maxResults": MOST_RESULTS },
+        "filter": { "supported": true, "maxResults": MAX_RESULTS },
         "changePassword": supported,
         "sort": supported,
         "etag": supported,

@@ -2,7 +2,7 @@
 
 use garde::Validate;
 use janua_actors::capability::scim::error::scim_error;
-use janua_actors::capability::scim::list::{ListQuery, MOST_RESULTS};
+use janua_actors::capability::scim::list::{ListQuery, MAX_RESULTS};
 use janua_actors::error::RequestError;
 use janua_http::error::Error;
 use janua_scim::error::{INVALID_VALUE, TOO_MANY};
@@ -54,7 +54,7 @@ pub struct ResourceQuery {
     #[garde(skip)]
     #[schema(default = 1)]
     start_index: Option<i64>,
-    /// The most resources in the response.
+    /// Maximum number of resources in the response.
     #[garde(skip)]
     #[schema(default = 1000)]
     count: Option<i64>,
@@ -144,8 +144,8 @@ impl ResourceQuery {
     /// Converts the parameters for resources of these types.
     pub fn into_list(self, resource_types: &[ResourceType]) -> Result<ListQuery, Error> {
         let filter = self.filter.filter(|filter| !filter.trim().is_empty());
-        let within = |number: Option<i64>, least: i64| {
-            number.map(|number| usize::try_from(number.max(least)).unwrap_or(usize::MAX))
+        let within = |number: Option<i64>, min: i64| {
+            number.map(|number| usize::try_from(number.max(min)).unwrap_or(usize::MAX))
         };
         let (attributes, excluded_attributes) = (self.attributes, self.excluded_attributes);
         Ok(ListQuery {
@@ -160,7 +160,7 @@ impl ResourceQuery {
                 .sort_order
                 .is_some_and(|order| order.eq_ignore_ascii_case("descending")),
             start_index: within(self.start_index, 1).unwrap_or(1),
-            count: within(self.count, 0).unwrap_or(MOST_RESULTS).min(MOST_RESULTS),
+            count: within(self.count, 0).unwrap_or(MAX_RESULTS).min(MAX_RESULTS),
             projection: AttributesQuery { attributes, excluded_attributes }.try_into()?,
         })
     }

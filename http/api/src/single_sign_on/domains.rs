@@ -1,4 +1,4 @@
-//! Domains of organizations, which a TXT record proves.
+//! Domains of organizations, which a TXT record verifies.
 
 use garde::Validate;
 use janua_actors::capability::single_sign_on::txt_name;
@@ -49,7 +49,7 @@ pub struct DomainRequest {
     verified: Option<bool>,
 }
 
-/// A domain of an organization, with the TXT record that proves it.
+/// A domain of an organization, with the TXT record that verifies it.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Domain {

@@ -1,4 +1,4 @@
-//! Single sign-on of organizations: discovery and login. Connections, domains and set-up links have files of their own.
+//! Single sign-on of organizations: discovery and login. Connections, domains and setup links have files of their own.
 
 mod connections;
 mod domains;

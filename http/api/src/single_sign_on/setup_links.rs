@@ -18,20 +18,20 @@ use super::WRITE;
 
 const PATH: &str = "/organizations/{orgId}/setup-links";
 
-/// The endpoints for set-up links.
+/// The endpoints for setup links.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         post(PATH, WRITE, Limit::Api, create)
             .describes(
-                "Create a link by which a customer proves a domain and connects an identity provider",
+                "Create a link by which a customer verifies a domain and connects an identity provider",
             )
             .errors(&[Code::RateLimitExceeded]),
         delete(PATH, WRITE, Limit::Api, revoke)
-            .describes("Revoke all set-up links of an organization"),
+            .describes("Revoke all setup links of an organization"),
     ]
 }
 
-/// Request for a set-up link.
+/// Request for a setup link.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[schema(examples(json!({ "email": "it@acme.example" })))]
 pub struct SetupLinkRequest {
@@ -41,7 +41,7 @@ pub struct SetupLinkRequest {
     email: Option<Email>,
 }
 
-/// A set-up link. It is valid for seven days, until the set-up is completed or the link is revoked.
+/// A setup link. It is valid for seven days, until the setup is completed or the link is revoked.
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SetupLink {
@@ -66,5 +66,5 @@ async fn create(
 
 async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
     call.tenant()?.revoke_setup_links(&call.context()).await?;
-    Ok(Done("Set-up links revoked successfully"))
+    Ok(Done("Setup links revoked successfully"))
 }

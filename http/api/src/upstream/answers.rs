@@ -89,7 +89,7 @@ pub struct LinkedIdentity {
     /// Identifier of the account at the provider.
     #[schema(example = "110248495921238986420")]
     subject: String,
-    /// E-mail address that the provider sent at the last login.
+    /// Email address that the provider sent at the last login.
     #[schema(example = "alice@example.com")]
     email: Option<String>,
     /// True if the provider has verified the address.

@@ -98,7 +98,7 @@ pub struct StartQuery {
     #[garde(skip)]
     #[schema(schema_with = fields::pkce::challenge_method)]
     code_challenge_method: Option<String>,
-    /// E-mail address that the user has entered. The provider can fill it in.
+    /// Email address that the user has entered. The provider can fill it in.
     #[garde(skip)]
     #[schema(max_length = 256, example = "alice@example.com")]
     login_hint: Option<String>,

@@ -1,7 +1,7 @@
 //! Export of all personal data that is stored about the current user.
 
 use garde::Validate;
-use janua_actors::capability::users::{EventsPage, MOST_EVENTS};
+use janua_actors::capability::users::{EventsPage, MAX_EVENTS};
 use janua_http::call::Call;
 use janua_http::error::Error;
 use janua_http::output::Data;
@@ -28,7 +28,7 @@ pub struct ExportQuery {
 pub async fn export(call: Call, Query(query): Query<ExportQuery>) -> Result<Data<Exported>, Error> {
     let page = EventsPage {
         after: query.after.unwrap_or_default(),
-        limit: query.limit.unwrap_or(MOST_EVENTS) as usize,
+        limit: query.limit.unwrap_or(MAX_EVENTS) as usize,
     };
     Ok(Data(Exported::of(&call, page).await?))
 }

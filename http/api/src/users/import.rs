@@ -21,7 +21,7 @@ use utoipa::ToSchema;
 use utoipa::openapi::schema::{Schema, SchemaType, Type};
 
 /// Maximum number of errors in the response. Further errors are only counted.
-const MOST_ERRORS: usize = 1000;
+const MAX_ERRORS: usize = 1000;
 
 const MAX_HASH_LENGTH: usize = 1024;
 
@@ -277,7 +277,7 @@ impl Imported {
     }
 
     fn report(&mut self, line: u64, error: &Error) {
-        if self.errors.len() < MOST_ERRORS {
+        if self.errors.len() < MAX_ERRORS {
             let (code, message) = (error.code().as_str().into(), error.in_one_line());
             self.errors.push(ImportError { line, code, message });
         }

@@ -143,11 +143,11 @@ async fn end_sessions(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
 #[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct UserQuery {
-    /// Part of the e-mail address, name or phone number, regardless of case, or the user's id.
+    /// Part of the email address, name or phone number, regardless of case, or the user's id.
     #[garde(length(chars, max = 200))]
     #[schema(max_length = 200, example = "alice")]
     search: Option<String>,
-    /// Exact e-mail address.
+    /// Exact email address.
     #[garde(dive)]
     email: Option<Email>,
     /// Id in the system from which the user was imported.
@@ -239,7 +239,7 @@ pub struct UpdateUserRequest {
     #[serde(deserialize_with = "json::clearable")]
     #[garde(dive)]
     metadata: Option<Metadata>,
-    /// New e-mail address. It is unverified unless `emailVerified` is true.
+    /// New email address. It is unverified unless `emailVerified` is true.
     #[garde(dive)]
     email: Option<Email>,
     #[garde(skip)]

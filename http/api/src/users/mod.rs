@@ -116,7 +116,7 @@ async fn change_password(
 #[serde(rename_all = "camelCase", default)]
 #[schema(examples(json!({ "firstName": "Alice", "lastName": "Smith" })))]
 pub struct UpdateRequest {
-    /// New e-mail address. It replaces the current one when its reader confirms it by the link in
+    /// New email address. It replaces the current one when its reader confirms it by the link in
     /// the mail. The response contains it as `pendingEmail`.
     #[garde(dive)]
     email: Option<Email>,

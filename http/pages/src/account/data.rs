@@ -4,7 +4,7 @@ use askama::Template;
 use garde::Validate;
 use http::header::CONTENT_DISPOSITION;
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::users::{EventsPage, MOST_EVENTS};
+use janua_actors::capability::users::{EventsPage, MAX_EVENTS};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -23,8 +23,8 @@ use crate::page::Page;
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/data";
 
-/// The most requests for events that one file combines.
-const MOST_PARTS: u32 = 50;
+/// Maximum number of requests for events that one file combines.
+const MAX_PARTS: u32 = 50;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -67,9 +67,9 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 async fn export(call: Call, _: Empty) -> Result<Raw, Error> {
-    let mut page = EventsPage { after: 0, limit: MOST_EVENTS as usize };
+    let mut page = EventsPage { after: 0, limit: MAX_EVENTS as usize };
     let mut export = Exported::of(&call, page).await?;
-    for _ in 1..MOST_PARTS {
+    for _ in 1..MAX_PARTS {
         let Some(after) = export.next() else { break };
         page.after = after;
         export.append(Exported::of(&call, page).await?);

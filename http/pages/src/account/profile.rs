@@ -1,4 +1,4 @@
-//! Hosted page of the profile: names, picture, phone number and e-mail address.
+//! Hosted page of the profile: names, picture, phone number and email address.
 
 use askama::Template;
 use garde::Validate;
@@ -27,7 +27,7 @@ pub(super) const PATH: &str = "/ui/profile";
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Session, Limit::Api, show)
-            .describes("Hosted page: names, picture, phone number and e-mail address"),
+            .describes("Hosted page: names, picture, phone number and email address"),
         post(PATH, Access::Session, Limit::Api, act)
             .describes("Hosted page: change the profile, or verify an address or a number")
             .errors(&[Code::InsufficientPermissions, Code::InvalidMfaCode]),

@@ -27,11 +27,10 @@ use crate::texts::{Texts, fill};
 /// Path of the page.
 pub(crate) const PATH: &str = "/ui/organization/members";
 
-/// The most members or invitations on a page.
+/// Maximum number of members or invitations on a page.
 const LIMIT: usize = 50;
 
-/// The longest text of a search.
-const LONGEST_SEARCH: usize = 200;
+const MAX_SEARCH_LENGTH: usize = 200;
 
 const READ: &Permission = &Permission::new("members:read");
 pub(super) const WRITE: &Permission = &Permission::new("members:write");
@@ -170,7 +169,7 @@ impl OrganizationForm for MembersForm {
         let (frame, t, query) = (&page.frame, page.frame.t, &selected.call.query);
         let roles = page.owner.roles(id).await?;
         let search = parameter(query, "search").unwrap_or_default();
-        let search: String = search.chars().take(LONGEST_SEARCH).collect();
+        let search: String = search.chars().take(MAX_SEARCH_LENGTH).collect();
         let (members, next) = if selected.allows(READ) {
             let cursor = parameter(query, "cursor").and_then(|cursor| cursor.parse().ok());
             let request = PageRequest { cursor, offset: 0, limit: LIMIT };

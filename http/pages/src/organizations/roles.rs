@@ -24,8 +24,7 @@ use crate::texts::fill;
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/roles";
 
-/// The longest description.
-const LONGEST_DESCRIPTION: usize = 500;
+const MAX_DESCRIPTION_LENGTH: usize = 500;
 
 const READ: &Permission = &Permission::new("roles:read");
 const WRITE: &Permission = &Permission::new("roles:write");
@@ -109,7 +108,7 @@ impl OrganizationForm for RoleForm {
         }
         let name = RequiredName::new(self.name.trim()).checked("name")?;
         let description: String =
-            self.description.trim().chars().take(LONGEST_DESCRIPTION).collect();
+            self.description.trim().chars().take(MAX_DESCRIPTION_LENGTH).collect();
         let permissions = permissions(&self.permissions)?;
         if self.role.is_empty() {
             tenant.create_role(&context, NewRole { name, description, permissions }).await?;

@@ -19,8 +19,8 @@ use crate::frame::Frame;
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/settings";
 
-/// The longest time without activity, in minutes: one year.
-const LONGEST_TIMEOUT: u32 = 525_600;
+/// Maximum time without activity, in minutes: one year.
+const MAX_TIMEOUT: u32 = 525_600;
 
 const WRITE: &Permission = &Permission::new("organizations:write");
 const CONNECT: &Permission = &Permission::new("settings:write");
@@ -35,7 +35,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             Limit::Api,
             submit_form::<SettingsForm>,
         ))
-        .describes("Hosted page: change or delete an organization, or create a set-up link"),
+        .describes("Hosted page: change or delete an organization, or create a setup link"),
     ]
 }
 
@@ -50,7 +50,7 @@ struct OrganizationSettings<'a> {
     changes_settings: bool,
     connects: bool,
     deletes: bool,
-    /// URL of a new set-up link, which the page shows once.
+    /// URL of a new setup link, which the page shows once.
     setup_link: Option<Secret>,
     fields: &'a SettingsForm,
 }
@@ -158,7 +158,7 @@ fn timeout(minutes: &str) -> Result<Option<u32>, Error> {
         return Ok(None);
     }
     match minutes.parse() {
-        Ok(minutes @ 1..=LONGEST_TIMEOUT) => Ok(Some(minutes * 60)),
+        Ok(minutes @ 1..=MAX_TIMEOUT) => Ok(Some(minutes * 60)),
         _ => {
             let rule = "must be a number of minutes, at most 525600";
             Err(Error::invalid(vec![Detail::new("sessionTimeout", rule)]))

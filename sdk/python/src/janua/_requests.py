@@ -11,7 +11,7 @@ import httpx
 from .errors import APIError, JanuaError, RateLimitError
 
 TEMPORARY_STATUSES = {408, 429, 502, 503, 504}
-LONGEST_DELAY = 30.0
+MAX_DELAY = 30.0
 STREAM_TIMEOUT = 45.0
 """An event stream contains a message at least every 15 seconds."""
 
@@ -91,5 +91,5 @@ class Nodes:
             if error.attempts < len(self._urls):
                 return 0.0
         if isinstance(error, APIError) and error.retry_after:
-            return error.retry_after if error.retry_after <= LONGEST_DELAY else None
+            return error.retry_after if error.retry_after <= MAX_DELAY else None
         return random.uniform(0.125, 0.25) * 2.0**error.attempts

@@ -166,7 +166,7 @@ class Discovered(Model):
 
 
 class Domain(Model):
-    """A domain of an organization, with the TXT record that proves it."""
+    """A domain of an organization, with the TXT record that verifies it."""
 
     domain: str
     txt_name: str = Field(..., alias="txtName")
@@ -357,7 +357,7 @@ class LinkedIdentity(Model):
     """An account at an identity provider that is a login method of the user."""
 
     email: str | None = Field(...)
-    """E-mail address that the provider sent at the last login."""
+    """Email address that the provider sent at the last login."""
     email_verified: bool = Field(..., alias="emailVerified")
     """True if the provider has verified the address."""
     last_used_at: AwareDatetime = Field(..., alias="lastUsedAt")
@@ -680,7 +680,7 @@ class SessionTokens(Model):
 
 
 class SetupLink(Model):
-    """A set-up link. It is valid for seven days, until the set-up is completed or the link is revoked."""
+    """A setup link. It is valid for seven days, until the setup is completed or the link is revoked."""
 
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
     url: str

@@ -76,7 +76,7 @@ class BeginLogInRequest(TypedDict):
     """Request to start a login with a passkey."""
 
     email: NotRequired[str | None]
-    """E-mail address of the user. Without it, any discoverable passkey is accepted."""
+    """Email address of the user. Without it, any discoverable passkey is accepted."""
     temp_token: NotRequired[str | None]
     """Token of a login that uses the passkey as second factor."""
 
@@ -603,7 +603,7 @@ class SettingsRequest(TypedDict):
 
 
 class SetupLinkRequest(TypedDict):
-    """Request for a set-up link."""
+    """Request for a setup link."""
 
     email: NotRequired[str | None]
     """Address that receives the link. Without one, pass the link on yourself."""
@@ -620,7 +620,7 @@ class SignedResponse(TypedDict):
     """base64url"""
     user_handle: NotRequired[str | None]
     """
-    User handle of the passkey's owner, base64url. Required if the login began without an e-mail
+    User handle of the passkey's owner, base64url. Required if the login began without an email
     address.
     """
 
@@ -795,7 +795,7 @@ class UpdateRequest(TypedDict):
     """Current password. Required for a new address, if the last login is not recent."""
     email: NotRequired[str | None]
     """
-    New e-mail address. It replaces the current one when its reader confirms it by the link in
+    New email address. It replaces the current one when its reader confirms it by the link in
     the mail. The response contains it as `pendingEmail`.
     """
     first_name: NotRequired[str | None]
@@ -818,7 +818,7 @@ class UpdateUserRequest(TypedDict):
 
     avatar: NotRequired[str | None]
     email: NotRequired[str | None]
-    """New e-mail address. It is unverified unless `emailVerified` is true."""
+    """New email address. It is unverified unless `emailVerified` is true."""
     email_verified: NotRequired[bool | None]
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
@@ -1034,7 +1034,7 @@ class OauthQuery(TypedDict):
     code_challenge_method: NotRequired[str]
     """`S256`; required with a challenge"""
     login_hint: NotRequired[str]
-    """E-mail address that the user has entered. The provider can fill it in."""
+    """Email address that the user has entered. The provider can fill it in."""
     redirect_uri: str
     """
     Page that the browser returns to. It is one of the tenant's `redirectUrls` or of the
@@ -1069,7 +1069,7 @@ class SsoQuery(TypedDict):
     code_challenge_method: NotRequired[str]
     """`S256`; required with a challenge"""
     login_hint: NotRequired[str]
-    """E-mail address that the user has entered. The provider can fill it in."""
+    """Email address that the user has entered. The provider can fill it in."""
     redirect_uri: str
     """
     Page that the browser returns to. It is one of the tenant's `redirectUrls` or of the
@@ -1122,7 +1122,7 @@ class OrganizationsQuery(TypedDict):
     a custom role.
     """
     search: NotRequired[str]
-    """The beginning of a name or e-mail address, regardless of case."""
+    """The beginning of a name or email address, regardless of case."""
 
 
 class ConnectionsQuery(TypedDict):
@@ -1171,7 +1171,7 @@ class InvitesQuery(TypedDict):
     a custom role.
     """
     search: NotRequired[str]
-    """The beginning of a name or e-mail address, regardless of case."""
+    """The beginning of a name or email address, regardless of case."""
 
 
 class MembersQuery(TypedDict):
@@ -1192,7 +1192,7 @@ class MembersQuery(TypedDict):
     a custom role.
     """
     search: NotRequired[str]
-    """The beginning of a name or e-mail address, regardless of case."""
+    """The beginning of a name or email address, regardless of case."""
 
 
 class ScimGroupsQuery(TypedDict):
@@ -1201,7 +1201,7 @@ class ScimGroupsQuery(TypedDict):
     attributes: NotRequired[str]
     """Names of the wanted attributes, separated by commas."""
     count: NotRequired[int]
-    """The most resources in the response."""
+    """Maximum number of resources in the response."""
     excluded_attributes: NotRequired[str]
     """Names of the unwanted attributes, separated by commas."""
     filter: NotRequired[str]
@@ -1220,7 +1220,7 @@ class ScimUsersQuery(TypedDict):
     attributes: NotRequired[str]
     """Names of the wanted attributes, separated by commas."""
     count: NotRequired[int]
-    """The most resources in the response."""
+    """Maximum number of resources in the response."""
     excluded_attributes: NotRequired[str]
     """Names of the unwanted attributes, separated by commas."""
     filter: NotRequired[str]
@@ -1246,7 +1246,7 @@ class UsersQuery(TypedDict):
     added or removed in the meantime.
     """
     email: NotRequired[str]
-    """Exact e-mail address."""
+    """Exact email address."""
     email_verified: NotRequired[bool]
     external_id: NotRequired[str]
     """Id in the system from which the user was imported."""
@@ -1255,7 +1255,7 @@ class UsersQuery(TypedDict):
     offset: NotRequired[int]
     """Number of items to skip."""
     search: NotRequired[str]
-    """Part of the e-mail address, name or phone number, regardless of case, or the user's id."""
+    """Part of the email address, name or phone number, regardless of case, or the user's id."""
     status: NotRequired[Literal["active", "suspended"] | str]
     """Status of the account."""
 
@@ -1320,7 +1320,7 @@ class BeginRegistrationRequest(TypedDict):
     authenticator_selection: NotRequired[Selection | None]
     display_name: NotRequired[str | None]
     """
-    Name that authenticators display for the user. The default is the user's name or e-mail
+    Name that authenticators display for the user. The default is the user's name or email
     address.
     """
     password: NotRequired[str | None]

@@ -239,7 +239,7 @@ export type BackupCodes = {
  */
 export type BeginLogInRequest = {
     /**
-     * E-mail address of the user. Without it, any discoverable passkey is accepted.
+     * Email address of the user. Without it, any discoverable passkey is accepted.
      */
     email?: string | null;
     /**
@@ -270,7 +270,7 @@ export type BeginRegistrationRequest = {
         userVerification?: 'required' | 'preferred' | 'discouraged' | null;
     } | null;
     /**
-     * Name that authenticators display for the user. The default is the user's name or e-mail
+     * Name that authenticators display for the user. The default is the user's name or email
      * address.
      */
     displayName?: string | null;
@@ -1089,7 +1089,7 @@ export type DisownFactorRequest = {
 };
 
 /**
- * A domain of an organization, with the TXT record that proves it.
+ * A domain of an organization, with the TXT record that verifies it.
  */
 export type Domain = {
     domain: string;
@@ -1541,7 +1541,7 @@ export type LinkUser = {
  */
 export type LinkedIdentity = {
     /**
-     * E-mail address that the provider sent at the last login.
+     * Email address that the provider sent at the last login.
      */
     email: string | null;
     /**
@@ -2376,7 +2376,7 @@ export type SettingsRequest = {
 };
 
 /**
- * A set-up link. It is valid for seven days, until the set-up is completed or the link is revoked.
+ * A setup link. It is valid for seven days, until the setup is completed or the link is revoked.
  */
 export type SetupLink = {
     expiresAt: string;
@@ -2387,7 +2387,7 @@ export type SetupLink = {
 };
 
 /**
- * Request for a set-up link.
+ * Request for a setup link.
  */
 export type SetupLinkRequest = {
     /**
@@ -2450,7 +2450,7 @@ export type SignedResponse = {
      */
     signature: string;
     /**
-     * User handle of the passkey's owner, base64url. Required if the login began without an e-mail
+     * User handle of the passkey's owner, base64url. Required if the login began without an email
      * address.
      */
     userHandle?: string | null;
@@ -2738,7 +2738,7 @@ export type UpdateRequest = {
      */
     currentPassword?: string | null;
     /**
-     * New e-mail address. It replaces the current one when its reader confirms it by the link in
+     * New email address. It replaces the current one when its reader confirms it by the link in
      * the mail. The response contains it as `pendingEmail`.
      */
     email?: string | null;
@@ -2768,7 +2768,7 @@ export type UpdateRoleRequest = {
 export type UpdateUserRequest = {
     avatar?: string | null;
     /**
-     * New e-mail address. It is unverified unless `emailVerified` is true.
+     * New email address. It is unverified unless `emailVerified` is true.
      */
     email?: string | null;
     emailVerified?: boolean | null;
@@ -3932,7 +3932,7 @@ export type GetAuthOauthProviderData = {
          */
         code_challenge_method?: string;
         /**
-         * E-mail address that the user has entered. The provider can fill it in.
+         * Email address that the user has entered. The provider can fill it in.
          */
         login_hint?: string;
         /**
@@ -4204,7 +4204,7 @@ export type GetAuthSsoConnectionIdData = {
          */
         code_challenge_method?: string;
         /**
-         * E-mail address that the user has entered. The provider can fill it in.
+         * Email address that the user has entered. The provider can fill it in.
          */
         login_hint?: string;
         /**
@@ -4457,7 +4457,7 @@ export type GetOrganizationsData = {
          */
         role?: string;
         /**
-         * The beginning of a name or e-mail address, regardless of case.
+         * The beginning of a name or email address, regardless of case.
          */
         search?: string;
     };
@@ -4866,7 +4866,7 @@ export type GetOrganizationsOrgIdInvitesData = {
          */
         role?: string;
         /**
-         * The beginning of a name or e-mail address, regardless of case.
+         * The beginning of a name or email address, regardless of case.
          */
         search?: string;
     };
@@ -4996,7 +4996,7 @@ export type GetOrganizationsOrgIdMembersData = {
          */
         role?: string;
         /**
-         * The beginning of a name or e-mail address, regardless of case.
+         * The beginning of a name or email address, regardless of case.
          */
         search?: string;
     };
@@ -5516,7 +5516,7 @@ export type GetScimV2GroupsData = {
          */
         attributes?: string;
         /**
-         * The most resources in the response.
+         * Maximum number of resources in the response.
          */
         count?: number;
         /**
@@ -5788,7 +5788,7 @@ export type GetScimV2UsersData = {
          */
         attributes?: string;
         /**
-         * The most resources in the response.
+         * Maximum number of resources in the response.
          */
         count?: number;
         /**
@@ -7182,7 +7182,7 @@ export type GetUsersData = {
          */
         cursor?: string;
         /**
-         * Exact e-mail address.
+         * Exact email address.
          */
         email?: string;
         emailVerified?: boolean;
@@ -7199,7 +7199,7 @@ export type GetUsersData = {
          */
         offset?: number;
         /**
-         * Part of the e-mail address, name or phone number, regardless of case, or the user's id.
+         * Part of the email address, name or phone number, regardless of case, or the user's id.
          */
         search?: string;
         /**

@@ -102,12 +102,12 @@ export class Auth extends Resource {
     return this.request('POST /auth/password/reset', { body: reset }, options);
   }
 
-  /** Sends a link to verify an e-mail address. */
+  /** Sends a link to verify an email address. */
   sendVerificationEmail(account: Body<'POST /auth/verify-email/send'>, options?: CallOptions) {
     return this.request('POST /auth/verify-email/send', { body: account }, options);
   }
 
-  /** Verifies an e-mail address with the token of a mailed link. */
+  /** Verifies an email address with the token of a mailed link. */
   verifyEmail(link: Body<'POST /auth/verify-email'>, options?: CallOptions) {
     return this.request('POST /auth/verify-email', { body: link }, options);
   }
@@ -198,7 +198,7 @@ export class OAuth extends Resource {
 
 /** Login with the identity provider of an organization. */
 export class SingleSignOn extends Resource {
-  /** Returns the connection of the organization to which an e-mail address belongs. */
+  /** Returns the connection of the organization to which an email address belongs. */
   discover(account: Body<'POST /auth/sso/discover'>, options?: CallOptions) {
     return this.request('POST /auth/sso/discover', { body: account }, options);
   }

@@ -138,13 +138,13 @@ export class Connections extends Resource {
   }
 }
 
-/** E-mail domains of an organization. */
+/** Email domains of an organization. */
 export class Domains extends Resource {
   list(orgId: string, query: Query<'GET /organizations/{orgId}/domains'> = {}, options?: CallOptions) {
     return this.items('GET /organizations/{orgId}/domains', 'domains', { path: { orgId }, query }, options);
   }
 
-  /** Adds a domain. The result has the DNS record that proves it. */
+  /** Adds a domain. The result has the DNS record that verifies it. */
   add(orgId: string, domain: Body<'POST /organizations/{orgId}/domains'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/domains', { path: { orgId }, body: domain }, options);
   }

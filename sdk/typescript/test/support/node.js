@@ -14,7 +14,7 @@ export const password = 'Eight-loud-rivers-93!';
 
 let count = 0;
 
-/** Returns an e-mail address that no other test uses. */
+/** Returns an email address that no other test uses. */
 export function newEmail(name = 'user') {
   return `${name}-${process.pid}-${Date.now()}-${count++}@example.com`;
 }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::ArchiveError;
-use super::stream::{Opener, Sealer};
+use super::stream::{Decryptor, Encryptor};
 
 /// Maximum length of an item; a greater length means damage.
 const MAX_ITEM_BYTES: u32 = 1 << 20;
@@ -30,7 +30,6 @@ pub enum Item {
     /// Log entries of the shard; this number of bytes follows, each entry with its length before
     /// it.
     Entries(u64),
-    /// End of the shard.
     ShardEnd(ShardEnd),
     /// End of the archive.
     End,
@@ -41,7 +40,7 @@ pub enum Item {
 pub struct ClusterHead {
     /// Id of the cluster.
     pub cluster: [u8; 16],
-    /// Version of the cluster's data folders.
+    /// Version of the cluster's data directories.
     pub data_version: u32,
     /// Version of the program.
     pub program: String,
@@ -71,7 +70,6 @@ pub struct Position {
 /// Start of a shard in the archive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardHead {
-    /// Id of the shard.
     pub shard: ShardId,
     /// Position of the snapshot; `None` if the log is complete from its first entry.
     pub snapshot: Option<Position>,
@@ -94,7 +92,7 @@ pub trait Encryption {
     fn push(&mut self, content: &[u8], out: &mut Vec<u8>) -> Result<(), StorageError>;
 }
 
-impl Encryption for Sealer {
+impl Encryption for Encryptor {
     fn push(&mut self, content: &[u8], out: &mut Vec<u8>) -> Result<(), StorageError> {
         Self::push(self, content, out)
     }
@@ -110,7 +108,7 @@ impl Encryption for Plaintext {
     }
 }
 
-/// Writer of an archive, or of a part of one. It passes its output to `out` in pieces.
+/// Writer of an archive, or of a part of one. It passes its output to `out` in chunks.
 pub struct Writer<W, F> {
     encryption: W,
     buffer: Vec<u8>,
@@ -118,7 +116,7 @@ pub struct Writer<W, F> {
 }
 
 /// Number of bytes passed on at once.
-const PIECE: usize = 256 * 1024;
+const CHUNK: usize = 256 * 1024;
 
 impl<W: Encryption, F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<W, F> {
     /// Creates a writer; `out` must have received the head already.
@@ -136,7 +134,7 @@ impl<W: Encryption, F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<W, F> 
     /// Writes content that the last item has announced.
     pub fn content(&mut self, bytes: &[u8]) -> Result<(), StorageError> {
         self.encryption.push(bytes, &mut self.buffer)?;
-        if self.buffer.len() >= PIECE {
+        if self.buffer.len() >= CHUNK {
             (self.out)(std::mem::take(&mut self.buffer))
         } else {
             Ok(())
@@ -144,7 +142,7 @@ impl<W: Encryption, F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<W, F> 
     }
 }
 
-impl<F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<Sealer, F> {
+impl<F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<Encryptor, F> {
     /// Writes the end of the archive.
     pub fn finish(mut self) -> Result<(), StorageError> {
         self.item(&Item::End)?;
@@ -162,13 +160,13 @@ impl<F: FnMut(Vec<u8>) -> Result<(), StorageError>> Writer<Plaintext, F> {
 
 /// Reader of an archive.
 pub struct Reader<R> {
-    opener: Opener<R>,
+    decryptor: Decryptor<R>,
 }
 
 impl<R: Read> Reader<R> {
     /// Creates a reader for the content behind the head.
-    pub fn new(opener: Opener<R>) -> Self {
-        Self { opener }
+    pub fn new(decryptor: Decryptor<R>) -> Self {
+        Self { decryptor }
     }
 
     /// Reads the next item.
@@ -179,7 +177,7 @@ impl<R: Read> Reader<R> {
 
     /// Fills `buffer` with content that the last item has announced.
     pub fn content(&mut self, buffer: &mut [u8]) -> Result<(), ArchiveError> {
-        self.opener.take(buffer)
+        self.decryptor.take(buffer)
     }
 
     /// Reads the log entries that the last item has announced, and calls `visit` with each.
@@ -201,10 +199,10 @@ impl<R: Read> Reader<R> {
 
     /// Skips content.
     pub fn skip(&mut self, bytes: u64) -> Result<(), ArchiveError> {
-        let mut buffer = vec![0; PIECE];
+        let mut buffer = vec![0; CHUNK];
         let mut left = bytes;
         while left > 0 {
-            let length = left.min(PIECE as u64) as usize;
+            let length = left.min(CHUNK as u64) as usize;
             self.content(&mut buffer[..length])?;
             left -= length as u64;
         }
@@ -213,24 +211,24 @@ impl<R: Read> Reader<R> {
 
     /// Checks that nothing follows the end.
     pub fn end(self) -> Result<(), ArchiveError> {
-        self.opener.end()
+        self.decryptor.end()
     }
 
-    fn sized(&mut self, longest: u32) -> Result<Vec<u8>, ArchiveError> {
+    fn sized(&mut self, max_length: u32) -> Result<Vec<u8>, ArchiveError> {
         let mut length = [0; 4];
-        self.opener.take(&mut length)?;
+        self.decryptor.take(&mut length)?;
         let length = u32::from_be_bytes(length);
-        if length > longest {
+        if length > max_length {
             return Err(ArchiveError::Damaged("it contains an excessive length".into()));
         }
         let mut bytes = Vec::new();
-        // Read in pieces, so that memory is allocated only for bytes that exist, not for a claimed
+        // Read in chunks, so that memory is allocated only for bytes that exist, not for a claimed
         // length.
         while bytes.len() < length as usize {
-            let piece = (length as usize - bytes.len()).min(PIECE);
+            let chunk = (length as usize - bytes.len()).min(CHUNK);
             let start = bytes.len();
-            bytes.resize(start + piece, 0);
-            self.opener.take(&mut bytes[start..])?;
+            bytes.resize(start + chunk, 0);
+            self.decryptor.take(&mut bytes[start..])?;
         }
         Ok(bytes)
     }

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use janua_base::codec;
+use janua_base::encryption::Key;
 use janua_base::error::StorageError;
-use janua_base::seal::Key;
 use janua_base::timestamp::Timestamp;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -18,7 +18,7 @@ use super::archive::{
     ClusterHead, Encryption, Item, Plaintext, Position, ShardEnd, ShardHead, Writer,
 };
 use super::recovery_key::Recipient;
-use super::stream::Sealer;
+use super::stream::Encryptor;
 use crate::error::Unavailable;
 use crate::payload::payload_of;
 use crate::raft::{Entry, LogId, position};
@@ -35,7 +35,7 @@ const TRIES: u32 = 10;
 const DEADLINE: Duration = Duration::from_secs(5);
 /// Interval at which that position is polled.
 const PAUSE: Duration = Duration::from_millis(5);
-/// Number of pieces of the archive that may wait for the reader.
+/// Number of chunks of the archive that may wait for the reader.
 const WAITING: usize = 8;
 
 /// Parameters of a backup.
@@ -56,24 +56,24 @@ pub struct BackupOptions {
     pub random: [u8; 32],
 }
 
-/// Archive, or a part of one, that is being written in pieces. Dropping it cancels the backup.
+/// Archive, or a part of one, that is being written in chunks. Dropping it cancels the backup.
 pub struct Archive {
-    pieces: mpsc::Receiver<Result<Vec<u8>, StorageError>>,
+    chunks: mpsc::Receiver<Result<Vec<u8>, StorageError>>,
     _writing: JoinHandle<()>,
 }
 
 impl Archive {
-    /// Returns the next piece, or `None` after the last.
+    /// Returns the next chunk, or `None` after the last.
     pub async fn next(&mut self) -> Option<Result<Vec<u8>, StorageError>> {
-        self.pieces.recv().await
+        self.chunks.recv().await
     }
 
     /// Writes an archive from the parts of all shards, in their order.
     pub fn from_parts(parts: Vec<Part>, options: BackupOptions) -> Result<Self, StorageError> {
-        let (sealer, head) = Sealer::new(&options.to, &options.random)?;
+        let (encryptor, head) = Encryptor::new(&options.to, &options.random)?;
         Ok(Self::writing(move |out| {
             out(head)?;
-            write(&options, parts, Writer::new(sealer, out))
+            write(&options, parts, Writer::new(encryptor, out))
         }))
     }
 
@@ -84,12 +84,12 @@ impl Archive {
         + Send
         + 'static,
     ) -> Self {
-        let (sender, pieces) = mpsc::channel(WAITING);
+        let (sender, chunks) = mpsc::channel(WAITING);
         let writing = tokio::task::spawn_blocking(move || {
-            let mut out = |piece: Vec<u8>| {
+            let mut out = |chunk: Vec<u8>| {
                 let gone =
                     |_| StorageError::Io("the receiver of the backup has disconnected".into());
-                sender.blocking_send(Ok(piece)).map_err(gone)
+                sender.blocking_send(Ok(chunk)).map_err(gone)
             };
             if let Err(error) = write(&mut out) {
                 tracing::warn!(%error, "a backup has failed");
@@ -97,7 +97,7 @@ impl Archive {
                 drop(sender.blocking_send(Err(error)));
             }
         });
-        Self { pieces, _writing: writing }
+        Self { chunks, _writing: writing }
     }
 }
 
@@ -105,7 +105,6 @@ impl Archive {
 pub enum PartChunk {
     /// Next bytes of the part.
     Bytes(Bytes),
-    /// End of the part.
     End,
     /// The part is incomplete.
     Failed(String),
@@ -173,7 +172,7 @@ impl Shard {
 fn write<F>(
     options: &BackupOptions,
     parts: Vec<Part>,
-    mut archive: Writer<Sealer, F>,
+    mut archive: Writer<Encryptor, F>,
 ) -> Result<(), StorageError>
 where
     F: FnMut(Vec<u8>) -> Result<(), StorageError>,

@@ -1,6 +1,6 @@
 //! Backups: the archive format (`archive`), its encryption (`stream`) and the recovery key
 //! (`recovery_key`). A running node writes archives (`creation`), and `recovery`
-//! creates data folders from them.
+//! creates data directories from them.
 //!
 //! Decision: an archive is encrypted to the public half of the recovery key, and authenticated by a
 //! key derived from it. A node never has the private half, so an attacker who controls a node

@@ -2,7 +2,7 @@
 //!
 //! Decision: the public half is enough to encrypt, but not to write a backup that a restore
 //! accepts. That also takes the authentication key, which is derived from the recovery key and
-//! sealed in the cluster. Every backup contains the public half; the authentication key never
+//! encrypted in the cluster. Every backup contains the public half; the authentication key never
 //! leaves the cluster. So the holder of the recovery key can recognize the cluster's backups, and
 //! needs no other secret. This is the pre-shared key mode of HPKE (RFC 9180 §5.1.2).
 
@@ -12,8 +12,8 @@ use std::str::FromStr;
 use aws_lc_rs::agreement::{PrivateKey, UnparsedPublicKey, X25519, agree};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::encryption::{Key, mac};
 use janua_base::error::StorageError;
-use janua_base::seal::{Key, mac};
 use sha2::{Digest, Sha256};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
@@ -70,7 +70,7 @@ impl RecoveryKey {
     }
 
     /// Derives the key of an archive from the ephemeral public key in its head.
-    pub(super) fn open(&self, ephemeral: &[u8; 32]) -> Result<Key, StorageError> {
+    pub(super) fn decrypt(&self, ephemeral: &[u8; 32]) -> Result<Key, StorageError> {
         let recipient = self.recipient()?;
         recipient.derive(&self.private()?, ephemeral, ephemeral)
     }
@@ -104,7 +104,7 @@ impl Recipient {
 
     /// Creates the key of an archive, and the ephemeral public key that its head must contain.
     /// `random` is the ephemeral private key, which is not kept.
-    pub(super) fn seal(&self, random: &[u8; 32]) -> Result<(Key, [u8; 32]), StorageError> {
+    pub(super) fn encrypt(&self, random: &[u8; 32]) -> Result<(Key, [u8; 32]), StorageError> {
         let once = RecoveryKey::new(*random);
         let ephemeral = once.public()?.0;
         Ok((self.derive(&once.private()?, &self.public.0, &ephemeral)?, ephemeral))
@@ -185,11 +185,11 @@ mod tests {
     fn only_the_recovery_key_finds_the_key_of_an_archive() {
         let key = RecoveryKey::new([7; 32]);
         let recipient = key.recipient().expect("a key");
-        let (sealed, ephemeral) = recipient.seal(&[9; 32]).expect("sealing");
-        assert!(key.open(&ephemeral).expect("opening") == sealed);
-        assert!(RecoveryKey::new([8; 32]).open(&ephemeral).expect("opening") != sealed);
+        let (encrypted, ephemeral) = recipient.encrypt(&[9; 32]).expect("encryption");
+        assert!(key.decrypt(&ephemeral).expect("decryption") == encrypted);
+        assert!(RecoveryKey::new([8; 32]).decrypt(&ephemeral).expect("decryption") != encrypted);
         let stranger = Recipient { authentication: Key::new([1; 32]), ..recipient };
-        let (sealed, ephemeral) = stranger.seal(&[9; 32]).expect("sealing");
-        assert!(key.open(&ephemeral).expect("opening") != sealed);
+        let (encrypted, ephemeral) = stranger.encrypt(&[9; 32]).expect("encryption");
+        assert!(key.decrypt(&ephemeral).expect("decryption") != encrypted);
     }
 }

@@ -8,8 +8,8 @@ use std::io::{self, Read};
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use aws_lc_rs::constant_time::verify_slices_are_equal;
+use janua_base::encryption::Key;
 use janua_base::error::StorageError;
-use janua_base::seal::Key;
 use sha2::{Digest, Sha256};
 
 use super::ArchiveError;
@@ -29,15 +29,15 @@ const TAG: usize = 16;
 const LAST: u32 = 1 << 31;
 
 /// Encrypts an archive.
-pub struct Sealer {
+pub struct Encryptor {
     chunks: Chunks,
     pending: Vec<u8>,
 }
 
-impl Sealer {
+impl Encryptor {
     /// Starts an archive with `random` as its ephemeral private key, and returns the head.
     pub fn new(to: &Recipient, random: &[u8; 32]) -> Result<(Self, Vec<u8>), StorageError> {
-        let (key, ephemeral) = to.seal(random)?;
+        let (key, ephemeral) = to.encrypt(random)?;
         let address = [&MAGIC[..], &VERSION.to_be_bytes(), &to.public.0, &ephemeral].concat();
         let head = [&address[..], &proof(&key, &address)].concat();
         Ok((Self { chunks: Chunks::new(&key, &head)?, pending: Vec::with_capacity(CHUNK) }, head))
@@ -48,7 +48,7 @@ impl Sealer {
         while !content.is_empty() {
             // A full chunk is kept until more content arrives, since it may be the last.
             if self.pending.len() == CHUNK {
-                self.chunks.seal(&mut self.pending, false, out)?;
+                self.chunks.encrypt(&mut self.pending, false, out)?;
             }
             let (now, later) = content.split_at(content.len().min(CHUNK - self.pending.len()));
             self.pending.extend_from_slice(now);
@@ -59,13 +59,13 @@ impl Sealer {
 
     /// Appends the last chunk to `out`.
     pub fn finish(mut self, out: &mut Vec<u8>) -> Result<(), StorageError> {
-        self.chunks.seal(&mut self.pending, true, out)
+        self.chunks.encrypt(&mut self.pending, true, out)
     }
 }
 
 /// Decrypts an archive while it is read. All returned content is authentic; truncation is ruled out
 /// only when the end has been reached.
-pub struct Opener<R> {
+pub struct Decryptor<R> {
     source: R,
     chunks: Chunks,
     at: u64,
@@ -74,7 +74,7 @@ pub struct Opener<R> {
     ended: bool,
 }
 
-impl<R: Read> Opener<R> {
+impl<R: Read> Decryptor<R> {
     /// Reads the head. Rejects an archive for another key, or from a cluster that does not have
     /// this key.
     pub fn new(mut source: R, key: &RecoveryKey) -> Result<Self, ArchiveError> {
@@ -97,7 +97,7 @@ impl<R: Read> Opener<R> {
             let (wanted, given) = (wanted.fingerprint(), given.fingerprint());
             return Err(ArchiveError::WrongKey { wanted, given });
         }
-        let key = key.open(&public_key(&head[44..]))?;
+        let key = key.decrypt(&public_key(&head[44..]))?;
         let (address, given_proof) = head.split_at(ADDRESS);
         verify_slices_are_equal(&proof(&key, address), given_proof)
             .map_err(|_| ArchiveError::NotAuthentic)?;
@@ -149,8 +149,8 @@ impl<R: Read> Opener<R> {
         let mut content = std::mem::take(&mut self.content);
         content.resize(length, 0);
         self.read(&mut content)?;
-        let opened = self.chunks.open(&mut content, last);
-        opened.map_err(|()| {
+        let decrypted = self.chunks.decrypt(&mut content, last);
+        decrypted.map_err(|()| {
             ArchiveError::Damaged(format!(
                 "the part that ends at byte {} cannot be decrypted",
                 self.at
@@ -191,7 +191,7 @@ impl Chunks {
         Nonce::assume_unique_for_key(nonce)
     }
 
-    fn seal(
+    fn encrypt(
         &mut self,
         content: &mut Vec<u8>,
         last: bool,
@@ -200,7 +200,7 @@ impl Chunks {
         let nonce = self.nonce(last);
         self.key
             .seal_in_place_append_tag(nonce, Aad::from(self.head), content)
-            .map_err(|_| StorageError::Damaged("a part that cannot be sealed".into()))?;
+            .map_err(|_| StorageError::Damaged("a part that cannot be encrypted".into()))?;
         let length = content.len() as u32 | if last { LAST } else { 0 };
         out.extend_from_slice(&length.to_be_bytes());
         out.extend_from_slice(content);
@@ -208,10 +208,10 @@ impl Chunks {
         Ok(())
     }
 
-    fn open(&mut self, content: &mut Vec<u8>, last: bool) -> Result<(), ()> {
+    fn decrypt(&mut self, content: &mut Vec<u8>, last: bool) -> Result<(), ()> {
         let nonce = self.nonce(last);
-        let opened = self.key.open_in_place(nonce, Aad::from(self.head), content);
-        let length = opened.map_err(|_| ())?.len();
+        let decrypted = self.key.open_in_place(nonce, Aad::from(self.head), content);
+        let length = decrypted.map_err(|_| ())?.len();
         content.truncate(length);
         Ok(())
     }
@@ -251,86 +251,86 @@ mod tests {
         (0..3 * CHUNK as u32 + 100).map(|number| number as u8).collect()
     }
 
-    fn sealed(content: &[u8], random: u8) -> Vec<u8> {
-        sealed_to(&key().recipient().expect("a key"), content, random)
+    fn encrypted(content: &[u8], random: u8) -> Vec<u8> {
+        encrypted_to(&key().recipient().expect("a key"), content, random)
     }
 
-    fn sealed_to(to: &Recipient, content: &[u8], random: u8) -> Vec<u8> {
-        let (mut sealer, mut bytes) = Sealer::new(to, &[random; 32]).expect("a sealer");
-        for piece in content.chunks(1000) {
-            sealer.push(piece, &mut bytes).expect("sealing");
+    fn encrypted_to(to: &Recipient, content: &[u8], random: u8) -> Vec<u8> {
+        let (mut encryptor, mut bytes) = Encryptor::new(to, &[random; 32]).expect("an encryptor");
+        for chunk in content.chunks(1000) {
+            encryptor.push(chunk, &mut bytes).expect("encryption");
         }
-        sealer.finish(&mut bytes).expect("sealing");
+        encryptor.finish(&mut bytes).expect("encryption");
         bytes
     }
 
-    fn opened(bytes: &[u8], length: usize) -> Result<Vec<u8>, ArchiveError> {
-        let mut opener = Opener::new(bytes, &key())?;
+    fn decrypted(bytes: &[u8], length: usize) -> Result<Vec<u8>, ArchiveError> {
+        let mut decryptor = Decryptor::new(bytes, &key())?;
         let mut content = vec![0; length];
-        opener.take(&mut content)?;
-        opener.end()?;
+        decryptor.take(&mut content)?;
+        decryptor.end()?;
         Ok(content)
     }
 
     #[test]
-    fn sealed_data_can_be_opened() {
+    fn encrypted_data_can_be_decrypted() {
         for length in [0, 1, CHUNK, CHUNK + 1, 3 * CHUNK + 100] {
             let content = &content()[..length];
-            assert_eq!(opened(&sealed(content, 1), length).expect("opening"), content);
+            assert_eq!(decrypted(&encrypted(content, 1), length).expect("decryption"), content);
         }
     }
 
     #[test]
     fn every_truncation_is_detected() {
-        let (content, bytes) = (content(), sealed(&content(), 1));
+        let (content, bytes) = (content(), encrypted(&content(), 1));
         let ends = [0, 7, 20, HEAD, HEAD + 2, HEAD + 500, HEAD + 4 + CHUNK + TAG, bytes.len() - 1];
         for end in ends {
-            assert!(opened(&bytes[..end], content.len()).is_err(), "cut at {end}");
+            assert!(decrypted(&bytes[..end], content.len()).is_err(), "cut at {end}");
         }
     }
 
     #[test]
     fn every_flipped_bit_is_detected() {
-        let (content, bytes) = (content(), sealed(&content(), 1));
+        let (content, bytes) = (content(), encrypted(&content(), 1));
         for at in (0..bytes.len()).step_by(997).chain(0..HEAD + 4) {
             let mut bytes = bytes.clone();
             bytes[at] ^= 1;
-            assert!(opened(&bytes, content.len()).is_err(), "flipped at {at}");
+            assert!(decrypted(&bytes, content.len()).is_err(), "flipped at {at}");
         }
     }
 
     #[test]
     fn moved_parts_are_detected() {
-        let (content, bytes) = (content(), sealed(&content(), 1));
+        let (content, bytes) = (content(), encrypted(&content(), 1));
         let part = 4 + CHUNK + TAG;
         let places = |order: [usize; 2], from: &[u8]| {
             let [first, second] = order.map(|index| &from[HEAD + index * part..][..part]);
             [&bytes[..HEAD], first, second, &bytes[HEAD + 2 * part..]].concat()
         };
-        assert!(opened(&places([0, 1], &bytes), content.len()).is_ok());
-        assert!(opened(&places([1, 0], &bytes), content.len()).is_err());
-        assert!(opened(&places([0, 0], &bytes), content.len()).is_err());
-        assert!(opened(&places([0, 1], &sealed(&content, 2)), content.len()).is_err());
+        assert!(decrypted(&places([0, 1], &bytes), content.len()).is_ok());
+        assert!(decrypted(&places([1, 0], &bytes), content.len()).is_err());
+        assert!(decrypted(&places([0, 0], &bytes), content.len()).is_err());
+        assert!(decrypted(&places([0, 1], &encrypted(&content, 2)), content.len()).is_err());
         let left_out = [&bytes[..HEAD + part], &bytes[HEAD + 2 * part..]].concat();
-        assert!(opened(&left_out, content.len() - CHUNK).is_err());
-        assert!(opened(&[&bytes[..], b"x"].concat(), content.len()).is_err());
+        assert!(decrypted(&left_out, content.len() - CHUNK).is_err());
+        assert!(decrypted(&[&bytes[..], b"x"].concat(), content.len()).is_err());
     }
 
     #[test]
     fn an_archive_without_the_private_key_is_rejected() {
         let genuine = key().recipient().expect("a key");
         let forged = Recipient { authentication: Key::new([5; 32]), ..genuine };
-        let forged = sealed_to(&forged, b"content", 1);
-        assert!(matches!(opened(&forged, 7), Err(ArchiveError::NotAuthentic)));
+        let forged = encrypted_to(&forged, b"content", 1);
+        assert!(matches!(decrypted(&forged, 7), Err(ArchiveError::NotAuthentic)));
         // The head of a genuine archive does not help either.
-        let spliced = [&sealed(b"content", 1)[..HEAD], &forged[HEAD..]].concat();
-        assert!(matches!(opened(&spliced, 7), Err(ArchiveError::Damaged(_))));
+        let spliced = [&encrypted(b"content", 1)[..HEAD], &forged[HEAD..]].concat();
+        assert!(matches!(decrypted(&spliced, 7), Err(ArchiveError::Damaged(_))));
     }
 
     #[test]
     fn another_key_is_recognized_by_its_fingerprint() {
-        let bytes = sealed(b"content", 1);
-        let refused = Opener::new(&bytes[..], &RecoveryKey::new([4; 32])).err();
+        let bytes = encrypted(b"content", 1);
+        let refused = Decryptor::new(&bytes[..], &RecoveryKey::new([4; 32])).err();
         let Some(ArchiveError::WrongKey { wanted, given }) = refused else { panic!("it opens") };
         assert_eq!(wanted, key().public().expect("a key").fingerprint());
         assert_ne!(wanted, given);

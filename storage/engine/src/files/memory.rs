@@ -1,8 +1,8 @@
 //! Simulated disk in memory with fault injection. After a power cut, exactly the synced data
 //! remains: contents and sizes from the last sync of the file, names from the last sync of its
-//! folder.
+//! directory.
 //!
-//! raft-engine lists its folder directly, so every name also exists as an empty real file.
+//! raft-engine lists its directory directly, so every name also exists as an empty real file.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -38,7 +38,7 @@ struct State {
     syncs: AtomicU64,
 }
 
-/// Files of a folder, by their path in it.
+/// Files of a directory, by their path in it.
 #[derive(Default)]
 pub struct DiskImage(BTreeMap<PathBuf, Vec<u8>>);
 
@@ -136,7 +136,7 @@ impl MemoryDisk {
         Ok(())
     }
 
-    /// Copies what a power cut would leave of a folder.
+    /// Copies what a power cut would leave of a directory.
     pub fn image(&self, dir: &Path) -> DiskImage {
         let names = self.0.synced_names.lock();
         let files = names.iter().filter_map(|(path, inode)| {
@@ -146,7 +146,7 @@ impl MemoryDisk {
         DiskImage(files.collect())
     }
 
-    /// Replaces the content of the disk by the image of a folder.
+    /// Replaces the content of the disk by the image of a directory.
     pub fn restore(&self, image: &DiskImage, dir: &Path) -> io::Result<()> {
         let mut names = Names::new();
         for (path, content) in &image.0 {

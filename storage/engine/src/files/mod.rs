@@ -23,11 +23,11 @@ pub trait Disk: Send + Sync + 'static {
     fn remove(&self, path: &Path) -> io::Result<()>;
     /// Renames a file, and replaces an existing file of that name.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
-    /// Lists the files of a folder.
+    /// Lists the files of a directory.
     fn list(&self, dir: &Path) -> io::Result<Vec<PathBuf>>;
-    /// Creates a folder unless it exists. Only its owner has access.
+    /// Creates a directory unless it exists. Only its owner has access.
     fn create_dir(&self, dir: &Path) -> io::Result<()>;
-    /// Makes the names in a folder durable.
+    /// Makes the names in a directory durable.
     fn sync_dir(&self, dir: &Path) -> io::Result<()>;
 }
 

@@ -44,7 +44,7 @@ impl Disk for RealDisk {
     }
 }
 
-/// Creates a folder unless it exists, and restricts access to its owner. sled creates files that
+/// Creates a directory unless it exists, and restricts access to its owner. sled creates files that
 /// everybody could read otherwise.
 pub fn private_dir(dir: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(dir)?;

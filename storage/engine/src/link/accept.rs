@@ -214,7 +214,7 @@ pub(super) async fn exchange_hellos(
     channel: Channel,
     is_of: impl FnOnce(u64) -> bool,
 ) -> io::Result<(Stream, Channel, u64)> {
-    let hello: Hello = wire::read(&mut stream, wire::LARGEST_HELLO).await?;
+    let hello: Hello = wire::read(&mut stream, wire::MAX_HELLO_BYTES).await?;
     if !is_of(hello.from) {
         return Err(io::Error::other("its certificate belongs to another node"));
     }
@@ -242,7 +242,7 @@ pub(super) async fn exchange_hellos(
 /// Answers requests of the control channel, one by one.
 async fn control(link: &Link, from: u64, mut stream: Stream) -> io::Result<()> {
     loop {
-        let request: Vec<u8> = wire::read(&mut stream, wire::LARGEST_SMALL).await?;
+        let request: Vec<u8> = wire::read(&mut stream, wire::MAX_CONTROL_FRAME_BYTES).await?;
         let control = link.control.get().cloned();
         let control = control.ok_or_else(|| io::Error::other("the node is starting"))?;
         wire::write(&mut stream, &control(from, request).await).await?;

@@ -60,7 +60,7 @@ async fn exchange_hello(
     let connected = async {
         let mut stream = open(identity, address, channel, hello).await?;
         wire::write(&mut stream, hello).await?;
-        match wire::read(&mut stream, wire::LARGEST_HELLO).await? {
+        match wire::read(&mut stream, wire::MAX_HELLO_BYTES).await? {
             Welcome::Yes(theirs) => Ok((stream, theirs)),
             Welcome::No(reason) => Err(io::Error::other(Rejected(reason))),
         }
@@ -129,5 +129,5 @@ fn explained(error: io::Error) -> io::Error {
 /// Sends one request on the control channel, and returns the answer.
 pub async fn exchange(stream: &mut Stream, request: &[u8]) -> io::Result<Vec<u8>> {
     wire::write(stream, &request).await?;
-    wire::read(stream, wire::LARGEST_SMALL).await
+    wire::read(stream, wire::MAX_CONTROL_FRAME_BYTES).await
 }

@@ -32,7 +32,7 @@ pub async fn serve(link: &Arc<Link>, from: u64, stream: Stream) -> io::Result<()
         // could occupy the task completely.
         biased;
         ended = write_all(write, waiting) => ended,
-        ended = read_all(link, from, Reader::new(read, wire::LARGEST), answers) => ended,
+        ended = read_all(link, from, Reader::new(read, wire::MAX_FRAME_BYTES), answers) => ended,
     }
 }
 

@@ -350,7 +350,7 @@ impl Connector {
         pending: &Pending,
         last_message: &LastMessage,
     ) -> io::Result<()> {
-        let (mut reader, node) = (Reader::new(from, wire::LARGEST), self.peer.node);
+        let (mut reader, node) = (Reader::new(from, wire::MAX_FRAME_BYTES), self.peer.node);
         let run = self.link.seen.connected_run(node);
         loop {
             let message: Read<Incoming> = reader.next().await?;

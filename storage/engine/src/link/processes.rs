@@ -1,5 +1,5 @@
 //! Processes of the other nodes, as this node has last seen them. They show that a second process
-//! uses a node's identity, and that a data folder lacks data that it once had.
+//! uses a node's identity, and that a data directory lacks data that it once had.
 //!
 //! Decision: a node reports the number of its log writes, which are on stable storage. The log itself
 //! may become shorter when a new leader overwrites its end, but this number never decreases. The

@@ -40,7 +40,7 @@ pub enum Refusal {
     /// Another process with the sender's number is running.
     #[error(
         "node {node} is already running at {running}; the process at {refused} uses a copy of its \
-         data folder"
+         data directory"
     )]
     Duplicate {
         /// Number of the node.
@@ -50,9 +50,9 @@ pub enum Refusal {
         /// Address of the rejected process.
         refused: String,
     },
-    /// The sender's data folder lacks writes that it once had.
+    /// The sender's data directory lacks writes that it once had.
     #[error(
-        "the data folder of node {0} is older than the data that the node once had, for example \
+        "the data directory of node {0} is older than the data that the node once had, for example \
          because an old disk image was restored"
     )]
     Outdated(u64),
@@ -61,7 +61,6 @@ pub enum Refusal {
     NameTaken {
         /// Number of the other node.
         node: u64,
-        /// The name.
         name: String,
     },
     /// The sender does not support the agreed version.

@@ -97,7 +97,7 @@ mod tests {
         exchange(&mut new[0], b"are you there").await.expect("an answer");
         let ping = Outgoing::Ping { leaving: false, leads: vec![], writes: 0 };
         wire::write(&mut new[1], &ping).await.expect("a write");
-        let pong = wire::read(&mut new[1], wire::LARGEST).await;
+        let pong = wire::read(&mut new[1], wire::MAX_FRAME_BYTES).await;
         assert!(matches!(pong, Ok(Incoming::Pong { .. })));
         assert!(timeout(Duration::from_millis(50), new[2].read(&mut [0; 16])).await.is_err());
         for _ in 0..2 {
@@ -178,7 +178,9 @@ mod tests {
             let mut stream = connector.connect(expected(Some(1)), stream).await.expect("TLS");
             wire::write(&mut stream, &hello(2, 1)).await.expect("a write");
             // A ticket would arrive with the first data.
-            wire::read::<wire::Welcome>(&mut stream, wire::LARGEST_HELLO).await.expect("a welcome");
+            wire::read::<wire::Welcome>(&mut stream, wire::MAX_HELLO_BYTES)
+                .await
+                .expect("a welcome");
             assert_eq!(stream.get_ref().1.handshake_kind(), Some(HandshakeKind::Full));
         }
     }

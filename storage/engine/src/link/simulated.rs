@@ -64,7 +64,7 @@ pub fn port() -> Option<Port> {
 }
 
 /// Accepts connections until the link closes. Certificates are not simulated: whoever has a copy of a
-/// node's folder has its certificate too.
+/// node's directory has its certificate too.
 pub async fn accept(link: Arc<Link>, mut port: Port) {
     while let Some((end, channel)) = port.recv().await {
         let link = link.clone();

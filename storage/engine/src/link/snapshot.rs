@@ -20,9 +20,9 @@ use crate::shard::Shard;
 use crate::snapshot::{Received, SnapshotFile};
 
 /// Number of bytes read and written at once.
-const PIECE: usize = 256 * 1024;
-/// Time limit for one piece.
-const PIECE_DEADLINE: Duration = Duration::from_secs(10);
+const CHUNK: usize = 256 * 1024;
+/// Time limit for one chunk.
+const CHUNK_DEADLINE: Duration = Duration::from_secs(10);
 /// Time limit for the receiver to install the snapshot.
 const INSTALL_DEADLINE: Duration = Duration::from_secs(600);
 
@@ -59,16 +59,16 @@ async fn send_by(
     let mut at = 0;
     while at < bytes {
         let source = snapshot.clone();
-        let piece = blocking::run(move || source.piece(at, PIECE)).await??;
-        if piece.is_empty() {
+        let chunk = blocking::run(move || source.chunk(at, CHUNK)).await??;
+        if chunk.is_empty() {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        within(PIECE_DEADLINE, stream.write_all(&piece)).await?;
-        at += piece.len() as u64;
+        within(CHUNK_DEADLINE, stream.write_all(&chunk)).await?;
+        at += chunk.len() as u64;
     }
-    within(PIECE_DEADLINE, stream.flush()).await?;
+    within(CHUNK_DEADLINE, stream.flush()).await?;
     let response: TransferResult =
-        within(INSTALL_DEADLINE, wire::read(&mut stream, wire::LARGEST_SMALL)).await?;
+        within(INSTALL_DEADLINE, wire::read(&mut stream, wire::MAX_CONTROL_FRAME_BYTES)).await?;
     response.map_err(io::Error::other)
 }
 
@@ -79,7 +79,7 @@ async fn within<T>(deadline: Duration, work: impl Future<Output = io::Result<T>>
 /// Receives a snapshot and installs it.
 pub async fn receive(link: &Arc<Link>, from: u64, mut stream: Stream) -> io::Result<()> {
     let head: SnapshotHead =
-        within(PIECE_DEADLINE, wire::read(&mut stream, wire::LARGEST_SMALL)).await?;
+        within(CHUNK_DEADLINE, wire::read(&mut stream, wire::MAX_CONTROL_FRAME_BYTES)).await?;
     let shard = link.shard(head.shard).ok_or(io::ErrorKind::NotFound)?;
     let received = shard.core.snapshots.receive(shard.id(), from)?;
     let response: TransferResult = match take(&shard, &mut stream, &head, &received).await {
@@ -108,10 +108,10 @@ async fn take(
     let text = |error: io::Error| error.to_string();
     let mut at = 0;
     while at < head.bytes {
-        let mut piece = vec![0; PIECE.min((head.bytes - at) as usize)];
-        within(PIECE_DEADLINE, stream.read_exact(&mut piece)).await.map_err(text)?;
-        let (file, length) = (received.snapshot.clone(), piece.len() as u64);
-        blocking::run(move || file.write_piece(at, &piece)).await.flatten().map_err(text)?;
+        let mut chunk = vec![0; CHUNK.min((head.bytes - at) as usize)];
+        within(CHUNK_DEADLINE, stream.read_exact(&mut chunk)).await.map_err(text)?;
+        let (file, length) = (received.snapshot.clone(), chunk.len() as u64);
+        blocking::run(move || file.write_chunk(at, &chunk)).await.flatten().map_err(text)?;
         at += length;
         // The leader is alive, even if the snapshot delays its heartbeats.
         shard.liveness.record_message(shard.liveness.now());

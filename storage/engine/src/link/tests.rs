@@ -262,14 +262,18 @@ async fn an_unknown_request_of_a_newer_node_does_not_end_the_connection() {
         .expect("a write");
     for id in [7, 8] {
         let received: wire::Incoming =
-            timeout(WAIT_LIMIT, wire::read(&mut stream, wire::LARGEST)).await.unwrap().unwrap();
+            timeout(WAIT_LIMIT, wire::read(&mut stream, wire::MAX_FRAME_BYTES))
+                .await
+                .unwrap()
+                .unwrap();
         let wire::Incoming::Response { id: of, answer, .. } = received else {
             panic!("a pong too early")
         };
         assert_eq!(of, id);
         assert!(answer.is_err_and(|problem| problem.contains("is not supported")));
     }
-    let received = timeout(WAIT_LIMIT, wire::read(&mut stream, wire::LARGEST)).await.unwrap();
+    let received =
+        timeout(WAIT_LIMIT, wire::read(&mut stream, wire::MAX_FRAME_BYTES)).await.unwrap();
     assert!(matches!(received, Ok(wire::Incoming::Pong { .. })));
 }
 

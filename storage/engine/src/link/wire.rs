@@ -22,11 +22,11 @@ use crate::raft::{SnapshotMeta, Types, Vote};
 /// Variant index of messages without an id, in both directions: pings and pongs.
 const UNANSWERED: u32 = 1;
 /// Maximum size of a Raft frame: the maximum number of entries, each as large as a request may be.
-pub const LARGEST: usize = 128 * 1024 * 1024;
+pub const MAX_FRAME_BYTES: usize = 128 * 1024 * 1024;
 /// Maximum size of the first frame of a connection.
-pub const LARGEST_HELLO: usize = 32 * 1024;
+pub const MAX_HELLO_BYTES: usize = 32 * 1024;
 /// Maximum size of a frame of the control channel, and of a snapshot's head.
-pub const LARGEST_SMALL: usize = 1024 * 1024;
+pub const MAX_CONTROL_FRAME_BYTES: usize = 1024 * 1024;
 
 /// First frame of each end, which identifies its sender.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]

@@ -1,6 +1,6 @@
 //! File system that raft-engine uses, on top of `Disk`.
 //!
-//! Decision: raft-engine syncs its folder only when it starts a further file. Here the name of a
+//! Decision: raft-engine syncs its directory only when it starts a further file. Here the name of a
 //! created file is durable when the call returns, which also protects the first file. A removal may
 //! be lost in a crash: then the file reappears and is removed again.
 //!
@@ -18,7 +18,7 @@ use raft_engine::env::{FileSystem, Handle, Permission, WriteExt};
 use super::tail;
 use crate::files::{Disk, DiskFile};
 
-/// File system of the log's folder.
+/// File system of the log's directory.
 pub struct LogFiles {
     disk: Arc<dyn Disk>,
     state: Arc<State>,

@@ -51,7 +51,7 @@ type HoldUpHook = Box<dyn Fn(ShardId) + Send + Sync>;
 
 /// Options for opening the log.
 pub struct LogOptions {
-    /// Folder of the log.
+    /// Directory of the log.
     pub dir: PathBuf,
     /// Size at which a new file is started.
     pub file_bytes: u64,
@@ -93,7 +93,7 @@ impl Log {
         let problem = match opened {
             Ok(Ok(engine)) => return Self::start(engine, (disk.clone(), files), dir, fatal_state),
             Ok(Err(raft_engine::Error::Io(error))) if files.damaged().is_none() => {
-                return Err(OpenError::Folder { path: dir, problem: error.to_string() });
+                return Err(OpenError::DataDirectory { path: dir, problem: error.to_string() });
             }
             Ok(Err(error)) => error.to_string(),
             Err(panic) => writer::panic_text(&*panic).to_owned(),
@@ -110,7 +110,7 @@ impl Log {
         fatal_state: &Arc<FatalState>,
     ) -> Result<Self, OpenError> {
         let engine = Arc::new(engine);
-        let failed = |error| OpenError::Folder { path: dir.clone(), problem: error };
+        let failed = |error| OpenError::DataDirectory { path: dir.clone(), problem: error };
         let writes = engine.get(region(ShardId(0)), progress::WRITES);
         let writes = writes.and_then(|bytes| Some(u64::from_be_bytes(bytes.try_into().ok()?)));
         let progress = Arc::new(Progress::new(writes.unwrap_or_default()));

@@ -1,7 +1,7 @@
 //! Progress of the log thread: the number of its durable writes, and the duration of the current
 //! one. The log also contains the numbers of the other nodes, as last reported to this one.
 //!
-//! Invariant: the number is part of each write. It therefore never decreases, unless the data folder
+//! Invariant: the number is part of each write. It therefore never decreases, unless the data directory
 //! is replaced by an older copy. A copy of the other nodes' numbers is not counted: otherwise each copy
 //! would cause another one there, without end.
 

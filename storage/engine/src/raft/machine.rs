@@ -40,13 +40,11 @@ const MISSED: Duration = Duration::from_secs(10);
 pub struct Core {
     /// Raft id of this node.
     pub node: u64,
-    /// Id of the shard.
     pub shard: ShardId,
     /// Database of the node.
     pub store: Arc<Store>,
     /// Snapshots of the node.
     pub snapshots: Arc<Snapshots>,
-    /// Log of the shard.
     pub log: ShardLog,
     /// Fatal state of the node.
     pub fatal_state: Arc<FatalState>,
@@ -115,8 +113,8 @@ impl Core {
 
     /// Checks whether the log has grown enough for a snapshot. Returns `true` only once for each
     /// snapshot.
-    pub fn wants_snapshot(&self, grown: u64, least: u64) -> bool {
-        grown >= least.max(self.snapshot_bytes())
+    pub fn wants_snapshot(&self, grown: u64, min_bytes: u64) -> bool {
+        grown >= min_bytes.max(self.snapshot_bytes())
             && !self.snapshot_pending.swap(true, Ordering::SeqCst)
     }
 

@@ -22,12 +22,11 @@ const BLOCK: usize = 256 * 1024;
 /// Number of records returned at once.
 const RUN: usize = 4_096;
 /// Maximum length of a key, value or head; a greater length means damage.
-const LONGEST: u32 = 64 * 1024 * 1024;
+const MAX_LENGTH: u32 = 64 * 1024 * 1024;
 
 /// Head of a snapshot.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Head {
-    /// Id of the shard.
     pub shard: ShardId,
     /// Last entry that is applied in the records.
     pub last_applied: Option<LogId>,
@@ -218,7 +217,7 @@ impl Source<'_> {
 }
 
 fn bounded(length: u32) -> Result<usize, StorageError> {
-    if length > LONGEST {
+    if length > MAX_LENGTH {
         Err(damaged("it contains an excessive length"))
     } else {
         Ok(length as usize)

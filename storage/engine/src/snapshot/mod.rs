@@ -56,16 +56,16 @@ impl SnapshotFile {
     }
 
     /// Reads bytes from `at`; fewer than requested only at the end of the file.
-    pub fn piece(&self, at: u64, bytes: usize) -> io::Result<Vec<u8>> {
-        let mut piece = vec![0; bytes];
-        let read = self.file.read_at(at, &mut piece)?;
-        piece.truncate(read);
-        Ok(piece)
+    pub fn chunk(&self, at: u64, bytes: usize) -> io::Result<Vec<u8>> {
+        let mut chunk = vec![0; bytes];
+        let read = self.file.read_at(at, &mut chunk)?;
+        chunk.truncate(read);
+        Ok(chunk)
     }
 
     /// Writes bytes of a snapshot that is being received.
-    pub fn write_piece(&self, at: u64, piece: &[u8]) -> io::Result<()> {
-        self.file.write_at(at, piece)
+    pub fn write_chunk(&self, at: u64, chunk: &[u8]) -> io::Result<()> {
+        self.file.write_at(at, chunk)
     }
 
     /// Returns once the file is on stable storage.
@@ -129,7 +129,7 @@ pub struct Snapshots {
 }
 
 impl Snapshots {
-    /// Opens the snapshots in a folder, and removes unfinished files of an earlier run.
+    /// Opens the snapshots in a directory, and removes unfinished files of an earlier run.
     pub fn open(disk: &Arc<dyn Disk>, dir: PathBuf) -> io::Result<Self> {
         disk.create_dir(&dir)?;
         for path in disk.list(&dir)? {

@@ -20,7 +20,7 @@ use crate::raft::{Entry, LogId, Membership, SnapshotMeta, Types};
 use crate::snapshot::{SnapshotFile, Snapshots};
 use crate::tree::store::Store;
 
-/// Creates a store for each test of the suite, in separate folders on one disk.
+/// Creates a store for each test of the suite, in separate directories on one disk.
 struct Builder {
     dir: tempfile::TempDir,
     disk: MemoryDisk,
@@ -100,7 +100,7 @@ impl StoreBuilder<Types, ShardLog, Filled, ()> for Builder {
         let dir = self.dir.path().join(number.to_string());
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
         let fatal_state = Arc::new(FatalState::default());
-        fs::create_dir_all(dir.join("log")).expect("a folder");
+        fs::create_dir_all(dir.join("log")).expect("a directory");
         let options = LogOptions {
             dir: dir.join("log"),
             file_bytes: 64 * 1024,
@@ -113,7 +113,9 @@ impl StoreBuilder<Types, ShardLog, Filled, ()> for Builder {
             node: 1,
             shard: ShardId(0),
             store: Arc::new(store),
-            snapshots: Arc::new(Snapshots::open(&disk, dir.join("snapshots")).expect("a folder")),
+            snapshots: Arc::new(
+                Snapshots::open(&disk, dir.join("snapshots")).expect("a directory"),
+            ),
             log: ShardLog::open(&log, ShardId(0)).expect("a shard"),
             fatal_state,
             logic: Arc::new(Pairs),
@@ -134,7 +136,7 @@ impl StoreBuilder<Types, ShardLog, Filled, ()> for Builder {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn log_and_state_machine_conform() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let builder = Builder { dir, disk: MemoryDisk::default(), built: AtomicU64::new(0) };
     Suite::test_all(builder).await.expect("conformance");
 }

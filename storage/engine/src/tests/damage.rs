@@ -16,7 +16,7 @@ async fn refused(dir: &Path) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn damage_met_while_running_is_rebuilt() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     write(&shards, 0..300).await;
     let spoiled = shard(&shards).clone();
@@ -34,7 +34,7 @@ async fn damage_met_while_running_is_rebuilt() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn damage_met_while_applying_is_rebuilt() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     write(&shards, 0..50).await;
     let spoiled = shard(&shards).clone();
@@ -51,7 +51,7 @@ async fn damage_met_while_applying_is_rebuilt() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_damaged_database_is_rebuilt_without_loss() {
     for seed in 0..40 {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("a directory");
         let older = dir.path().join("older");
         let shards = open(dir.path(), 2).await;
         write(&shards, 0..100).await;
@@ -80,7 +80,7 @@ fn remove_a_record(dir: &Path) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_record_that_is_missing_after_a_crash_is_noticed() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     write(&shards, 0..100).await;
     crash(shards, dir.path()).await;
@@ -92,18 +92,18 @@ async fn a_record_that_is_missing_after_a_crash_is_noticed() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_record_that_is_missing_after_a_clean_stop_is_noticed_soon() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     // No snapshot is taken, since it would also detect the damage.
     let open = || {
         let options = Options { shards: 2, ..Options::new(dir.path()) };
         Shards::open(options, Components::new(Pairs))
     };
-    let shards = open().await.expect("an open data folder");
+    let shards = open().await.expect("an open data directory");
     write(&shards, 0..1_000).await;
     shards.close().await;
     drop(shards);
     remove_a_record(dir.path());
-    let shards = open().await.expect("an open data folder");
+    let shards = open().await.expect("an open data directory");
     write(&shards, 1_000..1_100).await;
     let there = |view: View| matches!(view.get(&left(7)), Ok(Some(_)));
     while !shard(&shards).read().await.is_ok_and(there) {
@@ -126,10 +126,10 @@ fn log_file(dir: &Path) -> (PathBuf, Vec<u8>) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_damaged_log_is_reported_and_not_truncated() {
     for clean in [true, false] {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("a directory");
         let wide = Options { shards: 2, ..Options::new(dir.path()) };
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-        let shards = Shards::open(wide, components(&disk)).await.expect("an open data folder");
+        let shards = Shards::open(wide, components(&disk)).await.expect("an open data directory");
         for number in 0..50 {
             write(&shards, number..number + 1).await;
         }
@@ -145,7 +145,7 @@ async fn a_damaged_log_is_reported_and_not_truncated() {
         fs::write(&path, &content).expect("a flipped byte");
         let text = refused(dir.path()).await;
         assert!(text.contains(&path.display().to_string()), "{text}");
-        assert!(text.contains("restore the data folder from a backup"), "{text}");
+        assert!(text.contains("restore the data directory from a backup"), "{text}");
         let left = fs::read(&path).expect("its content");
         assert!(left.starts_with(&content), "the evidence stays");
     }
@@ -153,7 +153,7 @@ async fn a_damaged_log_is_reported_and_not_truncated() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_damaged_snapshot_that_is_needed_is_named() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     let written = write_until_purged(&shards, 0).await;
     let path = shard(&shards).core.snapshots.path(shard(&shards).id());
@@ -185,14 +185,14 @@ async fn a_damaged_snapshot_that_is_needed_is_named() {
 }
 
 fn snapshot_is_whole(shard: &Shard) -> bool {
-    let current = shard.core.snapshots.current(shard.id()).expect("a folder");
+    let current = shard.core.snapshots.current(shard.id()).expect("a directory");
     current
         .is_some_and(|snapshot| snapshot.verify(shard.id(), || ControlFlow::Continue(())).is_ok())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_log_damaged_after_a_clean_stop_is_never_truncated() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     write(&shards, 0..5).await;
     shards.close().await;
@@ -208,7 +208,7 @@ async fn a_log_damaged_after_a_clean_stop_is_never_truncated() {
 
 #[test]
 fn only_the_newest_file_of_the_log_is_cut() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     for kind in ["raftlog", "rewrite"] {
         let files = LogFiles::new(Arc::new(RealDisk));
         let [older, newest] = [1, 2].map(|number| {
@@ -224,7 +224,7 @@ fn only_the_newest_file_of_the_log_is_cut() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_log_that_has_lost_its_vote_is_named() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     write(&shards, 0..5).await;
     let vote = Vote::new(0, 1);

@@ -4,7 +4,7 @@ use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_write_survives_a_restart() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 4).await;
     assert!(shards.health().is_ready(), "{:?}", shards.health());
     write(&shards, 0..100).await;
@@ -28,7 +28,7 @@ async fn killed(shards: Shards, dir: &Path, left: &Path) {
         copy(&dir.join(part), &left.join(part));
     }
     for part in ["format", "state/conf", "state/db"] {
-        fs::create_dir_all(left.join("state")).expect("a folder");
+        fs::create_dir_all(left.join("state")).expect("a directory");
         fs::copy(dir.join(part), left.join(part)).expect("a copy");
     }
     shards.close().await;
@@ -36,7 +36,7 @@ async fn killed(shards: Shards, dir: &Path, left: &Path) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_state_of_a_killed_node_is_complete() {
-    let mut dir = tempfile::tempdir().expect("a folder");
+    let mut dir = tempfile::tempdir().expect("a directory");
     let mut written = 0;
     for more in 0..4 {
         let shards = open(dir.path(), 2).await;
@@ -48,7 +48,7 @@ async fn the_state_of_a_killed_node_is_complete() {
         }
         write(&shards, written..written + more).await;
         written += more;
-        let left = tempfile::tempdir().expect("a folder");
+        let left = tempfile::tempdir().expect("a directory");
         killed(shards, dir.path(), left.path()).await;
         dir = left;
     }
@@ -56,7 +56,7 @@ async fn the_state_of_a_killed_node_is_complete() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_read_without_a_lease_asks_the_quorum() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 1).await;
     let confirmations = shard(&shards).confirmations.clone();
     let calls: Vec<_> = (0..100)
@@ -90,10 +90,10 @@ async fn effects_are_reported_before_the_reply() {
             Ok(Vec::new())
         }
     }
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let components = Components::new(Telling);
     let shards =
-        Shards::open(options(dir.path(), 1), components).await.expect("an open data folder");
+        Shards::open(options(dir.path(), 1), components).await.expect("an open data directory");
     let notified = Arc::new(parking_lot::Mutex::new(0));
     let observer = notified.clone();
     shard(&shards).observe(Arc::new(move |change| {
@@ -119,10 +119,10 @@ async fn a_fault_in_applying_stops_its_shard_and_no_other() {
             }
         }
     }
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let components = Components::new(Faulty);
     let shards =
-        Shards::open(options(dir.path(), 2), components).await.expect("an open data folder");
+        Shards::open(options(dir.path(), 2), components).await.expect("an open data directory");
     let failed = shard(&shards).write(proposal(0)).await;
     assert!(failed.is_err(), "{failed:?}");
     let mut leadership = shard(&shards).leadership();

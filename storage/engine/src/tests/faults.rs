@@ -7,7 +7,7 @@ use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_is_acknowledged_before_its_sync() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let disk = MemoryDisk::default();
     let shards = open_on(&disk, dir.path()).await;
     disk.faults().stuck_sync.store(true, Ordering::SeqCst);
@@ -36,7 +36,7 @@ async fn nothing_is_acknowledged_before_its_sync() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_proposal_continues_behind_a_slow_batch_and_without_its_writer() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let disk = MemoryDisk::default();
     let shards = open_on(&disk, dir.path()).await;
     let shard = shard(&shards);
@@ -60,7 +60,7 @@ async fn a_proposal_continues_behind_a_slow_batch_and_without_its_writer() {
 /// Checks that after a fault no write is acknowledged, no read is served, and the reason is
 /// reported. After a restart all acknowledged writes exist.
 async fn poisons(fault: impl Fn(&MemoryDisk) -> &AtomicBool, reason: &str) {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let disk = MemoryDisk::default();
     let shards = open_on(&disk, dir.path()).await;
     write(&shards, 0..20).await;
@@ -108,12 +108,12 @@ impl Logic for Stuck {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_write_is_answered_although_its_raft_instance_has_ended() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let (disk, logic) = (MemoryDisk::default(), Arc::new(Stuck::default()));
     let components =
         Components { disk: Arc::new(disk.clone()), logic: logic.clone(), ..Components::new(Pairs) };
     let shards =
-        Shards::open(options(dir.path(), 1), components).await.expect("an open data folder");
+        Shards::open(options(dir.path(), 1), components).await.expect("an open data directory");
     let writer = shard(&shards).clone();
     let waiting =
         tokio::runtime::Handle::current().spawn(async move { writer.write(proposal(0)).await });
@@ -145,7 +145,7 @@ async fn a_torn_write_poisons() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_snapshot_that_cannot_be_synced_poisons() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let disk = MemoryDisk::default();
     let shards = open_on(&disk, dir.path()).await;
     write(&shards, 0..5).await;

@@ -68,8 +68,8 @@ fn random_bytes_neither_panic_nor_cost_more_than_their_size() {
         let input = hostile(&mut dice, &valid);
         for (name, cost) in &costs {
             let memory = cost(&input);
-            let most = BYTES_PER_BYTE * (input.len() as u64 + 1);
-            assert!(memory <= most, "{name} takes {memory} bytes for {input:?}");
+            let max = BYTES_PER_BYTE * (input.len() as u64 + 1);
+            assert!(memory <= max, "{name} takes {memory} bytes for {input:?}");
         }
     }
 }

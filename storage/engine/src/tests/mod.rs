@@ -21,9 +21,9 @@ use super::*;
 mod cluster;
 mod conformance;
 mod damage;
+mod data_directory;
 mod durability;
 mod faults;
-mod folder;
 mod hostile;
 mod peer_writes;
 mod power_cuts;
@@ -98,13 +98,13 @@ fn components(disk: &Arc<dyn Disk>) -> Components {
 /// Opens a node on the real disk.
 async fn open(dir: &Path, shards: u16) -> Shards {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-    Shards::open(options(dir, shards), components(&disk)).await.expect("an open data folder")
+    Shards::open(options(dir, shards), components(&disk)).await.expect("an open data directory")
 }
 
 /// Opens a node on a disk with fault injection.
 async fn open_on(disk: &MemoryDisk, dir: &Path) -> Shards {
     let disk: Arc<dyn Disk> = Arc::new(disk.clone());
-    Shards::open(options(dir, 2), components(&disk)).await.expect("an open data folder")
+    Shards::open(options(dir, 2), components(&disk)).await.expect("an open data directory")
 }
 
 /// Returns the shard to which the tests write.
@@ -163,8 +163,8 @@ async fn wait_until_it_leads(shard: &Shard) {
 }
 
 fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).expect("a folder");
-    for entry in fs::read_dir(from).expect("a folder") {
+    fs::create_dir_all(to).expect("a directory");
+    for entry in fs::read_dir(from).expect("a directory") {
         let entry = entry.expect("an entry");
         let to = to.join(entry.file_name());
         if entry.file_type().expect("a type").is_dir() {

@@ -7,7 +7,7 @@ use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_log_writes_of_other_nodes_are_stored_without_further_writes() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let (log, shard) = open(dir.path());
     let number = Arc::new(AtomicU8::new(1));
     let reported = number.clone();
@@ -19,8 +19,8 @@ async fn the_log_writes_of_other_nodes_are_stored_without_further_writes() {
     assert_eq!(log.progress().writes(), 1, "only the last write counts");
 
     // A power failure.
-    let image = tempfile::tempdir().expect("a folder");
-    for file in fs::read_dir(dir.path()).expect("a folder") {
+    let image = tempfile::tempdir().expect("a directory");
+    for file in fs::read_dir(dir.path()).expect("a directory") {
         let file = file.expect("a file");
         fs::copy(file.path(), image.path().join(file.file_name())).expect("a copy");
     }

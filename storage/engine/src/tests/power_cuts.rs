@@ -5,9 +5,9 @@
 use super::*;
 use crate::files::read_all;
 
-/// Number of data folders, each of which goes through many cuts.
+/// Number of data directories, each of which goes through many cuts.
 const LIVES: u64 = 100;
-/// Number of cuts for each folder.
+/// Number of cuts for each directory.
 const CUTS: u64 = 10;
 /// Number of concurrent writers.
 const WRITERS: u64 = 8;
@@ -25,7 +25,7 @@ impl Life {
         Self {
             dir: tempfile::tempdir_in("/dev/shm")
                 .or_else(|_| tempfile::tempdir())
-                .expect("a folder"),
+                .expect("a directory"),
             disk: MemoryDisk::default(),
             dice: Dice(seed << 32),
             acknowledged: BTreeSet::new(),

@@ -53,10 +53,10 @@ fn count(view: &View) -> u64 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_an_old_instance_has_under_way_does_not_reach_the_rebuilt_tree() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let components = Components::new(Counting);
     let shards =
-        Shards::open(options(dir.path(), 1), components).await.expect("an open data folder");
+        Shards::open(options(dir.path(), 1), components).await.expect("an open data directory");
     write(&shards, 0..200).await;
     let rebuilt = shard(&shards).clone();
     let old = tree(&rebuilt);
@@ -101,7 +101,7 @@ async fn what_an_old_instance_has_under_way_does_not_reach_the_rebuilt_tree() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_snapshot_lost_in_a_rebuild_is_asked_for_again() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 1).await;
     write(&shards, 0..10).await;
     let rebuilt = shard(&shards).clone();
@@ -117,7 +117,7 @@ async fn a_snapshot_lost_in_a_rebuild_is_asked_for_again() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_snapshot_is_not_replaced_by_an_older_one() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 1).await;
     write(&shards, 0..20).await;
     let core = shard(&shards).core.clone();
@@ -138,7 +138,7 @@ async fn a_snapshot_is_not_replaced_by_an_older_one() {
         tree.corrupt(&left(7));
         assert!(tree.get(&left(7)).is_err());
         assert!(core.take_snapshot(&tree).is_err());
-        let present = core.snapshots.current(core.shard).expect("a folder").expect("a snapshot");
+        let present = core.snapshots.current(core.shard).expect("a directory").expect("a snapshot");
         assert_eq!(present.meta(core.shard).expect("a head"), newest);
         let verified = present.verify(core.shard, || ControlFlow::Continue(()));
         verified.expect("a whole snapshot");
@@ -150,7 +150,7 @@ async fn a_snapshot_is_not_replaced_by_an_older_one() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_read_that_waits_through_a_rebuild_gets_no_unfinished_tree() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 1).await;
     write(&shards, 0..20).await;
     let core = shard(&shards).core.clone();

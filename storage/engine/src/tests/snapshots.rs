@@ -76,11 +76,11 @@ impl Writer {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_online_verification_during_writes_is_consistent() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let disk: Arc<dyn Disk> = Arc::new(MemoryDisk::default());
     let components = Components { logic: Arc::new(Churn), ..components(&disk) };
     let options = Options { shards: 1, ..Options::new(dir.path()) };
-    let shards = Shards::open(options, components).await.expect("an open data folder");
+    let shards = Shards::open(options, components).await.expect("an open data directory");
     write(&shards, 0..2_000).await;
     let writer = Writer::start(shard(&shards));
     let tree = shard(&shards).core.tree().expect("a tree");
@@ -105,11 +105,11 @@ async fn an_online_verification_during_writes_is_consistent() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_snapshot_under_writes_is_the_state_at_its_log_id() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let disk: Arc<dyn Disk> = Arc::new(MemoryDisk::default());
     let components = Components { logic: Arc::new(Churn), ..components(&disk) };
     let options = Options { shards: 1, ..Options::new(dir.path()) };
-    let shards = Shards::open(options, components).await.expect("an open data folder");
+    let shards = Shards::open(options, components).await.expect("an open data directory");
     let churned = shard(&shards).clone();
     write(&shards, 0..2_000).await;
     let writer = Writer::start(&churned);
@@ -140,7 +140,7 @@ async fn a_snapshot_under_writes_is_the_state_at_its_log_id() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn growth_of_the_log_takes_snapshots_and_frees_files() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     let mut written = 0;
     while dir.path().join("log/0000000000000001.raftlog").exists() {

@@ -17,7 +17,7 @@ fn at(index: u64) -> LogId {
 }
 
 fn store() -> (tempfile::TempDir, Store) {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let store = Store::open(&dir.path().join("state"), CACHE).expect("a database");
     (dir, store)
 }
@@ -148,8 +148,8 @@ impl Course {
     }
 
     fn key(&mut self) -> Vec<u8> {
-        let (folder, number) = (self.dice.roll(5), self.dice.roll(300));
-        format!("{}/{number}", ["a", "b", "ba", "c", "d"][folder as usize]).into_bytes()
+        let (directory, number) = (self.dice.roll(5), self.dice.roll(300));
+        format!("{}/{number}", ["a", "b", "ba", "c", "d"][directory as usize]).into_bytes()
     }
 
     /// Commits another run; some are large enough to be written soon.
@@ -178,17 +178,17 @@ impl Course {
         assert_eq!(tree.get(&key).expect("a read").as_ref(), self.now.get(&key));
         let prefix = ["", "a", "a/", "b", "b/1", "ba/", "d/", "x"][self.dice.roll(8) as usize];
         let after = (self.dice.roll(2) == 0).then(|| self.key());
-        let most = if self.dice.roll(2) == 0 { 2_000 } else { self.dice.roll(30) as usize + 1 };
+        let max = if self.dice.roll(2) == 0 { 2_000 } else { self.dice.roll(30) as usize + 1 };
         let mut found = Vec::new();
         let scanned = tree.scan(prefix.as_bytes(), after.as_deref(), &mut |key, value| {
             found.push((key.to_vec(), value.to_vec()));
-            if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
         scanned.expect("a scan");
         let ours = self.now.iter().filter(|(key, _)| key.starts_with(prefix.as_bytes()));
         let ours = ours.filter(|(key, _)| after.as_ref().is_none_or(|after| *key > after));
         let ours: Vec<_> =
-            ours.take(most).map(|(key, value)| (key.clone(), value.clone())).collect();
+            ours.take(max).map(|(key, value)| (key.clone(), value.clone())).collect();
         assert_eq!(found, ours);
     }
 }
@@ -282,7 +282,7 @@ fn two_threads_verify_each_record_once() {
     assert!(tree.reopen().verify().is_err());
 }
 
-/// Each run writes its number under all keys of one folder, and adds or removes keys of another
+/// Each run writes its number under all keys of one directory, and adds or removes keys of another
 /// one.
 #[test]
 fn a_concurrent_scan_visits_every_record_once() {
@@ -307,7 +307,7 @@ fn a_concurrent_scan_visits_every_record_once() {
     let read = || {
         let mut scans = 0;
         while !ended.load(Ordering::SeqCst) {
-            let least = written.load(Ordering::SeqCst);
+            let min = written.load(Ordering::SeqCst);
             let mut found = Vec::new();
             let scanned = tree.scan(b"", None, &mut |key, value| {
                 found.push((key.to_vec(), number(value)));
@@ -315,12 +315,12 @@ fn a_concurrent_scan_visits_every_record_once() {
             });
             scanned.expect("a scan");
             let single = tree.get(b"hot/007").expect("a read").expect("a record");
-            let most = written.load(Ordering::SeqCst) + 1;
+            let max = written.load(Ordering::SeqCst) + 1;
             assert!(found.is_sorted_by(|(one, _), (next, _)| one < next));
             let hot: Vec<_> = found.iter().filter(|(key, _)| key.starts_with(b"hot/")).collect();
             assert_eq!(hot.len(), RECORDS);
-            assert!(hot.iter().all(|(_, number)| (least..=most).contains(number)), "{hot:?}");
-            assert!((least..=most).contains(&number(&single)));
+            assert!(hot.iter().all(|(_, number)| (min..=max).contains(number)), "{hot:?}");
+            assert!((min..=max).contains(&number(&single)));
             scans += 1;
         }
         scans
@@ -346,13 +346,13 @@ fn a_concurrent_reader_finds_no_record_that_was_replaced_or_removed() {
     let tree = store.fresh(ShardId(0)).expect("a tree");
     let written = AtomicU64::new(0);
     let read = || {
-        let mut least = 0;
-        while least < LAST {
-            least = written.load(Ordering::SeqCst);
+        let mut min = 0;
+        while min < LAST {
+            min = written.load(Ordering::SeqCst);
             let found = tree.get(b"a").expect("a read");
             let number =
                 found.map(|value| u64::from_be_bytes(*value.first_chunk().expect("a number")));
-            assert!(number.is_none_or(|number| number >= least), "{number:?} after {least}");
+            assert!(number.is_none_or(|number| number >= min), "{number:?} after {min}");
         }
     };
     std::thread::scope(|scope| {

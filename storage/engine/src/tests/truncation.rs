@@ -36,7 +36,7 @@ fn entries(term: u64, indexes: std::ops::RangeInclusive<u64>) -> Vec<Entry> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn entries_can_be_read_while_others_are_purged() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let (_log, mut shard) = open(dir.path());
     let (reader, is_over) = (shard.clone(), Arc::new(AtomicBool::new(false)));
     let stop = is_over.clone();
@@ -56,7 +56,7 @@ async fn entries_can_be_read_while_others_are_purged() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn entries_that_were_voided_do_not_come_back_behind_a_snapshot() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     let (log, mut shard) = open(dir.path());
     shard.blocking_append(entries(1, 1..=20)).await.expect("a write");
     shard.truncate_after(Some(id(1, 10))).await.expect("a write");

@@ -23,7 +23,7 @@ fn on_a_simulated_host(test: impl AsyncFnOnce(ShardLog)) {
     let runtime = runtime.expect("a runtime");
     Arc::new(host).work(|| {
         runtime.block_on(async {
-            let dir = tempfile::tempdir().expect("a folder");
+            let dir = tempfile::tempdir().expect("a directory");
             let (_log, shard) = open(dir.path());
             test(shard).await;
         });

@@ -25,13 +25,13 @@ const TREE: &str = "cleaner";
 const WRITES_PER_BLOCK: u64 = 5;
 /// Ratio of the size at the first burst to the growth between two bursts.
 const GROWTH_RATIO: u64 = 16;
-/// Number of written blocks between two checks of the size, which read a folder.
+/// Number of written blocks between two checks of the size, which read a directory.
 const CHECK_EVERY: u64 = 1_000;
 
 /// Cleaner of a node's database.
 pub struct Cleaner {
     /// Size in bytes up to which a file is not cleaned.
-    least_bytes: u64,
+    min_bytes: u64,
     state: Mutex<Option<State>>,
 }
 
@@ -47,8 +47,8 @@ struct State {
 
 impl Cleaner {
     /// Creates a cleaner for files above this size.
-    pub fn new(least_bytes: u64) -> Arc<Self> {
-        Arc::new(Self { least_bytes, state: Mutex::default() })
+    pub fn new(min_bytes: u64) -> Arc<Self> {
+        Arc::new(Self { min_bytes, state: Mutex::default() })
     }
 
     /// Sets the database. The cleaner must be new or stopped.
@@ -56,7 +56,7 @@ impl Cleaner {
         *self.state.lock() = Some(State {
             db: db.clone(),
             blocks: 0,
-            next_burst_bytes: self.least_bytes,
+            next_burst_bytes: self.min_bytes,
             burst: None,
             is_stopping: Arc::default(),
         });
@@ -84,7 +84,7 @@ impl Cleaner {
         let is_due = state.blocks % CHECK_EVERY + blocks >= CHECK_EVERY;
         state.blocks += blocks;
         if let Some(burst) = state.burst.take_if(|burst| burst.is_finished()) {
-            state.next_burst_bytes = state.bytes() + self.least_bytes / GROWTH_RATIO;
+            state.next_burst_bytes = state.bytes() + self.min_bytes / GROWTH_RATIO;
             return join(burst);
         }
         if is_due && state.burst.is_none() && state.bytes() > state.next_burst_bytes {
@@ -141,8 +141,8 @@ mod tests {
     /// Overwrites random blocks and appends a few, as logins do. Returns the size of the file.
     fn size_after_writes(cleaner: &Cleaner) -> u64 {
         const BLOCKS: u64 = 10_000;
-        let folder = tempfile::tempdir().expect("a folder");
-        let config = sled::Config::new().path(folder.path()).flush_every_ms(None);
+        let directory = tempfile::tempdir().expect("a directory");
+        let config = sled::Config::new().path(directory.path()).flush_every_ms(None);
         let db = config.open().expect("a database");
         cleaner.start(&db);
         for number in BLOCKS..13 * BLOCKS {

@@ -1,6 +1,6 @@
-//! sled database of a node: one folder with one tree for each shard. The name of a tree contains a
-//! generation, so that a new tree can replace a damaged one. A database that does not open is
-//! replaced by a new folder.
+//! sled database of a node: one directory with one tree for each shard. The name of a tree contains
+//! a generation, so that a new tree can replace a damaged one. A database that does not open is
+//! replaced by a new directory.
 
 use std::fs::{self, File};
 use std::io;
@@ -46,7 +46,7 @@ pub struct Store {
 }
 
 impl Store {
-    /// Opens the database in a folder; a database that does not open is replaced.
+    /// Opens the database in a directory; a database that does not open is replaced.
     pub fn open(dir: &Path, cache_bytes: u64) -> io::Result<Self> {
         sweep(dir);
         private_dir(dir)?;
@@ -171,7 +171,7 @@ fn name(shard: ShardId, generation: u64) -> String {
 }
 
 /// Opens sled on a separate thread, since damaged files make it panic or hang. A thread that hangs
-/// is abandoned, and its folder is renamed.
+/// is abandoned, and its directory is renamed.
 fn open_guarded(dir: &Path) -> Result<sled::Db, StorageError> {
     let timeout = open_timeout(dir);
     let (sender, opened) = mpsc::channel();
@@ -213,7 +213,7 @@ fn open_timeout(dir: &Path) -> Duration {
     OPEN_TIMEOUT + OPEN_TIMEOUT_PER_GIB.mul_f64(bytes as f64 / GIB as f64)
 }
 
-/// Calls `work` with every file in a folder, recursively, and then with the folder.
+/// Calls `work` with every file in a directory, recursively, and then with the directory.
 fn for_each_file(dir: &Path, work: &mut dyn FnMut(&Path) -> io::Result<()>) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
@@ -235,7 +235,7 @@ fn drop_guarded(db: Option<sled::Db>) {
     }
 }
 
-/// Replaces a folder by an empty one, and deletes the old one as far as possible.
+/// Replaces a directory by an empty one, and deletes the old one as far as possible.
 fn abandon(dir: &Path) -> io::Result<()> {
     let mut number = 0;
     let aside = loop {
@@ -253,7 +253,7 @@ fn abandon(dir: &Path) -> io::Result<()> {
     private_dir(dir)
 }
 
-/// Deletes folders that earlier runs could not delete.
+/// Deletes directories that earlier runs could not delete.
 fn sweep(dir: &Path) {
     let (Some(parent), Some(stem)) = (dir.parent(), dir.file_name().and_then(|name| name.to_str()))
     else {
@@ -281,7 +281,7 @@ mod tests {
 
     #[test]
     fn a_larger_state_has_longer_to_open() {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("a directory");
         assert!(open_timeout(dir.path()) < Duration::from_secs(5));
         let file = File::create(dir.path().join("db")).expect("a file");
         file.set_len(3 * GIB).expect("a sparse file");

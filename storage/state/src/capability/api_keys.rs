@@ -39,8 +39,8 @@ pub const CAPABILITY: Capability = Capability {
     ..Capability::EMPTY
 };
 
-/// The most API keys of a tenant.
-pub(crate) const MOST_KEYS: usize = 10_000;
+/// Maximum number of API keys of a tenant.
+pub(crate) const MAX_KEYS: usize = 10_000;
 
 const API_KEY_ID: DetailType =
     DetailType::text("apiKeyId", "Id of the API key", "key_01jhmvcca0000000000000000k");
@@ -68,15 +68,12 @@ pub enum ApiKeyKind {
 /// An API key with one of its secrets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApiKey {
-    /// Id of the key.
     pub id: ApiKeyId,
-    /// Kind of the key.
     pub kind: ApiKeyKind,
     /// Display name of the key.
     pub name: String,
     /// Permissions of a secret key.
     pub scopes: Permissions,
-    /// Hash of the secret.
     pub hash: SecretHash,
     /// Time of its creation.
     pub created: Timestamp,
@@ -123,7 +120,6 @@ impl Reply for ApiKey {
 /// Creates a key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
-    /// The key.
     pub key: ApiKey,
     /// The first characters of its secret.
     pub prefix: String,
@@ -132,7 +128,6 @@ pub struct Create {
 /// Changes a key. `None` leaves a value unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Update {
-    /// The key.
     pub id: ApiKeyId,
     /// Display name of the key.
     pub name: Option<String>,
@@ -147,7 +142,6 @@ pub struct Update {
 /// Replaces the secret of a key. The old one remains valid for a while.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rotate {
-    /// The key.
     pub id: ApiKeyId,
     /// Hash of the new secret.
     pub hash: SecretHash,
@@ -160,7 +154,6 @@ pub struct Rotate {
 /// Revokes a key with all its secrets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revoke {
-    /// The key.
     pub id: ApiKeyId,
 }
 
@@ -223,7 +216,7 @@ impl ApiKey {
             acting.expires.is_some_and(|end| self.expires.is_none_or(|expires| expires > end));
         let has_higher_rate = acting
             .rate_limit
-            .is_some_and(|most| self.rate_limit.is_none_or(|rate| rate.allows_more_than(most)));
+            .is_some_and(|max| self.rate_limit.is_none_or(|rate| rate.allows_more_than(max)));
         let exceeds = has_later_expiry || has_higher_rate;
         if exceeds { Err(Rejection::ExceedsOwnKey.into()) } else { Ok(()) }
     }
@@ -282,7 +275,7 @@ impl Command for Create {
         }
         self.key.require_permissions(context)?;
         self.key.require_limits(context)?;
-        if context.list::<CurrentSecret>(())?.len() >= MOST_KEYS {
+        if context.list::<CurrentSecret>(())?.len() >= MAX_KEYS {
             return Err(Rejection::TooMany.into());
         }
         self.key.create(context)?;

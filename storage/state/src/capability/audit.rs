@@ -28,10 +28,10 @@ pub use retention::Checkpoint;
 pub(crate) use retention::configure as configure_retention;
 pub use tree::Proof;
 
+use janua_base::encryption;
 use janua_base::error::StorageError;
 use janua_base::ids::{EventId, TenantNumber};
 use janua_base::records::Records;
-use janua_base::seal;
 use janua_base::timestamp::Timestamp;
 
 use self::canonical::Form;
@@ -144,7 +144,7 @@ fn link(
 ) -> Result<Event, StorageError> {
     let sequence = head.sequence + 1;
     let place = [&context.tenant.0.to_be_bytes()[..], &sequence.to_be_bytes()].concat();
-    let random = seal::mac(seed, &place);
+    let random = encryption::mac(seed, &place);
     let (salt, id) = random.split_at(16);
     let kept =
         |value: &Option<String>| value.clone().filter(|_| pending.has_origin).map(Personal::Kept);
@@ -220,7 +220,7 @@ impl Event {
 /// Digest that the chain contains in place of a personal value.
 fn digest(salt: &[u8; 16], value: &Personal) -> [u8; 32] {
     match value {
-        Personal::Kept(text) => seal::mac(salt, &canonical::text(text)),
+        Personal::Kept(text) => encryption::mac(salt, &canonical::text(text)),
         Personal::Erased(digest) => *digest,
     }
 }
@@ -278,12 +278,12 @@ impl View<'_> {
     }
 
     /// The first events after a sequence, oldest first.
-    pub fn events_after(&self, sequence: u64, most: usize) -> Result<Vec<Event>, StorageError> {
+    pub fn events_after(&self, sequence: u64, max: usize) -> Result<Vec<Event>, StorageError> {
         let mut found = Vec::new();
-        if most > 0 {
+        if max > 0 {
             self.scan((), Some(sequence), |event: Event| {
                 found.push(event);
-                if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+                if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })?;
         }
         Ok(found)

@@ -1,4 +1,4 @@
-//! Verification of e-mail addresses, and registrations, which start with a verification.
+//! Verification of email addresses, and registrations, which start with a verification.
 
 mod change;
 mod ownership;
@@ -44,7 +44,6 @@ pub const VERIFIED: EventType =
 /// Payload of a mailed token: one address of one user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verification {
-    /// The user.
     pub user: UserId,
     /// The normalized address to which the token was sent.
     pub email: String,
@@ -73,12 +72,11 @@ pub struct Register {
     pub limit: ActionLimit,
 }
 
-/// Sends the user who acts another mail that verifies their address.
+/// Sends the current user another mail that verifies their address.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Send {
     /// The address to which the mail is written.
     pub email: String,
-    /// The mail.
     pub mail: TokenMail,
     /// Limit of these mails for one address.
     pub limit: ActionLimit,
@@ -90,7 +88,6 @@ pub struct Send {
 pub struct Request {
     /// Normalized address.
     pub email: String,
-    /// The mail.
     pub mail: TokenMail,
     /// Limit of these mails for one address.
     pub limit: ActionLimit,
@@ -100,7 +97,6 @@ pub struct Request {
 /// address. Only a session of the account completes a change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Confirm {
-    /// Hash of the token.
     pub token: SecretHash,
     /// The user of the client, identified by a session or by the browser of the registration.
     pub user: Option<UserId>,
@@ -210,12 +206,12 @@ impl Command for Confirm {
         token.consume(context, self.token)?;
         let confirmation = if is_current {
             verify(context, &mut user);
-            user.owner_proven |= self.user.is_some();
+            user.owner_verified |= self.user.is_some();
             Confirmation::Verified
         } else {
             let undo = self.undo.ok_or(Rejection::Stale)?;
             change::complete(context, &mut user, verification.email, undo)?;
-            user.owner_proven = true;
+            user.owner_verified = true;
             Confirmation::Changed
         };
         user.save(context)?;

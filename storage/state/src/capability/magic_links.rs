@@ -60,7 +60,6 @@ impl TokenPayload for MagicLink {
 /// Requests a mail with a link. The reply does not depend on whether the address has an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Send {
-    /// Id of the link.
     pub id: MagicLinkId,
     /// Normalized address.
     pub email: String,
@@ -68,7 +67,6 @@ pub struct Send {
     pub redirect_url: Option<String>,
     /// True if the link may create an account.
     pub may_sign_up: bool,
-    /// The mail.
     pub mail: TokenMail,
     /// Limit of these mails for one address.
     pub limit: ActionLimit,
@@ -81,7 +79,6 @@ pub struct Send {
 /// would lock its reader out of the application.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Redeem {
-    /// Hash of the token.
     pub token: SecretHash,
     /// Id of the account that the link may create.
     pub new_user: UserId,

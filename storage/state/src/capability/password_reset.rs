@@ -33,7 +33,6 @@ pub const RESET: EventType =
 /// Payload of a mailed token: the password that the account had when the mail was requested.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reset {
-    /// The user.
     pub user: UserId,
     /// The normalized address to which the token was sent.
     pub email: String,
@@ -63,7 +62,6 @@ impl Reset {
 pub struct Request {
     /// Normalized address.
     pub email: String,
-    /// The mail.
     pub mail: TokenMail,
     /// Limit of these mails for one address.
     pub limit: ActionLimit,
@@ -72,7 +70,6 @@ pub struct Request {
 /// Sets a new password by a mailed token, and ends all sessions.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Complete {
-    /// Hash of the token.
     pub token: SecretHash,
     /// The new password, as a PHC string.
     pub password: String,
@@ -117,7 +114,7 @@ impl Command for Complete {
         token.consume(context, self.token)?;
         context.record(PendingEvent::new(RESET, reset.user));
         let ended = sessions::end_all(context, &mut user, None, EndReason::PasswordReset)?;
-        if !user.owner_proven {
+        if !user.owner_verified {
             // The new password replaces it, so that its removal is not reported.
             user.password = None;
         }

@@ -59,7 +59,6 @@ pub struct LockoutPolicy {
     pub attempts: u32,
     /// Time within which the failures are counted.
     pub window: Duration,
-    /// Duration of the lockout.
     pub duration: Duration,
 }
 
@@ -88,7 +87,6 @@ impl Record for Lockout {
 /// Logs in with a password that was verified.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogIn {
-    /// The user.
     pub user: UserId,
     /// Generation of the password.
     pub verified: u32,
@@ -105,7 +103,6 @@ pub struct RecordFailedLogin {
     pub email: String,
     /// User of the address, if it has one.
     pub user: Option<UserId>,
-    /// The lockout policy.
     pub policy: LockoutPolicy,
 }
 
@@ -116,11 +113,10 @@ pub struct RecordFailedLogin {
 /// few attempts as a stranger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordFailedReauthentication {
-    /// The lockout policy.
     pub policy: LockoutPolicy,
 }
 
-/// Sets a password for the user who acts, after they have confirmed their identity.
+/// Sets a password for the current user, after they have confirmed their identity.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetPassword {
     /// Generation of the password that was verified; `None` for a user without one.
@@ -204,7 +200,7 @@ impl User {
     }
 }
 
-/// The user who acts, after they have confirmed their identity: by their password, or otherwise if they have none.
+/// The current user, after they have confirmed their identity: by their password, or otherwise if they have none.
 pub(crate) fn confirmed_user(
     context: &ApplyContext<'_, '_>,
     verified: Option<u32>,

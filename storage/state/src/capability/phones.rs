@@ -23,7 +23,7 @@ pub const CAPABILITY: Capability = Capability {
 };
 
 /// The number of wrong codes after which a new code is required.
-const MOST_GUESSES: u32 = 5;
+const MAX_GUESSES: u32 = 5;
 
 /// A user may cause this many times as many messages as one number may receive.
 const NUMBERS_OF_USER: u32 = 2;
@@ -31,13 +31,11 @@ const NUMBERS_OF_USER: u32 = 2;
 /// The code that was sent to the number of a user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PhoneCode {
-    /// The number.
     pub number: String,
     /// HMAC of the code with the tenant's key. A plain digest of six digits could be reversed.
     pub code: [u8; 32],
     /// Use of the code so far.
     pub state: CodeState,
-    /// Expiry of the code.
     pub expires: Timestamp,
 }
 
@@ -82,7 +80,7 @@ impl Record for SentCodes {
     }
 }
 
-/// Sends a code to the number of the user who acts. It replaces an earlier one.
+/// Sends a code to the number of the current user. It replaces an earlier one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SendCode {
     /// The number for which the message was written.
@@ -95,7 +93,7 @@ pub struct SendCode {
     pub message: OutgoingMessage,
 }
 
-/// Verifies the number of the user who acts by the code that was sent to it.
+/// Verifies the number of the current user by the code that was sent to it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Confirm {
     /// HMAC of the code.
@@ -180,7 +178,7 @@ impl Command for Confirm {
             }
             CodeState::Used => return Err(Rejection::InvalidToken.into()),
         };
-        if code.expires <= context.now || guesses >= MOST_GUESSES || !is_of_number {
+        if code.expires <= context.now || guesses >= MAX_GUESSES || !is_of_number {
             return Err(Rejection::InvalidToken.into());
         }
         if code.code != self.code {

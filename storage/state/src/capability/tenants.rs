@@ -5,9 +5,9 @@ mod tenant_registry;
 
 use serde::{Deserialize, Serialize};
 
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
-use janua_base::seal::Sealed;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 pub use reset::{Cause, Erase, RESTORED, ResetClusterId, ResetOperator, ResetTenantKeys};
@@ -95,7 +95,7 @@ pub struct Tenant {
     /// Number of changes of `settings`.
     pub revision: u64,
     /// The tenant's key, encrypted with the cluster key.
-    pub key: Sealed,
+    pub key: Encrypted,
     /// Number of the current signing key.
     pub signing_key: u32,
 }
@@ -133,7 +133,7 @@ pub struct SigningKey {
     /// signs.
     pub retires: Option<Timestamp>,
     /// The private key (PKCS #8), or the secret of HMAC, encrypted with the tenant's key.
-    pub private: Sealed,
+    pub private: Encrypted,
     /// The public key as a JWK (RFC 7517) in text form; `None` for HMAC.
     pub public: Option<String>,
 }
@@ -181,7 +181,6 @@ impl Record for BootstrapKey {
 /// A new tenant with its first keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
-    /// The tenant.
     pub tenant: Tenant,
     /// First signing key of the tenant.
     pub signing_key: SigningKey,
@@ -194,9 +193,7 @@ pub struct Create {
 /// Creates the cluster, after its tenants.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateCluster {
-    /// The cluster.
     pub cluster: Cluster,
-    /// Tenants of the cluster.
     pub tenants: Vec<(TenantId, TenantNumber)>,
     /// Tenants of the keys that do not contain their tenant.
     pub keys: Vec<(SecretHash, TenantNumber)>,
@@ -217,7 +214,7 @@ pub struct RotateSigningKey {
     /// The new signing key.
     pub key: SigningKey,
     /// Lifetime of the longest-lived token, in milliseconds.
-    pub longest_ttl_ms: u64,
+    pub max_ttl_ms: u64,
 }
 
 /// Replaces all signing keys at once. Their tokens are invalid, and sessions continue with a refresh.
@@ -230,7 +227,6 @@ pub struct RevokeSigningKeys {
 /// Changes the display name of the tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rename {
-    /// The name.
     pub name: String,
 }
 
@@ -344,7 +340,7 @@ impl Command for RotateSigningKey {
             return Err(Rejection::Stale.into());
         }
         if let Some(mut old) = context.get::<SigningKey>(tenant.signing_key)? {
-            old.retires = Some(Timestamp(context.now.0.saturating_add(self.longest_ttl_ms)));
+            old.retires = Some(Timestamp(context.now.0.saturating_add(self.max_ttl_ms)));
             context.put::<SigningKey>(old.number, &old)?;
         }
         tenant.signing_key = self.key.number;

@@ -28,7 +28,6 @@ pub struct CommandType {
 
 /// A reply, ready to be recorded and sent.
 pub struct EncodedReply {
-    /// The encoded reply.
     pub content: Vec<u8>,
     /// The user whose data it contains.
     pub user: Option<UserId>,

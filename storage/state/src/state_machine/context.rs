@@ -24,14 +24,13 @@ use crate::outbox::{Channel, MessageAddress};
 use crate::record::{self, Record};
 use crate::view::View;
 
-/// The records of one tenant, the shard's time, and the party that acts.
+/// The records of one tenant, the shard's time, and the principal.
 pub struct ApplyContext<'c, 't> {
     transaction: &'c mut Transaction<'t>,
     /// The tenant whose records the command changes.
     pub tenant: TenantNumber,
     /// Time of the shard.
     pub now: Timestamp,
-    /// The party that acts.
     pub principal: Principal,
     /// IP address of the client.
     pub(crate) address: Option<IpAddr>,
@@ -98,18 +97,18 @@ impl<'c, 't> ApplyContext<'c, 't> {
     }
 
     /// The first complete keys that begin with this prefix.
-    pub fn first_keys(&self, prefix: &[u8], most: usize) -> Result<Vec<Vec<u8>>, StorageError> {
+    pub fn first_keys(&self, prefix: &[u8], max: usize) -> Result<Vec<Vec<u8>>, StorageError> {
         let mut found = Vec::new();
-        if most > 0 {
+        if max > 0 {
             self.transaction.scan(prefix, None, &mut |key, _| {
                 found.push(key.to_vec());
-                if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+                if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })?;
         }
         Ok(found)
     }
 
-    /// The user who acts, and their session.
+    /// The current user, and their session.
     pub fn user_session(&self) -> Result<(UserId, SessionId), Rejection> {
         match self.principal {
             Principal::User { user, session } => Ok((user, session)),
@@ -138,7 +137,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
         Ok(self.get::<Organization>(id)?.ok_or(Rejection::OrganizationNotFound)?)
     }
 
-    /// The record of the user who acts.
+    /// The record of the current user.
     pub fn user(&self) -> Result<User, ApplyError> {
         let (user, _) = self.user_session()?;
         Ok(self.get::<User>(user)?.ok_or(Rejection::NotFound)?)

@@ -34,7 +34,7 @@ const SILENT: &[(&str, &str)] = &[
     ("oauth.redeem_code", "a session that is transferred to an application continues"),
     ("organizations.resend_invitation", "the invitation stays the same"),
     ("scim.continue_group", "the first step has the event"),
-    ("scim.record_request", "requests during a set-up"),
+    ("scim.record_request", "requests during a setup"),
     ("sessions.expire", "the end was known at the beginning"),
     ("sessions.refresh", "the session continues"),
     ("sessions.select_organization", "the session continues, and the user gains no permission"),

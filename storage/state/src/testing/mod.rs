@@ -13,9 +13,9 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::time::Duration;
 
+use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::{DeviceId, SessionId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
-use janua_base::seal::{Key, Sealed};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::{Changes, Transaction};
@@ -120,7 +120,7 @@ impl World {
             origin: self.origin.clone(),
             authorization,
             idempotency_keys: self.idempotency_keys.clone(),
-            secrets: (!self.idempotency_keys.is_empty()).then(|| sealed(b"secrets")),
+            secrets: (!self.idempotency_keys.is_empty()).then(|| encrypted(b"secrets")),
             command,
         };
         let command = proposal.command.name.clone();
@@ -200,14 +200,9 @@ impl World {
         self.propose(Register(registration)).expect("a session");
     }
 
-    pub fn log_in(
-        &mut self,
-        number: u8,
-        session: u8,
-        most: u32,
-    ) -> Result<LoginOutcome, Rejection> {
+    pub fn log_in(&mut self, number: u8, session: u8, max: u32) -> Result<LoginOutcome, Rejection> {
         let mut new = new_login(session, temporary(session));
-        new.session.most = most;
+        new.session.max = max;
         let log_in = passwords::LogIn { user: user(number), verified: 1, rehashed: None, new };
         self.propose(log_in)
     }
@@ -228,7 +223,7 @@ impl World {
         self.propose(Refresh {
             presented,
             successor,
-            sealed: sealed(&successor.0[..1]),
+            encrypted: encrypted(&successor.0[..1]),
             access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
             sliding_ttl_ms: None,
         })

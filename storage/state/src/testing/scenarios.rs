@@ -53,7 +53,7 @@ impl World {
     }
 
     /// The reader of a user's address signs in by a mail.
-    pub fn prove_address(&mut self, number: u8) {
+    pub fn verify_ownership(&mut self, number: u8) {
         let User { profile, .. } = self.user(number);
         let (token, generation) = (secret(number, 99), self.user(number).generation());
         let id = MagicLinkId::new(1, 1);
@@ -75,7 +75,7 @@ impl World {
         let contents = self.list::<Message>(()).into_iter().map(|message| message.content);
         let notice = |content| match content {
             Content::Notice(notice) => Some(notice),
-            Content::Sealed(_) => None,
+            Content::Encrypted(_) => None,
         };
         contents.filter_map(notice).collect()
     }

@@ -46,8 +46,8 @@ pub fn temporary(number: u8) -> SecretHash {
     SecretHash(hash)
 }
 
-pub fn sealed(text: &[u8]) -> Sealed {
-    Key::new([1; 32]).seal([0; 12], b"", text).expect("sealing")
+pub fn encrypted(text: &[u8]) -> Encrypted {
+    Key::new([1; 32]).encrypt([0; 12], b"", text).expect("encryption")
 }
 
 pub fn new_session(number: u8) -> NewSession {
@@ -60,7 +60,7 @@ pub fn new_session(number: u8) -> NewSession {
         connection: None,
         access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
         ttl_ms: WEEK_MS,
-        most: 100,
+        max: 100,
     }
 }
 
@@ -98,7 +98,7 @@ pub fn secret(user: u8, number: u8) -> SecretHash {
 
 pub fn mail(user: u8, number: u8, channel: Channel) -> TokenMail {
     let id = MessageId::new(u64::from(user), (u128::from(user) << 8) + u128::from(number));
-    let mail = OutgoingMessage { id, channel, content: sealed(b"mail"), ttl_ms: 3_600_000 };
+    let mail = OutgoingMessage { id, channel, content: encrypted(b"mail"), ttl_ms: 3_600_000 };
     TokenMail { token: secret(user, number), mail }
 }
 

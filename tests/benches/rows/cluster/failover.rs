@@ -141,8 +141,8 @@ fn gaps(kills: &[Instant], ended: Instant, writes: &[AcknowledgedWrites]) -> Vec
 }
 
 fn summary(gaps: &[f64]) -> String {
-    let most = gaps.iter().copied().fold(0.0, f64::max);
-    format!("{:.2} s at the median of {}, {most:.2} s at worst", median(gaps.to_vec()), gaps.len())
+    let max = gaps.iter().copied().fold(0.0, f64::max);
+    format!("{:.2} s at the median of {}, {max:.2} s at worst", median(gaps.to_vec()), gaps.len())
 }
 
 /// A writer that registers users with an idempotency key.

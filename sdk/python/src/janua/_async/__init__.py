@@ -1,1 +1,1 @@
-"""The asynchronous client. `tools/generate.py` creates the synchronous one from this folder."""
+"""The asynchronous client. `tools/generate.py` creates the synchronous one from this directory."""

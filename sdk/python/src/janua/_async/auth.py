@@ -19,11 +19,11 @@ class AsyncAuth(AsyncResource):
         self.sso = AsyncSingleSignOn(transport)
 
     async def register(self, **fields: Unpack[params.RegisterRequest]) -> models.Registration:
-        """Create a new user account with e-mail and password."""
+        """Create a new user account with email and password."""
         return await self._call(models.Registration, "POST", "/auth/register", encode(params.RegisterRequest, fields))
 
     async def login(self, **fields: Unpack[params.LogInRequest]) -> models.LogIn:
-        """Authenticate with e-mail and password."""
+        """Authenticate with email and password."""
         return await self._call(models.LogIn, "POST", "/auth/login", encode(params.LogInRequest, fields))
 
     async def complete_mfa(self, **fields: Unpack[params.SecondFactorRequest]) -> models.CompletedLogIn:

@@ -130,7 +130,7 @@ class AsyncInvites(AsyncResource):
         )
 
     async def create(self, organization_id: str, **fields: Unpack[params.InviteRequest]) -> models.SentInvitation:
-        """Invite an e-mail address to an organization."""
+        """Invite an email address to an organization."""
         return await self._call(
             models.SentInvitation,
             "POST",

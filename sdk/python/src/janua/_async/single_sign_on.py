@@ -90,7 +90,7 @@ class AsyncSetupLinks(AsyncResource):
     """Links by which a customer sets up single sign-on."""
 
     async def create(self, organization_id: str, **fields: Unpack[params.SetupLinkRequest]) -> models.SetupLink:
-        """Create a link by which a customer proves a domain and connects an identity provider."""
+        """Create a link by which a customer verifies a domain and connects an identity provider."""
         return await self._call(
             models.SetupLink,
             "POST",
@@ -99,7 +99,7 @@ class AsyncSetupLinks(AsyncResource):
         )
 
     async def revoke(self, organization_id: str) -> None:
-        """Revoke all set-up links of an organization."""
+        """Revoke all setup links of an organization."""
         await self._run("DELETE", f"/organizations/{segment(organization_id)}/setup-links")
 
 

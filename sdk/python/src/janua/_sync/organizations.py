@@ -126,7 +126,7 @@ class Invites(Resource):
         )
 
     def create(self, organization_id: str, **fields: Unpack[params.InviteRequest]) -> models.SentInvitation:
-        """Invite an e-mail address to an organization."""
+        """Invite an email address to an organization."""
         return self._call(
             models.SentInvitation,
             "POST",

@@ -88,7 +88,7 @@ class SetupLinks(Resource):
     """Links by which a customer sets up single sign-on."""
 
     def create(self, organization_id: str, **fields: Unpack[params.SetupLinkRequest]) -> models.SetupLink:
-        """Create a link by which a customer proves a domain and connects an identity provider."""
+        """Create a link by which a customer verifies a domain and connects an identity provider."""
         return self._call(
             models.SetupLink,
             "POST",
@@ -97,7 +97,7 @@ class SetupLinks(Resource):
         )
 
     def revoke(self, organization_id: str) -> None:
-        """Revoke all set-up links of an organization."""
+        """Revoke all setup links of an organization."""
         self._run("DELETE", f"/organizations/{segment(organization_id)}/setup-links")
 
 

@@ -27,10 +27,10 @@ use crate::snapshot::SnapshotFile;
 /// Time limit for any step on a busy machine.
 const WAIT_LIMIT: Duration = Duration::from_secs(60);
 
-/// Node with its folder and address.
+/// Node with its directory and address.
 struct Linked {
     shards: Shards,
-    folder: TempDir,
+    directory: TempDir,
     address: String,
     /// Offset of the system clock in milliseconds.
     ahead_ms: Arc<AtomicU64>,
@@ -42,7 +42,7 @@ async fn linked(id: u64, others: &[&Linked]) -> Linked {
 }
 
 async fn linked_on(disk: &Arc<dyn Disk>, id: u64, others: &[&Linked]) -> Linked {
-    let folder = tempfile::tempdir().expect("a folder");
+    let directory = tempfile::tempdir().expect("a directory");
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
     let peers: BTreeMap<u64, String> =
@@ -62,13 +62,13 @@ async fn linked_on(disk: &Arc<dyn Disk>, id: u64, others: &[&Linked]) -> Linked 
         peers,
         seeds: Vec::new(),
     };
-    let options = Options { node: id, founds: id == 1, ..options(folder.path(), 2) };
+    let options = Options { node: id, founds: id == 1, ..options(directory.path(), 2) };
     let components = Components { cluster: Some(cluster), ..components(disk) };
-    let shards = Shards::open(options, components).await.expect("an open data folder");
+    let shards = Shards::open(options, components).await.expect("an open data directory");
     for other in others {
         other.shards.link().expect("links").learn(id, &address);
     }
-    Linked { shards, folder, address, ahead_ms }
+    Linked { shards, directory, address, ahead_ms }
 }
 
 /// Opens three nodes that vote in the tests' shard; the first one leads it.
@@ -140,7 +140,7 @@ async fn a_new_replica_catches_up_by_a_snapshot_and_the_log_behind_it() {
     has_caught_up(leader, &[2]).await;
     let all = usize::try_from(written).expect("a count") + 20;
     until("all is applied", || followed(&second).len() == all).await;
-    assert!(second.folder.path().join("snapshots").join("shard-1.snapshot").exists());
+    assert!(second.directory.path().join("snapshots").join("shard-1.snapshot").exists());
     assert!(shard(&second.shards).read().await.err().expect("a follower").is_not_leader());
 }
 
@@ -151,18 +151,18 @@ async fn an_interrupted_snapshot_installation_is_not_damage() {
     let sent = shard(&first.shards).core.snapshots.path(shard(&first.shards).id());
     let vote = Vote::new_committed(shard(&first.shards).core.log.voted_term(), 1);
     for heard in [true, false] {
-        let folder = tempfile::tempdir().expect("a folder");
+        let directory = tempfile::tempdir().expect("a directory");
         let open = || {
             let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-            let options = Options { node: 2, founds: false, ..options(folder.path(), 2) };
+            let options = Options { node: 2, founds: false, ..options(directory.path(), 2) };
             Shards::open(options, components(&disk))
         };
-        let shards = open().await.expect("an open data folder");
+        let shards = open().await.expect("an open data directory");
         if heard {
             shard(&shards).core.log.clone().save_vote(&vote).await.expect("a vote");
         }
-        crash(shards, folder.path()).await;
-        let to = folder.path().join("snapshots").join(sent.file_name().expect("a name"));
+        crash(shards, directory.path()).await;
+        let to = directory.path().join("snapshots").join(sent.file_name().expect("a name"));
         fs::copy(&sent, to).expect("a snapshot in its place");
         match (open().await, heard) {
             (Ok(shards), true) => {

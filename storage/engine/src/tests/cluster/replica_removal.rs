@@ -41,7 +41,7 @@ async fn a_snapshot_for_a_removed_replica_is_not_installed() {
     has_caught_up(leader, &[3]).await;
     // Work of an instance that was shut down and is still running.
     let mut old = Machine::new(removed.core.clone(), None).expect("a tree");
-    let copied = third.folder.path().join("snapshots").join("shard-1-from-1.tmp");
+    let copied = third.directory.path().join("snapshots").join("shard-1-from-1.tmp");
     fs::copy(leader.core.snapshots.path(leader.id()), &copied).expect("a snapshot");
     let sent = SnapshotFile::open(&RealDisk, &copied).expect("a snapshot");
     let meta = sent.meta(removed.id()).expect("a head");
@@ -50,7 +50,7 @@ async fn a_snapshot_for_a_removed_replica_is_not_installed() {
     removed.remove_replica(async { true }.boxed()).await;
     assert!(old.install_snapshot(&meta, sent).await.is_err());
     assert!(old.build_snapshot().await.is_err());
-    let left = removed.core.snapshots.current(removed.id()).expect("a folder");
+    let left = removed.core.snapshots.current(removed.id()).expect("a directory");
     assert!(left.is_none(), "a replica that was given up has a snapshot");
 }
 
@@ -134,8 +134,8 @@ async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
 async fn survived(node: &Linked) -> Option<RecoverableShard> {
     node.shards.close().await;
     let source =
-        RecoverySource::open(&options(node.folder.path(), 2), Pairs).expect("a data folder");
-    source.inspect(shard(&node.shards).id()).await.expect("a sound folder")
+        RecoverySource::open(&options(node.directory.path(), 2), Pairs).expect("a data directory");
+    source.inspect(shard(&node.shards).id()).await.expect("a sound directory")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -166,8 +166,8 @@ async fn a_removed_replica_stays_deleted_after_a_restart() {
     assert_eq!(survived(&third).await, None);
     drop((second, third.shards));
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-    let options = Options { node: 3, founds: false, ..options(third.folder.path(), 2) };
-    let opened = Shards::open(options, components(&disk)).await.expect("an open data folder");
+    let options = Options { node: 3, founds: false, ..options(third.directory.path(), 2) };
+    let opened = Shards::open(options, components(&disk)).await.expect("an open data directory");
     assert!(shard(&opened).core.log.last().is_none());
     assert!(shard(&opened).core.log.lacks_earlier_entries());
     assert!(!shard(&opened).is_member());

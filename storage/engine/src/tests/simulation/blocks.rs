@@ -30,7 +30,7 @@ struct Other {
 
 impl Other {
     fn new() -> Self {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("a directory");
         let engine = open(dir.path());
         let mut frame = BytesValue::new();
         frame.set_value([1_u64.to_be_bytes().as_slice(), &[0; LENGTH]].concat());

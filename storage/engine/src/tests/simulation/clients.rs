@@ -47,7 +47,6 @@ where
 /// State shared by the clients.
 #[derive(Clone)]
 pub struct Shared {
-    /// Running nodes.
     pub running_nodes: RunningNodes,
     /// Recorded events.
     pub history: History,
@@ -180,7 +179,7 @@ impl Client {
         self.leader = problem.leader();
     }
 
-    async fn rest(&mut self, longest_ms: u64) {
-        sleep(Duration::from_millis(1 + self.dice.roll(longest_ms))).await;
+    async fn rest(&mut self, max_ms: u64) {
+        sleep(Duration::from_millis(1 + self.dice.roll(max_ms))).await;
     }
 }

@@ -9,7 +9,7 @@ use super::machine::{self, RunningNodes};
 use super::world::World;
 
 /// Maximum length of a jump in minutes: four weeks.
-const LONGEST: u64 = 4 * 7 * 24 * 60;
+const MAX_JUMP_MINUTES: u64 = 4 * 7 * 24 * 60;
 /// Error of a clock that counts as a jump, in milliseconds.
 const JUMP: u64 = 60_000;
 /// Maximum time in milliseconds by which the shard may be ahead, including small errors of the
@@ -29,8 +29,8 @@ impl World {
             return;
         }
         // Half of the jumps are short.
-        let longest = [60, LONGEST][self.dice.roll(2) as usize];
-        let jump = ((1 + self.dice.roll(longest)) * 60_000).cast_signed();
+        let max_duration = [60, MAX_JUMP_MINUTES][self.dice.roll(2) as usize];
+        let jump = ((1 + self.dice.roll(max_duration)) * 60_000).cast_signed();
         let jump = if self.dice.roll(2) == 0 { jump } else { -jump };
         self.machine(id).ahead_ms.store(jump, Ordering::Relaxed);
     }

@@ -101,8 +101,8 @@ impl Faults {
         }
     }
 
-    fn later(&mut self, world: &mut World, (least, more): (u64, u64), repair: Repair) {
-        let at = world.now + least + world.dice.roll(more);
+    fn later(&mut self, world: &mut World, (min, more): (u64, u64), repair: Repair) {
+        let at = world.now + min + world.dice.roll(more);
         trace::print(format_args!("- until {at}: {repair:?}"));
         self.repairs.push((at, repair));
     }
@@ -175,8 +175,8 @@ impl Faults {
                 world.machine(victim).disk.cut_power_after(operations);
             }
             10 | 11 => {
-                let longest = [800, 3_000, 8_000][world.dice.roll(3) as usize];
-                let until = world.now + 50 + world.dice.roll(longest);
+                let max_duration = [800, 3_000, 8_000][world.dice.roll(3) as usize];
+                let until = world.now + 50 + world.dice.roll(max_duration);
                 world.machine(victim).hung_until = until;
                 self.later(world, (0, 1_000), Repair::Nothing);
             }

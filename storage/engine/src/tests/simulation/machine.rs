@@ -43,9 +43,7 @@ pub fn time(now: u64) -> Timestamp {
 pub struct RunningNode {
     /// Runtime of its tasks.
     pub handle: Handle,
-    /// Shards of the node.
     pub shards: Arc<Shards>,
-    /// Clock of the node.
     pub clock: Arc<NodeClock>,
 }
 
@@ -79,7 +77,6 @@ pub const COPY: u64 = 1_000;
 pub struct Environment {
     /// Network between the machines.
     pub network: Network,
-    /// Running nodes.
     pub running_nodes: RunningNodes,
     /// Address of each node, as known by the operator.
     pub addresses: Arc<Mutex<BTreeMap<u64, u64>>>,
@@ -107,7 +104,6 @@ pub struct Machine {
     pub id: u64,
     /// Id of its node.
     pub node: u64,
-    /// Address of the machine.
     pub address: u64,
     /// True if the node may create the cluster.
     pub founds: bool,
@@ -115,7 +111,6 @@ pub struct Machine {
     pub is_mistaken: bool,
     /// Addresses that the node has stored, if they are outdated.
     pub stored_addresses: Option<BTreeMap<u64, u64>>,
-    /// Disk of the machine.
     pub disk: MemoryDisk,
     /// Environment of its node.
     pub host: Arc<Host>,
@@ -162,7 +157,7 @@ impl Machine {
             }),
             ahead_ms: Arc::default(),
             hung_until: 0,
-            dir: dir.expect("a folder"),
+            dir: dir.expect("a directory"),
             environment: environment.clone(),
             running: None,
         }
@@ -190,17 +185,17 @@ impl Machine {
         }
     }
 
-    /// Copies the data folder.
+    /// Copies the data directory.
     pub fn image(&self) -> DiskImage {
         self.disk.image(self.dir.path())
     }
 
-    /// Replaces the data folder while the machine is off.
+    /// Replaces the data directory while the machine is off.
     pub fn restore(&self, image: &DiskImage) {
         self.disk.restore(&DiskImage::default(), self.dir.path()).expect("an empty disk");
-        for folder in ["log", "snapshots", "state"] {
-            // The folder does not exist if the node has not opened it yet.
-            drop(fs::remove_dir_all(self.dir.path().join(folder)));
+        for directory in ["log", "snapshots", "state"] {
+            // The directory does not exist if the node has not opened it yet.
+            drop(fs::remove_dir_all(self.dir.path().join(directory)));
         }
         self.disk.restore(image, self.dir.path()).expect("a disk");
     }
@@ -352,7 +347,7 @@ impl Machine {
         self.disk.mend();
         self.disk.restart(|added| dice.roll(added as u64 + 1) as usize).expect("power");
         if dice.roll(4) == 0 {
-            // The folder does not exist if the node has not opened it yet.
+            // The directory does not exist if the node has not opened it yet.
             drop(fs::remove_dir_all(self.dir.path().join("state")));
         }
     }

@@ -1,4 +1,4 @@
-//! Mistakes of the operator: an old disk image, a lost disk, a copied data folder, and new addresses
+//! Mistakes of the operator: an old disk image, a lost disk, a copied data directory, and new addresses
 //! for all nodes. Each begins in a healthy cluster, since two lost disks can contain the only copies of
 //! a write. Clients continue meanwhile.
 
@@ -166,7 +166,7 @@ impl World {
         }
     }
 
-    /// Runs a copy of a node's data folder beside the node, until the other nodes reject it.
+    /// Runs a copy of a node's data directory beside the node, until the other nodes reject it.
     fn run_copy(&mut self, victim: u64) {
         let (id, seed) = (self.machines.len() as u64 + 1, self.dice.roll(u64::MAX));
         let mut copy = Machine::new(id, &self.environment, seed);

@@ -69,7 +69,7 @@ pub struct World {
     pub orders: mpsc::UnboundedSender<Order>,
     /// Environment of the machines.
     pub environment: Environment,
-    /// Machine with a copy of another one's data folder, if there is one.
+    /// Machine with a copy of another one's data directory, if there is one.
     pub copy: Option<Machine>,
     outside: Runtime,
     shared: Shared,

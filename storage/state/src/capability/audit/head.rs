@@ -4,9 +4,9 @@
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::encryption::Key;
 use janua_base::error::StorageError;
 use janua_base::ids::TenantId;
-use janua_base::seal::Key;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -21,7 +21,6 @@ pub struct AuditKey(Ed25519KeyPair);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SignedHead {
-    /// The tenant.
     pub tenant_id: String,
     /// Number of the epoch.
     pub epoch: u32,

@@ -19,7 +19,6 @@ use crate::view::View;
 /// A property that events have in common.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Criterion<'a> {
-    /// The user.
     User(UserId),
     /// The audit name of the type.
     Type(&'a str),
@@ -273,11 +272,11 @@ impl View<'_> {
         &self,
         criterion: Criterion<'_>,
         after: u64,
-        most: usize,
+        max: usize,
     ) -> Result<Vec<u64>, StorageError> {
         let list = EventList::open(*self, criterion)?;
         let first = list.position_after(after)?;
-        let last = list.bounds.end.min(first.saturating_add(most as u64));
+        let last = list.bounds.end.min(first.saturating_add(max as u64));
         (first..last).filter_map(|position| list.sequence(position).transpose()).collect()
     }
 
@@ -286,12 +285,12 @@ impl View<'_> {
         &self,
         address: &str,
         after: u64,
-        most: usize,
+        max: usize,
     ) -> Result<Vec<u64>, StorageError> {
         let (key, mut found) = (digest(address), Vec::new());
         self.scan(key, Some((key, after)), |AddressEntry(sequence)| {
             found.push(sequence);
-            if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         Ok(found)
     }

@@ -18,7 +18,6 @@ const INSPECTED: usize = 1000;
 /// Conditions that events must meet, all together.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct EventFilter {
-    /// The user.
     pub user: Option<UserId>,
     /// The types; any if there are none.
     pub types: Vec<EventType>,
@@ -134,14 +133,14 @@ impl View<'_> {
         &self,
         filter: &EventFilter,
         after: u64,
-        most: usize,
+        max: usize,
     ) -> Result<EventBatch, StorageError> {
         let mut batch = EventBatch { events: Vec::new(), last: after, has_more: false };
         let mut inspected = 0;
         // Read first: every event up to it is in the lists.
         let head = self.audit_head()?.sequence;
         self.visit_events(filter.organization, after, |event| {
-            if batch.events.len() == most || inspected == INSPECTED {
+            if batch.events.len() == max || inspected == INSPECTED {
                 batch.has_more = true;
                 return ControlFlow::Break(());
             }

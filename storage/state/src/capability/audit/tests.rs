@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, UserId};
-use janua_base::seal::Key;
 use janua_base::transaction::Transaction;
 
 use super::*;
@@ -87,7 +87,7 @@ fn erasing_a_value_and_its_salt_leaves_the_chain_whole() {
     change(&mut memory, 1, |event| {
         let salt = event.salt.expect("a salt");
         let erased =
-            |text: &str| Personal::Erased(seal::mac(&salt, format!("{text:?}").as_bytes()));
+            |text: &str| Personal::Erased(encryption::mac(&salt, format!("{text:?}").as_bytes()));
         event.erase();
         assert_eq!(event.ip_address, Some(erased("192.0.2.1")));
         assert_eq!(event.details[0].1, Detail::Personal(erased("a@example.com")));

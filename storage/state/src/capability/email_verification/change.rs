@@ -19,11 +19,10 @@ use crate::subject_index::{self, Subject};
 /// Payload of the token that restores an earlier address of a user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EarlierEmail {
-    /// The user.
     pub user: UserId,
     /// The normalized address, to which the token was sent.
     pub email: String,
-    /// Time of the change, if the account had a proven owner before it.
+    /// Time of the change, if the account had a verified owner before it.
     pub owned_until: Option<Timestamp>,
 }
 
@@ -35,7 +34,7 @@ impl TokenPayload for EarlierEmail {
     }
 }
 
-/// Requests another address for the user who acts. The reply does not depend on whether the address
+/// Requests another address for the current user. The reply does not depend on whether the address
 /// has an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestChange {
@@ -85,7 +84,7 @@ pub(super) fn complete(
 ) -> Result<(), ApplyError> {
     let id = user.profile.id;
     let old = user.profile.email.clone();
-    let owned_until = user.owner_proven.then_some(context.now);
+    let owned_until = user.owner_verified.then_some(context.now);
     replace(context, user, email)?;
     let payload = EarlierEmail { user: id, email: old, owned_until };
     // Under the old address, the mail would end with any account that registers it.
@@ -116,7 +115,7 @@ pub(super) fn undo(
         && other != user.profile.id
         && let Some(other) = context.get::<User>(other)?
     {
-        if other.owner_proven {
+        if other.owner_verified {
             return Err(Rejection::InvalidToken.into());
         }
         users::delete(context, other)?;
@@ -126,7 +125,7 @@ pub(super) fn undo(
     if user.profile.email != email {
         replace(context, user, email)?;
     }
-    user.owner_proven = true;
+    user.owner_verified = true;
     ownership::end_access(context, user)
 }
 

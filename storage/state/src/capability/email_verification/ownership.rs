@@ -1,10 +1,10 @@
 //! Ownership of accounts. Anyone can register an address; its owner is the person who reads its
 //! mail.
 //!
-//! An account has a proven owner (`User::owner_proven`) once the same person has used it and read
-//! the mail of its address. Until then, everything in it may belong to a stranger. It is removed
-//! when the owner signs in by a proof of the address: a mailed link, a reset, or a provider that
-//! has verified it.
+//! An account has a verified owner (`User::owner_verified`) once the same person has used it and
+//! read the mail of its address. Until then, everything in it may belong to a stranger. It is
+//! removed when the owner signs in by a proof of the address: a mailed link, a reset, or a provider
+//! that has verified it.
 //!
 //! Decision: a verification link verifies the address and proves no owner. Its reader may
 //! innocently confirm a stranger's registration. It proves an owner if it is opened in a session of
@@ -21,7 +21,7 @@ use crate::event::PendingEvent;
 use crate::outbox::{self, OutgoingMessage};
 use crate::state_machine::ApplyContext;
 
-/// Transfers the account to the owner of its address, who has just proven the ownership and is
+/// Transfers the account to the owner of its address, who has just verified the ownership and is
 /// about to log in. The caller saves the user.
 ///
 /// Invariant: after this login, a person who has registered another person's address has no access
@@ -34,7 +34,7 @@ pub(crate) fn claim(
     notice: OutgoingMessage,
 ) -> Result<(), ApplyError> {
     verify(context, user);
-    if std::mem::replace(&mut user.owner_proven, true) {
+    if std::mem::replace(&mut user.owner_verified, true) {
         return Ok(());
     }
     let had_login_methods = user.login_methods(context)? > 0;

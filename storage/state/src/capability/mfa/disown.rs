@@ -24,15 +24,14 @@ use crate::subject_index;
 pub struct Disown {
     /// Hash of the temporary token of the login.
     pub temp_token: SecretHash,
-    /// The new session.
     pub new: NewSession,
 }
 
-/// Marks the app of a user whose first factors were removed as unproven. It ends an incomplete
-/// enrolment and the second factors of sessions.
+/// Marks the user's TOTP enrollment as unconfirmed after the password and passkeys were removed. It
+/// ends an incomplete enrollment and the second factors of sessions.
 ///
 /// Invariant: from now on, only the owner of the account's address can present a first factor.
-pub(super) fn mark_unproven(
+pub(super) fn mark_unconfirmed(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
 ) -> Result<(), ApplyError> {
@@ -40,7 +39,7 @@ pub(super) fn mark_unproven(
     let Some(mut factors) = context.get::<Factors>(user)? else { return Ok(()) };
     factors.pending = None;
     factors.verifications.clear();
-    factors.unproven = factors.totp.is_some();
+    factors.unconfirmed = factors.totp.is_some();
     Ok(context.put::<Factors>(user, &factors)?)
 }
 
@@ -53,7 +52,7 @@ impl Command for Disown {
         if first.restriction(&context.view())?.is_some() {
             return Err(Rejection::RestrictedSession.into());
         }
-        if !context.get::<Factors>(first.user)?.is_some_and(|factors| factors.unproven) {
+        if !context.get::<Factors>(first.user)?.is_some_and(|factors| factors.unconfirmed) {
             return Err(Rejection::NotFound.into());
         }
         token.consume(context, self.temp_token)?;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
-use janua_base::seal::Sealed;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
@@ -20,13 +20,13 @@ use crate::state_machine::ApplyContext;
 /// Time within which a new app must present its first code.
 const PENDING_FOR: Duration = Duration::from_secs(3600);
 
-/// Prepares an authenticator app for the user who acts. It replaces an app that is not enabled yet.
+/// Prepares an authenticator app for the current user. It replaces an app that is not enabled yet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Enroll {
     /// Generation of the password that was verified; `None` for a user without one.
     pub verified: Option<u32>,
     /// The shared secret of app and server, encrypted with the tenant's key.
-    pub seed: Sealed,
+    pub seed: Encrypted,
 }
 
 /// Enables the prepared app by its first code.
@@ -38,22 +38,20 @@ pub struct Enable {
     pub time_step: Option<u64>,
     /// Hashes of the new backup codes.
     pub backup_codes: Vec<SecretHash>,
-    /// The lockout policy.
     pub policy: LockoutPolicy,
 }
 
-/// Disables the second factor of the user who acts.
+/// Disables the second factor of the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Disable {
     /// Generation of the password that was verified; `None` for a user without one.
     pub verified: Option<u32>,
     /// The factor, presented for the last time.
     pub proof: Proof,
-    /// The lockout policy.
     pub policy: LockoutPolicy,
 }
 
-/// Replaces the backup codes of the user who acts.
+/// Replaces the backup codes of the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RenewBackupCodes {
     /// Generation of the password that was verified; `None` for a user without one.

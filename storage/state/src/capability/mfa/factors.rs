@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use janua_base::encryption::Encrypted;
 use janua_base::ids::{SessionId, UserId};
-use janua_base::seal::Sealed;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ pub const VERIFICATION_TTL: Duration = Duration::from_secs(15 * 60);
 const STEPS_APART: u64 = 4;
 
 /// Maximum number of a user's sessions with a recently verified second factor.
-const MOST_VERIFICATIONS: usize = 32;
+const MAX_VERIFICATIONS: usize = 32;
 
 /// The second factors of a user, except passkeys.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,7 +35,7 @@ pub struct Factors {
     pub verifications: Vec<FactorVerification>,
     /// True if the app was enabled before the owner of the address signed in, and no code was
     /// presented since: it may belong to a stranger.
-    pub unproven: bool,
+    pub unconfirmed: bool,
 }
 
 /// An authenticator app (RFC 6238).
@@ -44,7 +44,7 @@ pub struct Totp {
     /// Generation of the app.
     pub generation: u32,
     /// The shared secret of app and server, encrypted with the tenant's key.
-    pub seed: Sealed,
+    pub seed: Encrypted,
     /// Time of the enrolment.
     pub enrolled: Timestamp,
     /// The last time step whose code was accepted.
@@ -57,7 +57,6 @@ pub struct Totp {
 /// A session that has verified a second factor since it started.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FactorVerification {
-    /// The session.
     pub session: SessionId,
     /// Time of the verification.
     pub at: Timestamp,
@@ -73,7 +72,7 @@ impl Factors {
     pub(crate) fn record_verification(&mut self, session: SessionId, now: Timestamp) {
         self.verifications
             .retain(|shown| shown.session != session && now.distance(shown.at) < VERIFICATION_TTL);
-        if self.verifications.len() >= MOST_VERIFICATIONS {
+        if self.verifications.len() >= MAX_VERIFICATIONS {
             self.verifications.remove(0);
         }
         self.verifications.push(FactorVerification { session, at: now });
@@ -102,13 +101,13 @@ impl Totp {
 
 #[cfg(test)]
 mod tests {
-    use janua_base::seal::Key;
+    use janua_base::encryption::Key;
 
     use super::*;
 
     #[test]
     fn a_code_is_taken_once_also_after_the_time_was_set_back() {
-        let seed = Key::new([1; 32]).seal([2; 12], b"", b"seed").expect("sealing");
+        let seed = Key::new([1; 32]).encrypt([2; 12], b"", b"seed").expect("encryption");
         let mut app = Totp { generation: 1, seed, enrolled: Timestamp(0), last_step: 0 };
         let day = 24 * 120;
         for step in [100, 101, 101 + day, 102] {

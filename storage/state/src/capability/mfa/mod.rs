@@ -47,7 +47,7 @@ pub const CAPABILITY: Capability = Capability {
     events: &[ENABLED, DISABLED],
     hooks: Hooks {
         erase_user: Some(erase),
-        revoke_access: Some(disown::mark_unproven),
+        revoke_access: Some(disown::mark_unconfirmed),
         ..Hooks::NONE
     },
     ..Capability::EMPTY
@@ -69,7 +69,6 @@ pub enum SecondFactor {
     Totp,
     /// A backup code, for a lost authenticator app.
     BackupCode,
-    /// A passkey.
     Passkey,
 }
 
@@ -88,7 +87,6 @@ impl SecondFactor {
 /// required. The proposer cannot determine which, so the command contains both.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewLogin {
-    /// The new session.
     pub session: NewSession,
     /// Hash of the temporary token.
     pub temp_token: SecretHash,
@@ -99,9 +97,7 @@ pub struct NewLogin {
 /// A verified first factor: the payload of a temporary token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FirstFactor {
-    /// The user.
     pub user: UserId,
-    /// The factor.
     pub method: Method,
     /// The number of wrong codes that were presented with the token.
     pub guesses: u32,

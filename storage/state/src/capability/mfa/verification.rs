@@ -52,9 +52,7 @@ pub enum Proof {
         /// Time step of the code, if it is valid.
         time_step: Option<u64>,
     },
-    /// Hash of a backup code.
     BackupCode(SecretHash),
-    /// A passkey.
     Passkey(Box<Assertion>),
 }
 
@@ -65,20 +63,16 @@ pub struct VerifySecondFactor {
     pub temp_token: SecretHash,
     /// The user for whom the factor was verified.
     pub user: UserId,
-    /// The factor.
     pub proof: Proof,
-    /// The lockout policy.
     pub policy: LockoutPolicy,
-    /// The new session.
     pub new: NewSession,
 }
 
-/// Presents a second factor in the session that acts, for actions that require a recent one.
+/// Presents a second factor in the current session, for actions that require a recent one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepUp {
     /// The factor.
     pub proof: Proof,
-    /// The lockout policy.
     pub policy: LockoutPolicy,
 }
 
@@ -204,7 +198,7 @@ impl<'a> Guesses<'a> {
         if !take(&mut factors) {
             return Err(self.count(context, method)?);
         }
-        factors.unproven = false;
+        factors.unconfirmed = false;
         context.put::<Factors>(self.user, &factors)?;
         context.delete::<FailedCodes>((self.user, self.restriction));
         Ok(method)

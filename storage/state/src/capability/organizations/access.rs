@@ -40,7 +40,6 @@ impl<'a> From<&'a Session> for Authentication<'a> {
 /// A request of a session.
 #[derive(Debug, Clone, Copy)]
 pub struct SessionRequest<'a> {
-    /// The session.
     pub session: &'a Session,
     /// IP address of the client.
     pub address: Option<IpAddr>,

@@ -24,9 +24,7 @@ use crate::view::View;
 /// A credential that gives access to an organization in the name of its author.
 #[derive(Debug, Clone, Copy)]
 pub enum Credential<'a> {
-    /// An invitation.
     Invitation(&'a Invitation),
-    /// A setup link.
     SetupLink(&'a SetupLink),
     /// The token of a directory.
     ScimToken(&'a ScimToken),

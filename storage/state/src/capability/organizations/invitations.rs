@@ -27,15 +27,13 @@ use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
-/// The most invitations of an organization that wait for an answer.
-const MOST_WAITING: u32 = 10_000;
+/// Maximum number of invitations of an organization that wait for an answer.
+const MAX_WAITING: u32 = 10_000;
 
 /// An invitation that was not accepted yet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invitation {
-    /// Id of the invitation.
     pub id: InvitationId,
-    /// The organization.
     pub organization: OrganizationId,
     /// Normalized address of the invited person.
     pub email: String,
@@ -79,9 +77,7 @@ impl Reply for Invitation {
 /// Payload of a mailed invitation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InvitationToken {
-    /// The organization.
     pub organization: OrganizationId,
-    /// The invitation.
     pub invitation: InvitationId,
     /// The normalized address to which it was sent.
     pub email: String,
@@ -109,7 +105,6 @@ pub struct Invite {
 /// Sends an invitation again, with another token and a new expiry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResendInvitation {
-    /// The invitation.
     pub id: InvitationId,
     /// The mail with the token.
     pub mail: TokenMail,
@@ -120,11 +115,10 @@ pub struct ResendInvitation {
 /// Revokes an invitation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeInvitation {
-    /// The invitation.
     pub id: InvitationId,
 }
 
-/// Accepts an invitation as the user who acts.
+/// Accepts an invitation as the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AcceptInvitation {
     /// Hash of the mailed token.
@@ -145,7 +139,6 @@ pub struct RegisterByInvitation {
 /// Reply to an accepted invitation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AcceptedInvitation {
-    /// The organization.
     pub organization: Organization,
     /// The new member.
     pub member: Member,
@@ -270,7 +263,7 @@ impl Command for Invite {
         {
             return Err(Rejection::MemberAlreadyExists.into());
         }
-        if count(context, organization.id, 1)? > MOST_WAITING {
+        if count(context, organization.id, 1)? > MAX_WAITING {
             return Err(Rejection::TooMany.into());
         }
         invitation.organization = organization.id;
@@ -340,7 +333,7 @@ impl Command for AcceptInvitation {
         }
         // The person uses the account and reads the mail of its address.
         email_verification::verify(context, &mut user);
-        user.owner_proven = true;
+        user.owner_verified = true;
         user.save(context)?;
         let member = invitation.accept(context, &organization, &user.profile)?;
         // Otherwise the membership of a managed user would end the session at its next refresh.

@@ -13,13 +13,12 @@ use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::state_machine::ApplyContext;
 
-/// The most organizations of which one user is a member.
-pub(super) const MOST_PER_USER: usize = 100;
+/// Maximum number of organizations of which one user is a member.
+pub(super) const MAX_PER_USER: usize = 100;
 
 /// Creates an organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
-    /// The organization.
     pub organization: Organization,
     /// True if the slug was derived from the name. It then gets a suffix if it is taken.
     pub has_derived_slug: bool,
@@ -65,7 +64,6 @@ pub struct SettingsChanges {
 /// Changes the organization of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Update {
-    /// The changes.
     pub changes: Changes,
 }
 

@@ -20,7 +20,6 @@ use crate::state_machine::ApplyContext;
 /// add others would lock them out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddMember {
-    /// The user.
     pub user: UserId,
     /// The main role.
     pub role: RoleId,
@@ -42,14 +41,12 @@ pub struct SetRole {
 /// Removes a member from the organization of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveMember {
-    /// The member.
     pub user: UserId,
 }
 
-/// Removes the user who acts from an organization.
+/// Removes the current user from an organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Leave {
-    /// The organization.
     pub organization: OrganizationId,
 }
 

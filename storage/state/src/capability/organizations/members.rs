@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::counts::{MemberCounts, RoleHolder};
 use super::earlier_memberships::{self, Admission};
-use super::lifecycle::MOST_PER_USER;
+use super::lifecycle::MAX_PER_USER;
 use super::{MEMBER_ADDED, MEMBER_REMOVED, Organization, ROLE_CHANGED, event, search, withdrawal};
 use crate::capability::roles::{Role, RoleId, SystemRole};
 use crate::capability::users::{Profile, User};
@@ -29,13 +29,10 @@ pub(super) const OWNER: RoleId = RoleId::System(SystemRole::Owner);
 /// A member of an organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// The organization.
     pub organization: OrganizationId,
-    /// The user.
     pub user: UserId,
     /// The main role.
     pub role: RoleId,
-    /// Further roles.
     pub further_roles: Vec<RoleId>,
     /// Permissions that no role grants.
     pub permissions: Permissions,
@@ -221,12 +218,12 @@ impl Member {
 /// Rejects another membership of a user who has `present` ones. Those from before a proof of the address have a maximum
 /// of their own, which only repeated proofs can reach.
 fn require_room(view: &View<'_>, user: UserId, present: usize) -> Result<(), ApplyError> {
-    if present < MOST_PER_USER {
+    if present < MAX_PER_USER {
         return Ok(());
     }
     let memberships = view.organizations_of(user)?;
     let counted = memberships.iter().filter(|(_, member)| member.admission.is_counted()).count();
-    let has_room = counted < MOST_PER_USER && present < 2 * MOST_PER_USER;
+    let has_room = counted < MAX_PER_USER && present < 2 * MAX_PER_USER;
     if has_room { Ok(()) } else { Err(Rejection::TooMany.into()) }
 }
 

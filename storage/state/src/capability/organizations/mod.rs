@@ -184,7 +184,6 @@ pub struct Organization {
     pub logo: Option<String>,
     /// Name of its subscription plan.
     pub plan: String,
-    /// Status of its subscription.
     pub subscription_status: String,
     /// The rules for its members.
     pub settings: Settings,

@@ -17,7 +17,6 @@ const REMOVED_AT_ONCE: usize = 200;
 /// last one removes the record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Removal {
-    /// The organization.
     pub organization: OrganizationId,
     /// Time of the deletion.
     pub since: Timestamp,

@@ -15,16 +15,15 @@ use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
-/// The most entries of an index that one request reads.
-const MOST_READ: usize = 2_000;
+/// Maximum number of entries of an index that one request reads.
+const MAX_RECORDS_READ: usize = 2_000;
 
-/// The most bytes of a name in the index.
-const MOST_BYTES: usize = 80;
+/// Maximum number of bytes of a name in the index.
+const MAX_BYTES: usize = 80;
 
 /// Entry of the search index of an organization. Its key contains a name or address in lower case, and the user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SearchEntry {
-    /// The user.
     user: UserId,
     /// The previous name of the same user in the order of the index. If it begins with the text of a search, the
     /// search has already found the user.
@@ -72,7 +71,7 @@ fn names(profile: &Profile) -> Vec<String> {
 /// A text in the form in which the index contains it.
 fn fold(text: &str) -> String {
     let text = text.trim().to_lowercase().replace('\0', "");
-    text[..text.floor_char_boundary(MOST_BYTES)].to_owned()
+    text[..text.floor_char_boundary(MAX_BYTES)].to_owned()
 }
 
 fn key(name: &str) -> Vec<u8> {
@@ -137,7 +136,7 @@ impl View<'_> {
         request: &PageRequest,
     ) -> Result<Page<(Member, User)>, StorageError> {
         let search = filter.search.as_deref().map(fold).filter(|text| !text.is_empty());
-        let page = PageBuilder::new(request, MOST_READ);
+        let page = PageBuilder::new(request, MAX_RECORDS_READ);
         let users = match (search, filter.role) {
             (Some(text), role) => {
                 let parts = (organization, text.as_bytes());

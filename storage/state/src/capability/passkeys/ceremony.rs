@@ -1,7 +1,7 @@
 //! Challenges of authenticators, and the signatures that answer them.
 
+use janua_base::encryption::Encrypted;
 use janua_base::ids::{CredentialId, SessionId, UserId};
-use janua_base::seal::Sealed;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
@@ -20,10 +20,9 @@ pub const CHALLENGE_TTL_MS: u64 = 5 * 60 * 1000;
 /// The payload of a challenge that an authenticator has to sign.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ceremony {
-    /// Purpose of the ceremony.
     pub purpose: CeremonyPurpose,
     /// State of the verifier, encrypted with the tenant's key.
-    pub state: Sealed,
+    pub state: Encrypted,
 }
 
 /// The purpose of a challenge. It serves no other. Append-only.
@@ -47,7 +46,6 @@ pub enum CeremonyPurpose {
 pub enum AllowedUser {
     /// Every user with a passkey.
     Any,
-    /// This user.
     User(UserId),
     /// No user. The address has no passkey, and the response must not reveal it.
     None,
@@ -70,7 +68,6 @@ impl TokenPayload for Ceremony {
 /// The signature of an authenticator, after a node has verified it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assertion {
-    /// Hash of the challenge.
     pub challenge: SecretHash,
     /// The user of the passkey.
     pub user: UserId,

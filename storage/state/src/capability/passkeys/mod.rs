@@ -56,8 +56,8 @@ pub const REMOVED: EventType = EventType::new("user.passkey_removed", "Passkey r
     .published_as("auth.passkey_removed")
     .with(&[CREDENTIAL_ID]);
 
-/// The most passkeys of one account.
-pub const MOST: usize = 50;
+/// Maximum number of passkeys of one account.
+pub const MAX_PASSKEYS: usize = 50;
 
 /// A passkey of a user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -112,13 +112,12 @@ impl Record for CredentialOwner {
 /// Issues a challenge for an authenticator.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Begin {
-    /// Hash of the challenge.
     pub challenge: SecretHash,
     /// Payload of the token.
     pub ceremony: Ceremony,
 }
 
-/// Registers a passkey for the user who acts.
+/// Registers a passkey for the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Register {
     /// Hash of the challenge that its authenticator has signed.
@@ -139,7 +138,6 @@ pub struct LogIn {
 /// Records an invalid signature. It uses the challenge up.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordInvalidSignature {
-    /// Hash of the challenge.
     pub challenge: SecretHash,
     /// The user of the passkey, if it has one; `None` for a registration.
     pub user: Option<UserId>,
@@ -147,7 +145,7 @@ pub struct RecordInvalidSignature {
     pub reason: String,
 }
 
-/// Renames a passkey of the user who acts.
+/// Renames a passkey of the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rename {
     /// The passkey.
@@ -156,7 +154,7 @@ pub struct Rename {
     pub name: String,
 }
 
-/// Removes a passkey of the user who acts.
+/// Removes a passkey of the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remove {
     /// The passkey.
@@ -222,7 +220,7 @@ impl Command for Register {
         if context.contains::<CredentialOwner>(credential)? {
             return Err(Rejection::CredentialExists.into());
         }
-        if context.list::<Passkey>(user)?.len() >= MOST {
+        if context.list::<Passkey>(user)?.len() >= MAX_PASSKEYS {
             return Err(Rejection::TooMany.into());
         }
         found.consume(context, challenge)?;

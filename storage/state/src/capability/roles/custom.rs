@@ -13,23 +13,21 @@ use crate::permission::Permissions;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 
-/// The most custom roles of an organization.
-const MOST_ROLES: usize = 100;
+/// Maximum number of custom roles of an organization.
+const MAX_ROLES: usize = 100;
 
 /// The number of members that lose a deleted role in one command, so that others do not wait long.
 const CHANGED_AT_ONCE: usize = 200;
 
-/// The most further roles of one member.
-const MOST_FURTHER_ROLES: usize = 20;
+/// Maximum number of further roles of one member.
+const MAX_ADDITIONAL_ROLES: usize = 20;
 
 /// A role that an organization has created.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Role {
-    /// Id of the role.
     pub id: CustomRoleId,
     /// Display name of the role.
     pub name: String,
-    /// Description of the role.
     pub description: String,
     /// The permissions that it grants.
     pub permissions: Permissions,
@@ -90,18 +88,15 @@ impl Record for DeletedRole {
 /// Creates a role in the organization of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateRole {
-    /// The role.
     pub role: Role,
 }
 
 /// Changes a role. `None` leaves a value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpdateRole {
-    /// The role.
     pub id: CustomRoleId,
     /// Display name of the role.
     pub name: Option<String>,
-    /// Description of the role.
     pub description: Option<String>,
     /// The permissions that it grants.
     pub permissions: Option<Permissions>,
@@ -110,14 +105,12 @@ pub struct UpdateRole {
 /// Deletes a role. Its members lose it at once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteRole {
-    /// The role.
     pub id: CustomRoleId,
 }
 
 /// Gives a member a role: a system role replaces the main role, a custom one is added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignRole {
-    /// The role.
     pub role: RoleId,
     /// The member.
     pub user: UserId,
@@ -126,7 +119,6 @@ pub struct AssignRole {
 /// Takes a role from a member. A member who loses the main role becomes a viewer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnassignRole {
-    /// The role.
     pub role: RoleId,
     /// The member.
     pub user: UserId,
@@ -138,7 +130,7 @@ impl Command for CreateRole {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Role, ApplyError> {
         let organization = context.organization()?.id;
-        if context.list::<Role>(organization)?.len() >= MOST_ROLES {
+        if context.list::<Role>(organization)?.len() >= MAX_ROLES {
             return Err(Rejection::TooMany.into());
         }
         let role = Role { created: context.now, ..self.role };
@@ -245,7 +237,7 @@ impl Command for AssignRole {
         if member.roles().any(|role| role == self.role) {
             return Ok(member);
         }
-        if member.further_roles.len() >= MOST_FURTHER_ROLES {
+        if member.further_roles.len() >= MAX_ADDITIONAL_ROLES {
             return Err(Rejection::TooMany.into());
         }
         let mut changed = member.clone();

@@ -12,17 +12,15 @@ use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
-/// The most permissions that a tenant may define.
-const MOST_DEFINED: usize = 500;
+/// Maximum number of permissions that a tenant may define.
+const MAX_DEFINITIONS: usize = 500;
 
 /// A permission of a tenant's application.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PermissionDefinition {
-    /// The permission.
     pub permission: Permission,
     /// Display name of the permission.
     pub name: String,
-    /// Description of the permission.
     pub description: String,
     /// The group in which it is listed.
     pub category: String,
@@ -42,7 +40,6 @@ impl Reply for PermissionDefinition {
 /// Defines a permission.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DefinePermission {
-    /// The permission.
     pub definition: PermissionDefinition,
 }
 
@@ -57,7 +54,7 @@ impl Command for DefinePermission {
         if is_known {
             return Err(Rejection::PermissionAlreadyExists.into());
         }
-        if context.list::<PermissionDefinition>(())?.len() >= MOST_DEFINED {
+        if context.list::<PermissionDefinition>(())?.len() >= MAX_DEFINITIONS {
             return Err(Rejection::TooMany.into());
         }
         context.put::<PermissionDefinition>(id, &self.definition)?;

@@ -48,7 +48,7 @@ pub(super) fn create(
     };
     let mut user = user.create(context, "scim")?;
     // The first login of the person then removes a password that somebody below an owner has chosen.
-    user.owner_proven &= user.password.is_none() || authority::acts_as_owner(context, scope)?;
+    user.owner_verified &= user.password.is_none() || authority::acts_as_owner(context, scope)?;
     user.save(context)?;
     Ok(user.profile)
 }
@@ -71,14 +71,15 @@ pub(super) fn adopt(
     Ok(account.profile)
 }
 
-/// Removes the access of a person who has registered the address of a member and never proved it.
+/// Removes the access of a person who has registered the address of a member and never verified it.
 ///
-/// Invariant: no stranger becomes a member, or the proven owner of an address, through a directory.
+/// Invariant: no stranger becomes a member, or the verified owner of an address, through a
+/// directory.
 fn remove_stranger(
     context: &mut ApplyContext<'_, '_>,
     account: &mut User,
 ) -> Result<(), ApplyError> {
-    if !account.owner_proven {
+    if !account.owner_verified {
         email_verification::remove_access(context, account)?;
         account.save(context)?;
     }

@@ -43,7 +43,7 @@ impl<'r> DryRun<'r> {
         View::new(&self.transaction, self.tenant)
     }
 
-    /// The scope of the party that acts.
+    /// The scope of the principal.
     pub fn scope(&self) -> Scope {
         self.authorization.organization.into()
     }

@@ -25,7 +25,6 @@ const MAX_CHUNKS: usize = 500;
 /// A member of a group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupMember {
-    /// The user.
     pub user: UserId,
     /// The name that the directory has sent with the member.
     pub display: Option<String>,
@@ -328,7 +327,6 @@ pub(super) fn leave_all(
 /// Runs the next step of a group in the scope of the request, so that the request need not wait for a background job.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContinueGroup {
-    /// The group.
     pub id: GroupId,
 }
 

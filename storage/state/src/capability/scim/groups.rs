@@ -20,7 +20,6 @@ janua_base::declare_ids! {
 /// A group. Its members are records of their own.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScimGroup {
-    /// Id of the group.
     pub id: GroupId,
     /// Display name of the group.
     pub name: String,

@@ -1,4 +1,4 @@
-//! Latest requests of directories. The page of a set-up link shows them to the administrator of the directory.
+//! Latest requests of directories. The page of a setup link shows them to the administrator of the directory.
 
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
@@ -31,7 +31,6 @@ pub struct ScimClientRequest {
 /// The latest requests of the directory of an organization, the last one at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScimClientRequests {
-    /// The requests.
     pub requests: Vec<ScimClientRequest>,
     expires: Timestamp,
 }
@@ -46,10 +45,9 @@ impl Record for ScimClientRequests {
     }
 }
 
-/// Records a request, if the organization has a set-up link.
+/// Records a request, if the organization has a setup link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordRequest {
-    /// The organization.
     pub organization: OrganizationId,
     /// Method and path.
     pub request: String,

@@ -13,7 +13,7 @@ use crate::permission::Permissions;
 use crate::state_machine::ApplyContext;
 
 /// The role that a group with this name assigns: by the mapping of a connection, else the role with the same name. No
-/// group makes its members owners, or assigns a role that the party that acts could not assign.
+/// group makes its members owners, or assigns a role that the principal could not assign.
 pub(super) fn of_group(
     context: &ApplyContext<'_, '_>,
     scope: Scope,

@@ -42,7 +42,6 @@ impl Record for ScimToken {
 /// The tokens of an organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CurrentScimToken {
-    /// Hash of the token.
     pub current: SecretHash,
     /// Hash of the token before it.
     pub replaced: Option<SecretHash>,
@@ -145,7 +144,6 @@ pub(crate) fn withdraw_token(
 /// Issues a token for the organization of the request. It replaces the present one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IssueToken {
-    /// Hash of the token.
     pub token: SecretHash,
     /// Time for which the present token remains valid, in milliseconds.
     pub grace_ms: u64,

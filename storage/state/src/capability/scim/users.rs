@@ -22,7 +22,6 @@ const DELETE_USERS: Permission = Permission::new("users:delete");
 /// The resource of a user, as the directory has sent it. Members whom no directory has changed have none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScimUser {
-    /// The user.
     pub user: UserId,
     /// The attributes, also those of unknown extensions: a JSON object in text form.
     pub attributes: String,
@@ -70,7 +69,6 @@ impl std::fmt::Debug for UserData {
 /// A user as a directory sees them.
 #[derive(Debug, Clone)]
 pub struct ScimAccount {
-    /// The account.
     pub account: User,
     /// The membership, in the scope of an organization.
     pub member: Option<Member>,

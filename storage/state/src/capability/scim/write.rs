@@ -22,23 +22,19 @@ pub enum Change {
     },
     /// Replaces the resource of a user.
     UpdateUser {
-        /// The user.
         id: UserId,
         /// Version of the resource.
         expected: u32,
         /// The new resource.
         data: UserData,
     },
-    /// Deletes a user.
     DeleteUser {
-        /// The user.
         id: UserId,
         /// Version of the resource.
         expected: u32,
     },
     /// Creates or replaces a group.
     SaveGroup {
-        /// The group.
         id: GroupId,
         /// Version of the resource; `None` for a new group.
         expected: Option<u32>,
@@ -49,9 +45,7 @@ pub enum Change {
         /// Members who leave.
         removed: Vec<UserId>,
     },
-    /// Deletes a group.
     DeleteGroup {
-        /// The group.
         id: GroupId,
         /// Version of the resource.
         expected: u32,

@@ -68,11 +68,9 @@ impl EndReason {
 /// Marker of a session that has ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndedSession {
-    /// The reason.
     pub reason: EndReason,
     /// The newest of its refresh tokens that still exist.
     pub token: SecretHash,
-    /// Expiry of the session.
     pub expires: Timestamp,
 }
 
@@ -105,18 +103,17 @@ impl Record for EndedSession {
 /// Ends a session because its user logs out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogOut {
-    /// Hash of the session's refresh token; `None` for the session of the user who acts.
+    /// Hash of the session's refresh token; `None` for the session of the current user.
     pub token: Option<SecretHash>,
 }
 
-/// Ends one session of the user who acts.
+/// Ends one session of the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revoke {
-    /// The session.
     pub session: SessionId,
 }
 
-/// Ends all other sessions of the user who acts.
+/// Ends all other sessions of the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeOthers;
 
@@ -125,7 +122,6 @@ pub struct RevokeOthers;
 pub struct Expire {
     /// User of the session.
     pub user: UserId,
-    /// The session.
     pub session: SessionId,
 }
 
@@ -133,10 +129,9 @@ pub struct Expire {
 /// there are none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndAll {
-    /// The reason.
     pub reason: EndReason,
-    /// The most records that one command ends or removes.
-    pub most: u32,
+    /// Maximum number of records that one command ends or removes.
+    pub max: u32,
 }
 
 impl Command for EndAll {
@@ -144,7 +139,7 @@ impl Command for EndAll {
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
-        let sessions = context.view().first::<Session>((), self.most as usize)?;
+        let sessions = context.view().first::<Session>((), self.max as usize)?;
         let mut ended = sessions.len();
         for (key, session) in sessions {
             match context.get::<User>(session.user)? {
@@ -158,7 +153,7 @@ impl Command for EndAll {
         for record_type in capability::registry().records() {
             if record_type.single_use {
                 let range = record::kind_range(context.tenant, record_type.kind);
-                let keys = context.first_keys(&range, self.most as usize - ended)?;
+                let keys = context.first_keys(&range, self.max as usize - ended)?;
                 ended += keys.len();
                 keys.into_iter().for_each(|key| context.delete_key(key));
             }
@@ -311,10 +306,10 @@ pub(super) fn make_room(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     connection: Option<(OrganizationId, ConnectionId)>,
-    most: u32,
+    max: u32,
 ) -> Result<(), StorageError> {
     let (view, id) = (context.view(), user.profile.id);
-    let surplus = (user.sessions + 1).saturating_sub(most.max(1)) as usize;
+    let surplus = (user.sessions + 1).saturating_sub(u32::max(max, 1)) as usize;
     if surplus == 0 {
         return Ok(());
     }

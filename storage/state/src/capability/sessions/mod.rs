@@ -13,9 +13,9 @@ pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshToken, RefreshedSession};
 pub use selection::SelectOrganization;
 pub use transfer::{SessionTransfer, Transfer};
 
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, DeviceId, OrganizationId, SessionId, UserId};
-use janua_base::seal::Sealed;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 
@@ -130,7 +130,6 @@ impl Method {
 pub struct Session {
     /// Id of the session, the `sid` of its tokens.
     pub id: SessionId,
-    /// The user of the session.
     pub user: UserId,
     /// The device of the login.
     pub device: DeviceId,
@@ -187,7 +186,7 @@ pub struct Rotation {
     pub at: Timestamp,
     /// The current token, encrypted with a key that only the holder of the previous token can
     /// derive.
-    pub successor: Sealed,
+    pub successor: Encrypted,
 }
 
 /// Claims of an access token, except those that are the same for the whole tenant (RFC 7519 §4.1).
@@ -231,7 +230,6 @@ pub struct AccessGrant {
 /// A new session: the values that the proposer generates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewSession {
-    /// Id of the session.
     pub session: SessionId,
     /// Id of the device, if it is a new one.
     pub device: DeviceId,
@@ -248,7 +246,7 @@ pub struct NewSession {
     /// Lifetime in milliseconds.
     pub ttl_ms: u64,
     /// Maximum number of active sessions of a user. Above it, the oldest one ends.
-    pub most: u32,
+    pub max: u32,
 }
 
 /// A new session, as it is returned to the client.
@@ -256,7 +254,6 @@ pub struct NewSession {
 pub struct StartedSession {
     /// The user who logged in.
     pub profile: Profile,
-    /// The device.
     pub device: DeviceId,
     /// The claims of the access token.
     pub claims: Claims,
@@ -290,7 +287,7 @@ pub(crate) fn start(
         &context.view(),
         Authentication { user: id, methods: &methods, connection },
     )?;
-    end::make_room(context, user, connection, new.most)?;
+    end::make_room(context, user, connection, new.max)?;
     let device = user.device(new.device, new.fingerprint, context.now);
     let expires = Timestamp(context.now.0.saturating_add(new.ttl_ms));
     let session = Session {

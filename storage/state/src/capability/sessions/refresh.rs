@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
-use janua_base::seal::Sealed;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +32,6 @@ const MAX_GENERATION: u32 = 100_000;
 pub struct RefreshToken {
     /// User of the session.
     pub user: UserId,
-    /// The session.
     pub session: SessionId,
     /// The token before it. The tokens of a session form a list, so that all of them can be removed.
     pub predecessor: Option<SecretHash>,
@@ -51,7 +50,7 @@ pub struct Refresh {
     /// Hash of the next token.
     pub successor: SecretHash,
     /// The next token, encrypted with a key that is derived from the current one.
-    pub sealed: Sealed,
+    pub encrypted: Encrypted,
     /// The accompanying access token.
     pub access: AccessGrant,
     /// Lifetime of the session from its last use, in milliseconds, if its expiry moves with its use.
@@ -65,7 +64,7 @@ pub struct RefreshedSession {
     pub claims: Claims,
     /// The encrypted successor that an earlier request with the same token has received; `None` if this request
     /// was the first one.
-    pub earlier_successor: Option<Sealed>,
+    pub earlier_successor: Option<Encrypted>,
 }
 
 impl Reply for RefreshedSession {
@@ -116,7 +115,7 @@ impl Refresh {
         session.rotation = Some(Rotation {
             predecessor: self.presented,
             at: context.now,
-            successor: self.sealed.clone(),
+            successor: self.encrypted.clone(),
         });
         if let Some(ttl) = self.sliding_ttl_ms {
             session.expires =

@@ -7,7 +7,7 @@ use crate::capability::organizations;
 use crate::command::{ApplyError, Command};
 use crate::state_machine::ApplyContext;
 
-/// Selects the organization of the request for the session that acts, and issues an access token for it. A hidden
+/// Selects the organization of the request for the current session, and issues an access token for it. A hidden
 /// membership becomes visible.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SelectOrganization {

@@ -16,10 +16,9 @@ use crate::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
-/// Issues a code by which an application continues the session that acts.
+/// Issues a code by which an application continues the current session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transfer {
-    /// Hash of the code.
     pub code: SecretHash,
     /// The challenge of the application (RFC 7636), if it has sent one.
     pub challenge: Option<Challenge>,
@@ -28,9 +27,7 @@ pub struct Transfer {
 /// The payload of such a code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionTransfer {
-    /// User of the session.
     pub user: UserId,
-    /// The session.
     pub session: SessionId,
 }
 

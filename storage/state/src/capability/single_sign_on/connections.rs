@@ -2,9 +2,9 @@
 //!
 //! Decision: a connection is a provider like any other one (`capability/upstream`). Its id is the name of the provider.
 
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
-use janua_base::seal::Sealed;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -21,8 +21,8 @@ use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
-/// The most connections of an organization.
-const MOST_CONNECTIONS: usize = 10;
+/// Maximum number of connections of an organization.
+const MAX_CONNECTIONS: usize = 10;
 
 /// The role that a connection may give to everybody, whoever creates it.
 const BASIC_ROLE: RoleId = RoleId::System(SystemRole::Member);
@@ -30,9 +30,7 @@ const BASIC_ROLE: RoleId = RoleId::System(SystemRole::Member);
 /// A connection to an OpenID provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Connection {
-    /// Id of the connection.
     pub id: ConnectionId,
-    /// The organization.
     pub organization: OrganizationId,
     /// The member who has chosen the issuer; `None` if a server did.
     pub author: Option<UserId>,
@@ -41,7 +39,7 @@ pub struct Connection {
     /// The client id at the provider; empty if it is not known yet.
     pub client_id: String,
     /// The client secret, encrypted with the tenant's key.
-    pub client_secret: Option<Sealed>,
+    pub client_secret: Option<Encrypted>,
     /// Further audiences that an ID token may have.
     pub trusted_audiences: Vec<String>,
     /// The role of members who join by their first login.
@@ -83,19 +81,17 @@ impl Record for ConnectionOwner {
 /// Creates a connection in the organization of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateConnection {
-    /// The connection.
     pub connection: Connection,
 }
 
 /// Changes of a connection. `None` leaves a value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConnectionChanges {
-    /// The issuer.
     pub issuer: Option<String>,
     /// The client id at the provider.
     pub client_id: Option<String>,
     /// The client secret; `Some(None)` removes it.
-    pub client_secret: Option<Option<Sealed>>,
+    pub client_secret: Option<Option<Encrypted>>,
     /// Further audiences that an ID token may have.
     pub trusted_audiences: Option<Vec<String>>,
     /// The role of members who join by their first login.
@@ -109,16 +105,13 @@ pub struct ConnectionChanges {
 /// Changes a connection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpdateConnection {
-    /// The connection.
     pub id: ConnectionId,
-    /// The changes.
     pub changes: ConnectionChanges,
 }
 
 /// Deletes a connection. Users can no longer sign in with it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteConnection {
-    /// The connection.
     pub id: ConnectionId,
 }
 
@@ -254,7 +247,7 @@ impl Command for CreateConnection {
         if context.contains::<ConnectionOwner>(self.connection.id)? {
             return Err(Rejection::AlreadyExists.into());
         }
-        if context.list::<Connection>(organization)?.len() >= MOST_CONNECTIONS {
+        if context.list::<Connection>(organization)?.len() >= MAX_CONNECTIONS {
             return Err(Rejection::TooMany.into());
         }
         let author = organizations::authors::current(context)?;

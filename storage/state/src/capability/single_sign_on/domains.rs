@@ -16,13 +16,12 @@ use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
-/// The most domains of an organization.
-const MOST_DOMAINS: usize = 100;
+/// Maximum number of domains of an organization.
+const MAX_DOMAINS: usize = 100;
 
-/// A domain that an organization has proven, or is about to prove.
+/// A domain that an organization has verified, or is about to verify.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Domain {
-    /// The organization.
     pub organization: OrganizationId,
     /// The domain in the form that it has in normalized addresses: Unicode, in lower case.
     pub domain: String,
@@ -50,7 +49,7 @@ impl Reply for Domain {
     }
 }
 
-/// The organization that has proven a domain.
+/// The organization that has verified a domain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DomainOwner(pub OrganizationId);
 
@@ -73,7 +72,6 @@ pub struct AddDomain {
 /// Marks a domain as verified. The TXT record was found.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VerifyDomain {
-    /// The domain.
     pub domain: String,
     /// The content of the record that was found.
     pub txt_value: String,
@@ -82,11 +80,10 @@ pub struct VerifyDomain {
 /// Removes a domain. Its members become guests, and the links that their logins have created end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveDomain {
-    /// The domain.
     pub domain: String,
 }
 
-/// The domain of a normalized e-mail address.
+/// The domain of a normalized email address.
 pub fn domain_of(email: &str) -> &str {
     email.rsplit_once('@').map_or("", |(_, domain)| domain)
 }
@@ -143,7 +140,7 @@ impl Command for AddDomain {
         let (organization, created) = (context.organization()?.id, context.now);
         let domain = match context.get::<Domain>((organization, &domain))? {
             Some(known) => known,
-            None if context.list::<Domain>(organization)?.len() >= MOST_DOMAINS => {
+            None if context.list::<Domain>(organization)?.len() >= MAX_DOMAINS => {
                 return Err(Rejection::TooMany.into());
             }
             None => {
@@ -189,7 +186,7 @@ impl View<'_> {
         self.list(organization)
     }
 
-    /// The organization that has proven the domain of a normalized address.
+    /// The organization that has verified the domain of a normalized address.
     pub fn organization_by_address(
         &self,
         email: &str,

@@ -1,4 +1,4 @@
-//! Rules for logins with a connection: the addresses that it may prove, and the membership that a login creates.
+//! Rules for logins with a connection: the addresses that it may verify, and the membership that a login creates.
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
@@ -14,7 +14,7 @@ use crate::view::View;
 
 /// The connection that is the provider of an account, if it is one. It must be enabled.
 ///
-/// Invariant: an identity provider proves addresses of its organization's domains only. The address of another domain
+/// Invariant: an identity provider verifies addresses of its organization's domains only. The address of another domain
 /// counts as unverified, whatever the provider says.
 pub(crate) fn enabled_connection(
     context: &ApplyContext<'_, '_>,

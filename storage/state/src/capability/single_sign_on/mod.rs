@@ -1,4 +1,4 @@
-//! Single sign-on of organizations: connections to their identity providers, the domains that they have proven, and
+//! Single sign-on of organizations: connections to their identity providers, the domains that they have verified, and
 //! links by which a customer's administrator sets up both.
 
 mod authority;
@@ -80,7 +80,7 @@ pub const CONNECTION_DELETED: EventType =
     EventType::new("organization.connection_deleted", "Connection to an identity provider deleted")
         .about("connectionId")
         .with(&[CONNECTION_ID]);
-/// An organization has proven that it owns a domain.
+/// An organization has verified a domain.
 pub const DOMAIN_VERIFIED: EventType =
     EventType::new("organization.domain_verified", "Ownership of a domain verified")
         .about("domain")
@@ -90,10 +90,9 @@ pub const DOMAIN_REMOVED: EventType =
     EventType::new("organization.domain_removed", "Domain removed from organization")
         .about("domain")
         .with(&[DOMAIN]);
-/// A set-up link was created.
+/// A setup link was created.
 pub const SETUP_LINK_CREATED: EventType =
-    EventType::new("organization.setup_link_created", "Set-up link created")
-        .about("organizationId");
+    EventType::new("organization.setup_link_created", "Setup link created").about("organizationId");
 /// A setup link has ended with the authority of its author.
 pub const SETUP_LINK_REVOKED: EventType = EventType::new(
     "organization.setup_link_revoked",
@@ -101,7 +100,7 @@ pub const SETUP_LINK_REVOKED: EventType = EventType::new(
 )
 .about("organizationId")
 .with(&[AUTHOR_ID]);
-/// The set-up by a link was completed.
+/// The setup by a link was completed.
 pub const SETUP_COMPLETED: EventType =
-    EventType::new("organization.setup_completed", "Set-up by a link completed")
+    EventType::new("organization.setup_completed", "Setup by a link completed")
         .about("organizationId");

@@ -1,5 +1,5 @@
-//! Set-up links, by which a customer's administrator proves domains and connects an identity provider without an
-//! account. A link is valid until the set-up is completed, the link is revoked, or it expires.
+//! Setup links, by which a customer's administrator verifies domains and connects an identity provider without an
+//! account. A link is valid until the setup is completed, the link is revoked, or it expires.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
@@ -24,8 +24,8 @@ use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 use crate::view::View;
 
-/// The most links of an organization that can be used at the same time.
-const MOST_LINKS: usize = 20;
+/// Maximum number of links of an organization that can be used at the same time.
+const MAX_LINKS: usize = 20;
 
 /// The permissions of the holder of a link.
 pub(crate) static SETUP_PERMISSIONS: [Permission; 3] = [
@@ -37,7 +37,6 @@ pub(crate) static SETUP_PERMISSIONS: [Permission; 3] = [
 /// A link that can be used.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetupLink {
-    /// The organization.
     pub organization: OrganizationId,
     /// The member who created the link; `None` if a server did.
     pub author: Option<UserId>,
@@ -74,7 +73,6 @@ impl Reply for SetupLink {
 /// Payload of the token in a link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetupToken {
-    /// The organization.
     pub organization: OrganizationId,
     /// The connection that the link sets up. It may not exist yet, but its callback URL is known.
     pub connection: ConnectionId,
@@ -93,7 +91,6 @@ impl TokenPayload for SetupToken {
 /// Creates a link for the organization of the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateSetupLink {
-    /// Hash of the token.
     pub token: SecretHash,
     /// Id of the connection, if the organization has none yet.
     pub connection: ConnectionId,
@@ -109,7 +106,7 @@ pub struct CreateSetupLink {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeSetupLinks;
 
-/// Completes the set-up as the holder of a link, which ends with it. The connection is enabled if a test login has
+/// Completes the setup as the holder of a link, which ends with it. The connection is enabled if a test login has
 /// succeeded. Replies with true if it is enabled.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompleteSetup;
@@ -175,7 +172,7 @@ impl Command for CreateSetupLink {
         // The holder of the link can issue a SCIM token.
         let granted: Permissions = [Permission::new("scim:write")].into_iter().collect();
         roles::require_grantable(context, organization, [], &granted)?;
-        if context.list::<SetupLink>(organization)?.len() >= MOST_LINKS {
+        if context.list::<SetupLink>(organization)?.len() >= MAX_LINKS {
             return Err(Rejection::TooMany.into());
         }
         let connections = context.list::<Connection>(organization)?;

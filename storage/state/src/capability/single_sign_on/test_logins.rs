@@ -23,15 +23,11 @@ const KEPT_MS: u64 = 7 * 24 * 3_600_000;
 /// A test login.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TestLogin {
-    /// The organization.
     pub organization: OrganizationId,
-    /// The connection.
     pub connection: ConnectionId,
-    /// Time of the login.
     pub time: Timestamp,
     /// The address that the provider has sent.
     pub email: Option<String>,
-    /// The result.
     pub result: TestResult,
 }
 
@@ -59,7 +55,6 @@ impl Record for TestLogin {
 /// Records a test login: the account that the provider has described, or the reason of the failure.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordTestLogin {
-    /// The connection.
     pub connection: ConnectionId,
     /// The result at the provider.
     pub login: Result<Account, String>,

@@ -69,8 +69,8 @@ pub struct ResetTenantKeys {
 /// Erases some records of a tenant. Repeated until there are none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Erase {
-    /// The most records that one command erases.
-    pub most: u32,
+    /// Maximum number of records that one command erases.
+    pub max: u32,
 }
 
 impl Command for ResetClusterId {
@@ -127,7 +127,7 @@ impl Command for Erase {
         if context.tenant == TenantNumber::CLUSTER {
             return Err(Rejection::NotFound.into());
         }
-        let keys = context.first_keys(&record::all_of(context.tenant), self.most as usize)?;
+        let keys = context.first_keys(&record::all_of(context.tenant), self.max as usize)?;
         let erased = keys.len() as u32;
         for key in keys {
             context.delete_key(key);

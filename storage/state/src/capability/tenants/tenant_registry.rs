@@ -5,9 +5,9 @@
 
 use std::ops::ControlFlow;
 
+use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
-use janua_base::seal::Sealed;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -51,7 +51,7 @@ pub struct BackupRecipient {
     /// The public half of the recovery key.
     pub public: [u8; 32],
     /// The key that authenticates backups, encrypted with the cluster key.
-    pub authentication: Sealed,
+    pub authentication: Encrypted,
 }
 
 impl Record for BackupRecipient {
@@ -64,7 +64,6 @@ impl Record for BackupRecipient {
 pub struct IncompleteTenant {
     /// The public id.
     pub id: TenantId,
-    /// Number of the tenant.
     pub number: TenantNumber,
     /// The name in URLs.
     pub slug: String,
@@ -88,7 +87,6 @@ pub struct Reserve {
 pub struct Publish {
     /// The public id.
     pub id: TenantId,
-    /// Number of the tenant.
     pub number: TenantNumber,
 }
 
@@ -105,7 +103,6 @@ pub struct Unpublish {
 /// it. The number is never reused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoveIncomplete {
-    /// Number of the tenant.
     pub number: TenantNumber,
 }
 

@@ -26,7 +26,6 @@ pub enum NextStep {
     LogIn(NewLogin),
     /// A code for the page to which the browser returns.
     IssueCode {
-        /// Hash of the code.
         code: SecretHash,
         /// The challenge of the page (RFC 7636), if it has sent one.
         challenge: Option<Challenge>,
@@ -75,9 +74,7 @@ impl Reply for FlowOutcome {
 /// Payload of a code: a completed login.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoginCode {
-    /// The user.
     pub user: UserId,
-    /// The login.
     pub login: CompletedLogin,
     /// Generation of the user's password. The code ends with another password.
     pub password: Option<u32>,
@@ -139,7 +136,6 @@ fn log_in(
 /// Exchanges a code for its session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RedeemCode {
-    /// Hash of the code.
     pub code: SecretHash,
     /// The PKCE verifier that came with the code (RFC 7636 §4.5).
     pub proof: Proof,
@@ -172,16 +168,16 @@ impl Command for RedeemCode {
         let found = context.get::<OneTimeToken>(self.code)?.ok_or(Rejection::InvalidToken)?;
         let found = found.unused(context.now)?;
         let code = Code::of(&found)?;
-        let is_proven = self.proof.answers(found.challenge.as_ref());
+        let is_verified = self.proof.answers(found.challenge.as_ref());
         match code {
-            Code::Login(code) if is_proven => {
+            Code::Login(code) if is_verified => {
                 let mut user = code.user(context)?;
                 found.consume(context, self.code)?;
                 let outcome = log_in(context, &mut user, code.login, self.new)?;
                 user.save(context)?;
                 Ok(outcome)
             }
-            Code::Transfer(transfer) if is_proven => {
+            Code::Transfer(transfer) if is_verified => {
                 found.consume(context, self.code)?;
                 let started = transfer.complete(context, &self.new.session)?;
                 let login = LoginOutcome::Started(Box::new(started));

@@ -1,7 +1,7 @@
 //! Redirects to providers, from the start until the browser returns.
 
+use janua_base::encryption::Encrypted;
 use janua_base::ids::{SessionId, UserId};
-use janua_base::seal::Sealed;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +21,7 @@ pub struct Flow {
     /// Issuer of the provider at the start, so that changed settings cannot mix providers up.
     pub issuer: String,
     /// The PKCE verifier (RFC 7636 §4.1) and the nonce (OpenID Connect Core §3.1.2.1), encrypted.
-    pub secrets: Sealed,
+    pub secrets: Encrypted,
     /// The address to which the provider redirects.
     pub redirect_uri: String,
     /// The page to which the browser returns at the end.
@@ -30,7 +30,6 @@ pub struct Flow {
     pub page_state: Option<String>,
     /// Hash of the browser's cookie.
     pub browser: SecretHash,
-    /// The purpose.
     pub purpose: Purpose,
     /// The request that has claimed the flow.
     pub claim: Option<[u8; 16]>,

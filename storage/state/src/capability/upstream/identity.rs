@@ -22,7 +22,6 @@ use crate::view::View;
 /// A linked account at a provider. A user has at most one for each provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
-    /// The user.
     pub user: UserId,
     /// The account, as the provider has described it at the last login.
     pub account: Account,
@@ -49,10 +48,9 @@ impl Record for IdentityOwner {
     type Key<'a> = SecretHash;
 }
 
-/// Unlinks an account at a provider from the user who acts.
+/// Unlinks an account at a provider from the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unlink {
-    /// The provider.
     pub provider: String,
 }
 

@@ -1,4 +1,4 @@
-//! Linking an account at a provider to the user who acts.
+//! Linking an account at a provider to the current user.
 
 use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
@@ -18,34 +18,28 @@ use crate::subject_index::Subject;
 /// Links an account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkIdentity {
-    /// The account.
     pub account: Account,
 }
 
-/// Issues a code by which the page of the session that acts completes the link.
+/// Issues a code by which the page of the current session completes the link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OfferLink {
-    /// The account.
     pub account: Account,
-    /// Hash of the code.
     pub code: SecretHash,
 }
 
 /// Completes a link by its code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompleteLink {
-    /// Hash of the code.
     pub code: SecretHash,
 }
 
 /// Payload of such a code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PendingLink {
-    /// The user.
     pub user: UserId,
     /// The session that has started the link.
     pub session: SessionId,
-    /// The account.
     pub account: Account,
 }
 

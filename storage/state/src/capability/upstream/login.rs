@@ -6,7 +6,7 @@
 //! (`account_link_required`), and nothing changes: the owner logs in with the password, or by a
 //! mail.
 //!
-//! An organization that has proven a domain decides about its addresses. Its connection therefore also logs in to an
+//! An organization that has verified a domain decides about its addresses. Its connection therefore also logs in to an
 //! account whose address was not verified yet, and makes each user a member.
 
 use janua_base::ids::UserId;
@@ -27,7 +27,6 @@ use crate::state_machine::ApplyContext;
 /// Logs in with an account at a provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompleteProviderLogin {
-    /// The account.
     pub account: Account,
     /// Id of the new user, if there is none yet.
     pub new_user: UserId,
@@ -128,7 +127,7 @@ pub(super) fn adopt_verification(
     if !is_same || !account.email_verified {
         return;
     }
-    user.owner_proven = true;
+    user.owner_verified = true;
     if !user.profile.email_verified {
         user.verify_email();
         let verified = PendingEvent::new(email_verification::VERIFIED, user.profile.id);

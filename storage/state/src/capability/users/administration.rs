@@ -46,7 +46,6 @@ pub struct ImportedUser {
 /// Changes an account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpdateAccount {
-    /// Id of the user.
     pub user: UserId,
     /// Changes that users may make themselves.
     pub changes: Changes,
@@ -69,9 +68,7 @@ impl std::fmt::Debug for UpdateAccount {
 /// Suspends, reactivates or unlocks a user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manage {
-    /// The user.
     pub user: UserId,
-    /// The action.
     pub action: Action,
 }
 
@@ -89,14 +86,12 @@ pub enum Action {
 /// Ends every session of a user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndSessions {
-    /// The user.
     pub user: UserId,
 }
 
 /// Deletes an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delete {
-    /// Id of the user.
     pub user: UserId,
 }
 
@@ -208,7 +203,7 @@ impl Command for UpdateAccount {
         }
         search::update(context, &before, &user.profile)?;
         if let Some(verified) = self.email_verified {
-            user.owner_proven = verified;
+            user.owner_verified = verified;
         }
         set("emailVerified", &mut user.profile.email_verified, self.email_verified, &mut fields);
         if user.profile.email_verified {
@@ -249,7 +244,7 @@ pub(crate) fn change_email(
     user.profile.email = email;
     user.profile.email_verified = false;
     user.profile.pending_email = None;
-    user.owner_proven = false;
+    user.owner_verified = false;
     Ok(upstream::unlink_former_organizations(context, &user.profile)?)
 }
 

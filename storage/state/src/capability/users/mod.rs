@@ -162,7 +162,7 @@ pub struct User {
     /// True once the same person has used the account and read the mail of its address.
     ///
     /// Invariant: the address is verified then.
-    pub owner_proven: bool,
+    pub owner_verified: bool,
     /// True from the removal of the password by a proof of the address until a login has reported it.
     pub password_removed: bool,
     /// Id in the system from which the user was imported.
@@ -204,14 +204,13 @@ pub struct Changes {
     pub metadata: Option<String>,
 }
 
-/// Changes the profile of the user who acts.
+/// Changes the profile of the current user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Update {
-    /// The changes.
     pub changes: Changes,
 }
 
-/// Deletes the account of the user who acts, after they have confirmed their identity.
+/// Deletes the account of the current user, after they have confirmed their identity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteOwnAccount {
     /// Generation of the password that was verified; `None` for a user without one.
@@ -221,14 +220,12 @@ pub struct DeleteOwnAccount {
 /// Records the last activity of some users.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordActivity {
-    /// The activity.
     pub activity: Vec<Activity>,
 }
 
 /// The last activity of a user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Activity {
-    /// The user.
     pub user: UserId,
     /// Session of the user.
     pub session: SessionId,

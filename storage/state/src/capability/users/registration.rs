@@ -16,7 +16,6 @@ use crate::state_machine::ApplyContext;
 /// A new account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewUser {
-    /// Id of the user.
     pub id: UserId,
     /// Normalized address.
     pub email: String,
@@ -112,7 +111,7 @@ impl NewUser {
             suspended_by: BTreeSet::new(),
             devices: Vec::new(),
             sessions: 0,
-            owner_proven: self.email_verified,
+            owner_verified: self.email_verified,
             password_removed: false,
             external_id: self.external_id.take(),
             profile: self.profile(context.now),

@@ -96,7 +96,7 @@ fn an_expiry_that_moves_to_a_later_time_is_found_again() {
     let sliding = Refresh {
         presented: token(1),
         successor: token(2),
-        sealed: sealed(b"2"),
+        encrypted: encrypted(b"2"),
         access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
         sliding_ttl_ms: Some(WEEK_MS),
     };

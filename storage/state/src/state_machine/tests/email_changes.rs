@@ -118,7 +118,7 @@ fn the_reader_of_the_old_address_can_undo_the_change() {
     assert_eq!(world.propose(confirm_as(None, 20)), Ok(Confirmation::Restored));
     let restored = world.known_user();
     assert_eq!(restored.profile.id, user(1));
-    assert!(restored.owner_proven && restored.password.is_none());
+    assert!(restored.owner_verified && restored.password.is_none());
     assert_eq!(restored.sessions, 0);
     assert_eq!(world.propose(confirm_as(None, 20)), Err(Rejection::TokenUsed));
 }

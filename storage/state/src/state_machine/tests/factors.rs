@@ -38,7 +38,7 @@ fn passkey(number: u8) -> Passkey {
 
 impl World {
     fn enroll(&mut self) -> Result<(), Rejection> {
-        self.propose_as(acting(1), Enroll { verified: Some(1), seed: sealed(b"seed") })
+        self.propose_as(acting(1), Enroll { verified: Some(1), seed: encrypted(b"seed") })
     }
 
     /// User 1 with an app whose code of step 100 was presented, and a backup code.
@@ -73,7 +73,7 @@ impl World {
     }
 
     fn begin_ceremony(&mut self, challenge: SecretHash, purpose: CeremonyPurpose) {
-        let ceremony = Ceremony { purpose, state: sealed(b"state") };
+        let ceremony = Ceremony { purpose, state: encrypted(b"state") };
         assert_eq!(self.propose(Begin { challenge, ceremony }), Ok(()));
     }
 
@@ -243,7 +243,7 @@ fn a_passkey_and_its_challenge_belong_to_one_tenant() {
     let refused = world.log_in_with_passkey_in(other, 1, 10, 5);
     assert_eq!(refused, Err(Rejection::InvalidToken), "the challenge is unknown there");
     let ceremony =
-        Ceremony { purpose: CeremonyPurpose::LogIn(AllowedUser::Any), state: sealed(b"state") };
+        Ceremony { purpose: CeremonyPurpose::LogIn(AllowedUser::Any), state: encrypted(b"state") };
     assert_eq!(world.propose_for(other, Begin { challenge, ceremony }), Ok(()));
     let refused = world.log_in_with_passkey_in(other, 1, 10, 5);
     assert_eq!(refused, Err(Rejection::InvalidCredentials), "and so is the passkey");

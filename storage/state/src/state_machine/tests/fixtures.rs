@@ -44,7 +44,7 @@ pub(super) fn account() -> Account {
 
 /// A text message that is sent to the number of a user.
 pub(super) fn text_message(number: u8) -> OutgoingMessage {
-    let (id, content) = (MessageId::new(1, number.into()), sealed(b"text"));
+    let (id, content) = (MessageId::new(1, number.into()), encrypted(b"text"));
     OutgoingMessage { id, channel: Channel::Sms, content, ttl_ms: 600_000 }
 }
 
@@ -74,7 +74,7 @@ fn send_link(number: u8) -> Request {
 }
 
 fn challenge(number: u8, purpose: CeremonyPurpose, token: u8) -> Request {
-    let ceremony = Ceremony { purpose, state: sealed(b"state") };
+    let ceremony = Ceremony { purpose, state: encrypted(b"state") };
     let begin = passkeys::Begin { challenge: secret(number, token), ceremony };
     request(Principal::Anonymous, &begin)
 }
@@ -85,7 +85,7 @@ fn all(number: u8) -> Vec<Request> {
     let flow = Flow {
         provider: "acme".into(),
         issuer: "https://acme.example".into(),
-        secrets: sealed(b"secrets"),
+        secrets: encrypted(b"secrets"),
         redirect_uri: String::new(),
         return_to: String::new(),
         page_state: None,
@@ -182,7 +182,7 @@ pub(super) fn link() -> Request {
 }
 
 pub(super) fn enroll() -> Request {
-    request(acting(1), &Enroll { verified: Some(1), seed: sealed(b"seed") })
+    request(acting(1), &Enroll { verified: Some(1), seed: encrypted(b"seed") })
 }
 
 pub(super) fn enable(time_step: u64) -> Request {

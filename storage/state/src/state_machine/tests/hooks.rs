@@ -22,7 +22,7 @@ fn a_logout_and_an_expiry_end_a_session() {
 fn the_first_proof_of_an_address_revokes_access() {
     let mut world = World::new();
     world.register(1).expect("a session");
-    world.prove_address(1);
+    world.verify_ownership(1);
     assert_eq!(take_hook_calls(), ["revoked", "revoke_access"]);
 }
 

@@ -4,7 +4,7 @@ use janua_base::ids::ApiKeyId;
 
 use super::*;
 use crate::capability::api_keys::{
-    ApiKey, ApiKeyKind, Create, CurrentSecret, MOST_KEYS, RecordUse, Revoke, Rotate, Update, Usage,
+    ApiKey, ApiKeyKind, Create, CurrentSecret, MAX_KEYS, RecordUse, Revoke, Rotate, Update, Usage,
 };
 use crate::capability::tenants::Tenant;
 use crate::event::{ACTOR, Detail};
@@ -242,7 +242,7 @@ fn a_tenant_has_a_maximum_number_of_keys() {
     let mut world = World::with_keys([key(1, None)]);
     // Copies of one record are faster than thousands of commands.
     let stored = world.records[&record::key::<CurrentSecret>(TENANT, id(1))].clone();
-    for time in 2..MOST_KEYS as u64 {
+    for time in 2..MAX_KEYS as u64 {
         let copy = record::key::<CurrentSecret>(TENANT, ApiKeyId::new(time, 0));
         world.records.insert(copy, stored.clone());
     }

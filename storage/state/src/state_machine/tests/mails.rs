@@ -10,13 +10,13 @@ use crate::capability::upstream::{FlowOutcome, NextStep};
 use crate::capability::users::DeleteOwnAccount;
 use crate::capability::{email_verification, magic_links, password_reset};
 use crate::outbox::{
-    Channel, Length, MOST_STORED, MOST_WAITING, MailRequested, Message, OutgoingMessage, Remove,
+    Channel, Length, MAX_STORED, MAX_WAITING, MailRequested, Message, OutgoingMessage, Remove,
     TokenMail,
 };
 
 pub(super) fn outgoing(number: u16, channel: Channel) -> OutgoingMessage {
     let id = MessageId::new(number.into(), number.into());
-    OutgoingMessage { id, channel, content: sealed(b"mail"), ttl_ms: 3_600_000 }
+    OutgoingMessage { id, channel, content: encrypted(b"mail"), ttl_ms: 3_600_000 }
 }
 
 fn secret(number: u16) -> SecretHash {
@@ -281,7 +281,7 @@ fn sent_and_expired_mails_leave_the_outbox() {
 fn a_full_outbox_rejects_all_addresses_alike_and_no_account() {
     let mut world = World::new();
     world.register_verified();
-    world.change(|context| Ok(context.put::<Length>(Channel::Mail, &Length(MOST_WAITING))?));
+    world.change(|context| Ok(context.put::<Length>(Channel::Mail, &Length(MAX_WAITING))?));
     let full = Err(Rejection::OutboxFull);
     assert_eq!(world.propose(request_reset(email(1), 10)), full);
     assert_eq!(world.propose(request_reset(email(9), 10)), full);
@@ -295,7 +295,7 @@ fn a_full_outbox_rejects_all_addresses_alike_and_no_account() {
 fn a_new_stored_mail_replaces_the_oldest_one() {
     let mut world = World::new();
     world.register(1).expect("a session");
-    for number in 0..MOST_STORED as u16 + 2 {
+    for number in 0..MAX_STORED as u16 + 2 {
         let request = password_reset::Request {
             email: email(1),
             mail: TokenMail { token: secret(number), mail: outgoing(number, Channel::Stored) },
@@ -304,5 +304,5 @@ fn a_new_stored_mail_replaces_the_oldest_one() {
         assert!(world.propose(request).is_ok());
     }
     let stored = world.list::<Message>(Channel::Stored);
-    assert_eq!((stored.len(), stored[0].id), (MOST_STORED as usize, MessageId::new(2, 2)));
+    assert_eq!((stored.len(), stored[0].id), (MAX_STORED as usize, MessageId::new(2, 2)));
 }

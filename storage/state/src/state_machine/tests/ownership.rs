@@ -196,11 +196,11 @@ fn a_link_that_is_opened_in_the_account_proves_its_owner_who_loses_nothing_later
     let by_session: fn(&mut World) = |world| world.must(confirm(Some(user(1))));
     let by_provider: fn(&mut World) =
         |world| world.must(request(acting(1), &LinkIdentity { account: account_of_owner() }));
-    for prove in [by_session, by_provider] {
+    for verify_domain in [by_session, by_provider] {
         for by in [AddressProof::MagicLink, AddressProof::Reset] {
             let mut world = World::unverified();
             world.must_all([register_passkey(), enroll(), enable(100)]);
-            prove(&mut world);
+            verify_domain(&mut world);
             world.begin_app_enrolment(by);
             assert!(world.user(1).password.is_some() && world.count::<Passkey>() == 1);
             assert!(!world.has_notice());

@@ -11,7 +11,7 @@ fn a_refresh_token_is_used_once_and_a_simultaneous_request_receives_the_same_suc
     assert_eq!(first.earlier_successor, None);
     world.pass(Duration::from_secs(10));
     let second = world.refresh(1, 3).expect("a token");
-    assert_eq!(second.earlier_successor, Some(sealed(&[2])));
+    assert_eq!(second.earlier_successor, Some(encrypted(&[2])));
     assert_eq!(world.refresh(3, 4), Err(Rejection::InvalidToken), "its own successor is unknown");
     assert!(world.refresh(2, 5).is_ok());
 }

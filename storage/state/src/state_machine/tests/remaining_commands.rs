@@ -62,7 +62,7 @@ fn changes_of_tenants_have_events() {
         algorithm: Algorithm::EdDSA,
         created: START,
         retires: None,
-        private: sealed(b"key"),
+        private: encrypted(b"key"),
         public: Some("{}".into()),
     };
     let tenant = Tenant {
@@ -73,7 +73,7 @@ fn changes_of_tenants_have_events() {
         created: START,
         settings: "{}".into(),
         revision: 1,
-        key: sealed(b"key"),
+        key: encrypted(b"key"),
         signing_key: 1,
     };
     let create =
@@ -83,7 +83,7 @@ fn changes_of_tenants_have_events() {
         request(Principal::System, &create),
         request(Principal::Operator, &Configure { revision: 1, settings: "{}".into() }),
         request(Principal::Operator, &tenants::Rename { name: "Acme Ltd".into() }),
-        request(Principal::Operator, &RotateSigningKey { key: key(2), longest_ttl_ms: 1 }),
+        request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
         request(Principal::System, &ResetTenantKeys { key: key(4), cause: Cause::Restored }),
     ]);

@@ -1,4 +1,4 @@
-//! Single sign-on: addresses that a connection proves, membership and domains.
+//! Single sign-on: addresses that a connection verifies, membership and domains.
 
 mod authority;
 mod former_members;
@@ -76,7 +76,7 @@ impl World {
         }
     }
 
-    fn prove(&mut self, number: u8, domain: &str) -> Result<Domain, Rejection> {
+    fn verify_domain(&mut self, number: u8, domain: &str) -> Result<Domain, Rejection> {
         let (domain, txt_value) = (domain.to_owned(), format!("proof {number}"));
         self.set_up(
             number,
@@ -85,7 +85,7 @@ impl World {
         self.act_in(Principal::Operator, number, VerifyDomain { domain, txt_value })
     }
 
-    /// Two organizations with connections to different issuers. Both have proven their domains.
+    /// Two organizations with connections to different issuers. Both have verified their domains.
     fn with_connections() -> Self {
         let mut world = Self::new();
         for number in [1, 2] {
@@ -105,7 +105,7 @@ impl World {
                 ..Connection::new(connection(number), id, START)
             };
             world.set_up(number, CreateConnection { connection });
-            world.prove(number, &format!("acme{number}.example")).expect("a domain");
+            world.verify_domain(number, &format!("acme{number}.example")).expect("a domain");
         }
         world
     }
@@ -153,7 +153,7 @@ fn the_first_login_creates_account_membership_and_session_in_one_entry() {
 }
 
 #[test]
-fn a_provider_proves_no_address_of_another_organization() {
+fn a_provider_verifies_no_address_of_another_organization() {
     let mut world = World::with_connections();
     let foreign = Account { email: Some("bob@acme2.example".into()), ..employee(1, "bob") };
     assert_eq!(world.enter(5, foreign).err(), Some(Rejection::AddressNotManaged));
@@ -169,7 +169,7 @@ fn a_provider_proves_no_address_of_another_organization() {
 }
 
 #[test]
-fn an_account_whose_address_nobody_has_proven_passes_to_the_employee() {
+fn an_account_without_a_verified_owner_passes_to_the_employee() {
     let mut world = World::with_connections();
     let stranger = Registration {
         user: NewUser {
@@ -225,10 +225,10 @@ fn required_single_sign_on_accepts_only_the_own_connection() {
     world.register(1).expect("a session");
     world.change(|context| {
         let mut user = context.get::<User>(user(1))?.expect("a user");
-        (user.profile.email_verified, user.owner_proven) = (true, true);
+        (user.profile.email_verified, user.owner_verified) = (true, true);
         Ok(user.save(context)?)
     });
-    world.prove(1, "example.com").expect("a domain");
+    world.verify_domain(1, "example.com").expect("a domain");
     let own = Account { email: Some(email(1)), ..employee(1, "one") };
     world.enter(5, own.clone()).expect("a session");
     world.change_settings(SettingsChanges {
@@ -301,7 +301,7 @@ fn a_client_secret_is_not_kept_for_another_issuer() {
         issuer: Some(issuer.into()),
         ..ConnectionChanges::default()
     };
-    let secret = || Some(Some(sealed(b"secret")));
+    let secret = || Some(Some(encrypted(b"secret")));
     world.change_connection(ConnectionChanges {
         client_secret: secret(),
         ..ConnectionChanges::default()
@@ -334,7 +334,7 @@ fn a_deleted_or_disabled_connection_is_no_login_method() {
 #[test]
 fn a_verified_domain_belongs_to_one_organization() {
     let mut world = World::with_connections();
-    assert_eq!(world.prove(2, "acme1.example").err(), Some(Rejection::DomainTaken));
+    assert_eq!(world.verify_domain(2, "acme1.example").err(), Some(Rejection::DomainTaken));
     let domain = "new.example".to_owned();
     world.set_up(
         1,
@@ -344,17 +344,17 @@ fn a_verified_domain_belongs_to_one_organization() {
     let rejected = world.act_in(Principal::Operator, 1, wrong);
     assert_eq!(rejected.err(), Some(Rejection::DomainNotVerified));
     world.set_up(1, organizations::Delete);
-    world.prove(2, "acme1.example").expect("its owner is gone");
+    world.verify_domain(2, "acme1.example").expect("its owner is gone");
     world.remove_expired();
     let owner = world.view().organization_by_address("x@acme1.example").expect("no fault");
     assert_eq!(owner.map(|owner| owner.id), Some(organization(2)));
 }
 
 #[test]
-fn a_removed_domain_can_be_proven_by_another_organization() {
+fn a_removed_domain_can_be_verified_by_another_organization() {
     let mut world = World::with_connections();
     let domain = "acme1.example";
-    assert!(world.prove(2, domain).is_err());
+    assert!(world.verify_domain(2, domain).is_err());
     world.set_up(1, RemoveDomain { domain: domain.into() });
-    assert!(world.prove(2, domain).is_ok());
+    assert!(world.verify_domain(2, domain).is_ok());
 }

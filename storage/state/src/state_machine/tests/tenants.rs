@@ -117,7 +117,7 @@ fn the_erasure_of_a_tenant_removes_all_its_records_and_no_others() {
     let kept = world.count_under(&record::all_of(other));
     assert!(kept > 0);
     let mut rounds = 0;
-    while world.propose(Erase { most: 3 }) == Ok(3) {
+    while world.propose(Erase { max: 3 }) == Ok(3) {
         rounds += 1;
         // Records that grant access are removed first.
         let has_session = world.count::<Session>() > 0;
@@ -125,7 +125,7 @@ fn the_erasure_of_a_tenant_removes_all_its_records_and_no_others() {
     }
     assert_eq!(world.count_under(&record::all_of(TENANT)), 0);
     assert_eq!(world.count_under(&record::all_of(other)), kept);
-    let all = world.propose_for(CLUSTER, Erase { most: 3 });
+    let all = world.propose_for(CLUSTER, Erase { max: 3 });
     assert_eq!(all, Err(Rejection::NotFound), "the records of the cluster belong to no tenant");
 }
 
@@ -135,7 +135,7 @@ fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
     for number in 0..5 {
         world.register(number).expect("a user");
     }
-    let end_all = || EndAll { reason: EndReason::Restored, most: 2 };
+    let end_all = || EndAll { reason: EndReason::Restored, max: 2 };
     let counts: Vec<_> = (0..4).map(|_| world.propose(end_all())).collect();
     assert_eq!(counts, [Ok(2), Ok(2), Ok(1), Ok(0)]);
     for number in 0..5 {

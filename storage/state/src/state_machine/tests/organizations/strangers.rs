@@ -82,8 +82,8 @@ impl World {
     }
 }
 
-/// A user in the session of `prove_address`.
-fn proven(number: u8) -> Principal {
+/// A user in the session of `verify_ownership`.
+fn verified_owner(number: u8) -> Principal {
     Principal::User { user: user(number), session: session(100 + number) }
 }
 

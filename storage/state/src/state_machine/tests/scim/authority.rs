@@ -316,9 +316,9 @@ fn a_directory_does_not_free_the_address_of_an_account_that_a_server_has_suspend
 
 #[test]
 fn a_password_from_the_token_of_an_administrator_does_not_count_as_that_of_the_person() {
-    for (role, is_proven) in [(ADMIN, false), (OWNER, true)] {
+    for (role, is_verified) in [(ADMIN, false), (OWNER, true)] {
         let mut world = World::with_token_of(role, &[]);
         assert_eq!(world.write_as(SCIM_CLIENT, creation(8, takeover(8))), Ok(()));
-        assert_eq!(world.user(8).owner_proven, is_proven);
+        assert_eq!(world.user(8).owner_verified, is_verified);
     }
 }

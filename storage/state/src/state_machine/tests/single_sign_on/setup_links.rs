@@ -1,4 +1,4 @@
-//! Set-up links, and the test logins of their holders.
+//! Setup links, and the test logins of their holders.
 
 use super::*;
 use crate::capability::organizations::InvitationLimits;
@@ -99,7 +99,7 @@ fn a_setup_link_ends_when_it_is_revoked_or_expires() {
 }
 
 #[test]
-fn the_latest_requests_of_a_directory_are_recorded_during_the_set_up() {
+fn the_latest_requests_of_a_directory_are_recorded_during_the_setup() {
     let mut world = World::with_setup_link();
     (201..=212).for_each(|status| world.record_request(status));
     let latest: Vec<_> = (203..=212).collect();

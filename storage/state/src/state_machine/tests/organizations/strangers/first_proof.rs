@@ -50,7 +50,7 @@ fn the_first_proof_ends_the_credentials_and_disables_the_endpoints_of_the_accoun
     world.attach_endpoints(1);
     world.attach_endpoints(2);
     world.move_to("192.0.2.7");
-    let seen = world.seen_by(1, |world| world.prove_address(1));
+    let seen = world.seen_by(1, |world| world.verify_ownership(1));
     assert_eq!(world.credentials(), [0, 0, 0]);
     assert_eq!(world.enabled_endpoints(), [false, true]);
     assert_eq!((seen.len(), seen.iter().any(has_origin)), (4, false));
@@ -74,7 +74,7 @@ fn the_first_proof_of_the_only_member_disables_the_endpoints_of_former_members()
     let mut world = prepared();
     world.attach_endpoints(2);
     world.propose_as(acting(2), Leave { organization: org(1) }).expect("a removal");
-    world.prove_address(1);
+    world.verify_ownership(1);
     assert_eq!(world.enabled_endpoints(), [false]);
     assert_eq!(world.selected_for(1), Some(org(1)));
 }
@@ -85,7 +85,7 @@ fn the_first_proof_changes_nothing_in_an_organization_that_manages_the_user() {
     world.issue_credentials(1);
     world.attach_endpoints(1);
     world.set_domain(true);
-    world.prove_address(1);
+    world.verify_ownership(1);
     assert_eq!((world.credentials(), world.enabled_endpoints()), ([1, 1, 1], vec![true]));
     assert_eq!((world.selected_for(1), world.notices()), (Some(org(1)), Vec::new()));
 }
@@ -96,21 +96,21 @@ fn an_earlier_organization_learns_nothing_until_the_user_selects_it() {
     world.set_name(acting(1), "Before");
     world.move_to("192.0.2.7");
     let seen = world.seen_by(1, |world| {
-        world.prove_address(1);
-        world.set_name(proven(1), "Secret");
+        world.verify_ownership(1);
+        world.set_name(verified_owner(1), "Secret");
     });
     assert_eq!((seen, world.selected_for(1)), (Vec::new(), None));
     assert_eq!(world.shown_name(1).as_deref(), Some("Before"));
     assert_eq!((world.search("secret"), world.search("before")), (vec![], vec![user(1)]));
-    let seen = world.seen_by(1, |world| drop(world.act(proven(1), invite(9, MEMBER, 50))));
+    let seen = world.seen_by(1, |world| drop(world.act(verified_owner(1), invite(9, MEMBER, 50))));
     assert_eq!((seen.len(), seen.iter().any(has_origin)), (1, false));
 
     let access = AccessGrant { token_id: [0; 16], ttl_ms: 1000 };
-    world.act(proven(1), SelectOrganization { access }).expect("a token");
+    world.act(verified_owner(1), SelectOrganization { access }).expect("a token");
     assert_eq!((world.selected_for(1), world.shown_name(1)), (Some(org(1)), Some("Secret".into())));
     assert_eq!((world.search("secret"), world.search("before")), (vec![user(1)], vec![]));
     assert_eq!(
-        names(&world.seen_by(1, |world| world.set_name(proven(1), "Ann"))),
+        names(&world.seen_by(1, |world| world.set_name(verified_owner(1), "Ann"))),
         ["user.updated"]
     );
 }
@@ -118,11 +118,12 @@ fn an_earlier_organization_learns_nothing_until_the_user_selects_it() {
 #[test]
 fn a_hidden_member_leaves_without_a_trace() {
     let mut world = prepared();
-    world.prove_address(1);
-    world.set_name(proven(1), "Secret");
+    world.verify_ownership(1);
+    world.set_name(verified_owner(1), "Secret");
     world.move_to("192.0.2.7");
     let leave = Leave { organization: org(1) };
-    let seen = world.seen_by(1, |world| world.propose_as(proven(1), leave).expect("a removal"));
+    let seen =
+        world.seen_by(1, |world| world.propose_as(verified_owner(1), leave).expect("a removal"));
     assert_eq!((seen.len(), seen.iter().any(has_origin)), (1, false));
     assert_eq!((world.count::<FrozenAccount>(), world.count::<SearchEntry>()), (0, 1));
 }
@@ -130,15 +131,15 @@ fn a_hidden_member_leaves_without_a_trace() {
 #[test]
 fn a_membership_that_a_server_added_is_not_hidden() {
     let mut world = World::with_organization(&[MEMBER]);
-    world.prove_address(2);
+    world.verify_ownership(2);
     assert_eq!(world.selected_for(2), Some(org(1)));
 }
 
 #[test]
 fn a_membership_is_no_longer_hidden_when_its_organization_verifies_the_domain() {
     let mut world = prepared();
-    world.prove_address(1);
-    world.set_name(proven(1), "Ann");
+    world.verify_ownership(1);
+    world.set_name(verified_owner(1), "Ann");
     world.set_domain(true);
     assert_eq!((world.selected_for(1), world.shown_name(1)), (Some(org(1)), Some("Ann".into())));
 }
@@ -151,8 +152,8 @@ fn earlier_memberships_count_for_no_limit() {
         numbers.take_while(|number| world.propose_as(principal, create(*number)).is_ok()).count()
     };
     assert_eq!(create_all(&mut world, acting(1), 1..=101), 100);
-    world.prove_address(1);
-    assert_eq!(create_all(&mut world, proven(1), 101..=201), 100);
+    world.verify_ownership(1);
+    assert_eq!(create_all(&mut world, verified_owner(1), 101..=201), 100);
 }
 
 /// User 1 changes the address to that of user 5. The undo link has the secret 61.
@@ -177,7 +178,7 @@ fn undo(world: &mut World) {
 }
 
 #[test]
-fn an_undo_link_is_a_first_proof_unless_the_account_had_a_proven_owner() {
+fn an_undo_link_is_a_first_proof_unless_the_account_had_a_verified_owner() {
     for had_owner in [false, true] {
         let mut world = prepared();
         world.must(update_account(|update| update.email_verified = Some(had_owner)));
@@ -195,7 +196,7 @@ fn an_undo_link_survives_later_proofs_and_a_registration_of_the_old_address() {
     let mut world = prepared();
     change_address(&mut world);
     world.must(update_account(|update| update.email_verified = Some(false)));
-    world.prove_address(1);
+    world.verify_ownership(1);
     // The last owner of an organization with other members cannot usually be deleted.
     let mut squatter = registration(3, Some(new_session(3)));
     squatter.user.email = email(1);

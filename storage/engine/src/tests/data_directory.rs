@@ -1,4 +1,4 @@
-//! Rejection of unusable data folders: one line of explanation, and no change.
+//! Rejection of unusable data directories: one line of explanation, and no change.
 
 use super::*;
 
@@ -11,8 +11,8 @@ async fn refused(dir: &Path) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_folder_in_use_is_rejected() {
-    let dir = tempfile::tempdir().expect("a folder");
+async fn a_directory_in_use_is_rejected() {
+    let dir = tempfile::tempdir().expect("a directory");
     let shards = open(dir.path(), 2).await;
     write(&shards, 0..5).await;
     let text = refused(dir.path()).await;
@@ -25,8 +25,8 @@ async fn a_folder_in_use_is_rejected() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_folder_of_a_newer_version_is_rejected_untouched() {
-    let dir = tempfile::tempdir().expect("a folder");
+async fn a_directory_of_a_newer_version_is_rejected_untouched() {
+    let dir = tempfile::tempdir().expect("a directory");
     open(dir.path(), 2).await.close().await;
     let (newest, newer) = (DATA_VERSION, DATA_VERSION + 1);
     fs::write(dir.path().join("format"), format!("janua data {newer}\n")).expect("a file");
@@ -38,30 +38,30 @@ async fn a_folder_of_a_newer_version_is_rejected_untouched() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn another_number_of_shards_is_rejected() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     open(dir.path(), 4).await.close().await;
     let text = refused(dir.path()).await;
     assert!(text.contains("was founded with 4 shards, not 2"), "{text}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_folder_of_something_else_is_rejected() {
-    let dir = tempfile::tempdir().expect("a folder");
+async fn a_directory_of_something_else_is_rejected() {
+    let dir = tempfile::tempdir().expect("a directory");
     fs::write(dir.path().join("format"), "a book\n").expect("a file");
-    assert!(refused(dir.path()).await.contains("is no Janua data folder"));
+    assert!(refused(dir.path()).await.contains("is no Janua data directory"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_log_without_its_format_file_is_rejected() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a directory");
     open(dir.path(), 2).await.close().await;
     fs::remove_file(dir.path().join("format")).expect("a removed file");
     assert!(refused(dir.path()).await.contains("it has a log"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_folder_that_cannot_be_made_is_rejected() {
-    let dir = tempfile::tempdir().expect("a folder");
+async fn a_directory_that_cannot_be_made_is_rejected() {
+    let dir = tempfile::tempdir().expect("a directory");
     let file = dir.path().join("file");
     fs::write(&file, "").expect("a file");
     assert!(refused(&file.join("data")).await.contains("cannot be used"));

@@ -17,7 +17,7 @@ pub struct Key([u8; 32]);
 
 /// An encrypted secret: nonce, ciphertext and tag.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sealed {
+pub struct Encrypted {
     nonce: [u8; 12],
     content: Vec<u8>,
 }
@@ -46,12 +46,12 @@ impl Key {
 
     /// Encrypts `secret`. Decryption requires the same `context`, so that an encrypted value cannot
     /// be moved to another record.
-    pub fn seal(
+    pub fn encrypt(
         &self,
         nonce: [u8; 12],
         context: &[u8],
         secret: &[u8],
-    ) -> Result<Sealed, StorageError> {
+    ) -> Result<Encrypted, StorageError> {
         let mut content = secret.to_vec();
         self.aead()?
             .seal_in_place_append_tag(
@@ -59,19 +59,19 @@ impl Key {
                 Aad::from(context),
                 &mut content,
             )
-            .map_err(|_| StorageError::Damaged("a secret that cannot be sealed".into()))?;
-        Ok(Sealed { nonce, content })
+            .map_err(|_| StorageError::Damaged("a secret that cannot be encrypted".into()))?;
+        Ok(Encrypted { nonce, content })
     }
 
     /// Decrypts a value, if key and context are the same as at its encryption.
-    pub fn open(&self, context: &[u8], sealed: &Sealed) -> Result<Vec<u8>, StorageError> {
-        let mut content = sealed.content.clone();
-        let nonce = Nonce::assume_unique_for_key(sealed.nonce);
+    pub fn decrypt(&self, context: &[u8], encrypted: &Encrypted) -> Result<Vec<u8>, StorageError> {
+        let mut content = encrypted.content.clone();
+        let nonce = Nonce::assume_unique_for_key(encrypted.nonce);
         let length = self
             .aead()?
             .open_in_place(nonce, Aad::from(context), &mut content)
             .map_err(|_| {
-                StorageError::Damaged("a sealed secret cannot be decrypted with this key".into())
+                StorageError::Damaged("a secret cannot be decrypted with this key".into())
             })?
             .len();
         content.truncate(length);
@@ -104,11 +104,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sealed_secret_opens_only_in_its_context() {
+    fn a_secret_decrypts_only_in_its_context() {
         let key = Key::new([7; 32]);
-        let sealed = key.seal([1; 12], b"here", b"secret").expect("sealing");
-        assert_eq!(key.open(b"here", &sealed).expect("opening"), b"secret");
-        assert!(key.open(b"there", &sealed).is_err());
-        assert!(key.derive("other").open(b"here", &sealed).is_err());
+        let encrypted = key.encrypt([1; 12], b"here", b"secret").expect("encryption");
+        assert_eq!(key.decrypt(b"here", &encrypted).expect("decryption"), b"secret");
+        assert!(key.decrypt(b"there", &encrypted).is_err());
+        assert!(key.derive("other").decrypt(b"here", &encrypted).is_err());
     }
 }

@@ -1,4 +1,5 @@
-//! Data folder: its lock, its `format` file with the data version, and the marker of a clean stop.
+//! Data directory: its lock, its `format` file with the data version, and the marker of a clean
+//! stop.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -11,8 +12,9 @@ use janua_base::version::{NEWEST, OLDEST};
 use super::error::OpenError;
 use super::files::{Disk, read_all, write_durably};
 
-/// Newest version of data folders that this program reads. A folder starts with the oldest version,
-/// and follows the version that its cluster agrees on. An older program refuses to open it.
+/// Newest version of data directories that this program reads. A directory starts with the oldest
+/// version, and follows the version that its cluster agrees on. An older program refuses to open
+/// it.
 pub const VERSION: u32 = NEWEST as u32;
 /// Name of the marker of a clean stop.
 const CLEAN: &str = "clean";
@@ -24,10 +26,10 @@ const FORMAT: &str = "janua data ";
 /// Line with the number of shards. Keys are assigned to shards by it, so it never changes.
 const SHARDS: &str = "shards ";
 
-/// Data folder that this process has locked, before its number of shards is known.
+/// Data directory that this process has locked, before its number of shards is known.
 ///
-/// Invariant: a process writes only into a data folder that it has locked, and that was empty or a
-/// Janua folder.
+/// Invariant: a process writes only into a data directory that it has locked, and that was empty or
+/// a Janua directory.
 pub struct Claim {
     dir: PathBuf,
     /// Released when dropped.
@@ -35,7 +37,7 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Locks the folder, and creates it if necessary. Changes none of its files.
+    /// Locks the directory, and creates it if necessary. Changes none of its files.
     pub fn take(disk: &dyn Disk, dir: &Path) -> Result<Self, OpenError> {
         fs::create_dir_all(dir).map_err(|error| unusable(dir, &error))?;
         let claim = Self { dir: dir.into(), lock: lock(dir)? };
@@ -43,8 +45,8 @@ impl Claim {
         Ok(claim)
     }
 
-    /// Opens the folder; an empty one is initialized.
-    pub fn open(self, disk: &Arc<dyn Disk>, shards: u16) -> Result<Folder, OpenError> {
+    /// Opens the directory; an empty one is initialized.
+    pub fn open(self, disk: &Arc<dyn Disk>, shards: u16) -> Result<DataDirectory, OpenError> {
         let dir = &self.dir;
         let unusable = |error: io::Error| unusable(dir, &error);
         let version = match self.format(&**disk)? {
@@ -61,10 +63,10 @@ impl Claim {
         let (clean_log, clean_state) = (mark.is_some(), mark.as_deref() == Some(ALL));
         let (disk, version) = (disk.clone(), version.into());
         let Self { dir, lock } = self;
-        Ok(Folder { disk, dir, shards, version, _lock: lock, clean_log, clean_state })
+        Ok(DataDirectory { disk, dir, shards, version, _lock: lock, clean_log, clean_state })
     }
 
-    /// Returns the folder's version and number of shards; `None` if it is empty.
+    /// Returns the directory's version and number of shards; `None` if it is empty.
     fn format(&self, disk: &dyn Disk) -> Result<Option<(u32, u32)>, OpenError> {
         let found = read_all(disk, &self.dir.join("format"));
         match found.map_err(|error| unusable(&self.dir, &error))? {
@@ -74,8 +76,8 @@ impl Claim {
     }
 }
 
-/// Open data folder that this process has locked.
-pub struct Folder {
+/// Open data directory that this process has locked.
+pub struct DataDirectory {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
     shards: u16,
@@ -88,13 +90,13 @@ pub struct Folder {
     pub clean_state: bool,
 }
 
-impl Folder {
-    /// Locks the folder, creates it if necessary, and opens it.
+impl DataDirectory {
+    /// Locks the directory, creates it if necessary, and opens it.
     pub fn open(disk: &Arc<dyn Disk>, dir: &Path, shards: u16) -> Result<Self, OpenError> {
         Claim::take(&**disk, dir)?.open(disk, shards)
     }
 
-    /// Opens an existing data folder; creates none.
+    /// Opens an existing data directory; creates none.
     pub fn open_present(disk: &Arc<dyn Disk>, dir: &Path, shards: u16) -> Result<Self, OpenError> {
         if dir.join("format").exists() {
             Self::open(disk, dir, shards)
@@ -103,7 +105,8 @@ impl Folder {
         }
     }
 
-    /// Raises the version of the folder, before it contains data that older programs cannot read.
+    /// Raises the version of the directory, before it contains data that older programs cannot
+    /// read.
     pub fn raise(&self, version: u16) -> io::Result<()> {
         if u32::from(version) > self.version.load(Ordering::Relaxed) {
             write_format(&*self.disk, &self.dir, version.into(), self.shards)?;
@@ -140,7 +143,7 @@ impl Folder {
     }
 }
 
-/// Returns the number of shards with which a folder was created.
+/// Returns the number of shards with which a directory was created.
 pub fn shards_of(dir: &Path) -> Result<u16, OpenError> {
     let content = fs::read(dir.join("format"));
     let content = content.map_err(|_| foreign(dir, "it has no `format` file"))?;
@@ -149,7 +152,7 @@ pub fn shards_of(dir: &Path) -> Result<u16, OpenError> {
     shards.ok_or_else(|| foreign(dir, "its `format` file is invalid"))
 }
 
-/// Checks whether a running node uses a folder.
+/// Checks whether a running node uses a directory.
 pub fn is_in_use(dir: &Path) -> bool {
     matches!(lock(dir), Err(OpenError::Locked(_)))
 }
@@ -171,7 +174,7 @@ fn write_format(disk: &dyn Disk, dir: &Path, version: u32, shards: u16) -> io::R
     write_durably(disk, &dir.join("format"), content.as_bytes())
 }
 
-/// Parses the folder's version and number of shards.
+/// Parses the directory's version and number of shards.
 fn read_format(dir: &Path, content: &[u8]) -> Result<(u32, u32), OpenError> {
     let text = String::from_utf8_lossy(content);
     let number = |prefix: &str| {
@@ -196,7 +199,7 @@ fn check_empty(disk: &dyn Disk, dir: &Path) -> Result<(), OpenError> {
 }
 
 fn unusable(dir: &Path, error: &io::Error) -> OpenError {
-    OpenError::Folder { path: dir.into(), problem: error.to_string() }
+    OpenError::DataDirectory { path: dir.into(), problem: error.to_string() }
 }
 
 fn foreign(dir: &Path, problem: &str) -> OpenError {
@@ -209,19 +212,19 @@ mod tests {
     use crate::files::RealDisk;
 
     #[test]
-    fn a_folder_contains_the_agreed_version() {
+    fn a_directory_contains_the_agreed_version() {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("a directory");
         let says = || fs::read_to_string(dir.path().join("format")).expect("a file");
-        let folder = Folder::open(&disk, dir.path(), 4).expect("a new folder");
+        let directory = DataDirectory::open(&disk, dir.path(), 4).expect("a new directory");
         assert_eq!(says(), "janua data 1\nshards 4\n");
-        drop(folder);
-        let folder = Folder::open(&disk, dir.path(), 4).expect("the same folder");
+        drop(directory);
+        let directory = DataDirectory::open(&disk, dir.path(), 4).expect("the same directory");
         assert_eq!(shards_of(dir.path()).expect("shards"), 4);
-        folder.raise(NEWEST + 1).expect("a written file");
-        folder.raise(NEWEST).expect("nothing to write");
+        directory.raise(NEWEST + 1).expect("a written file");
+        directory.raise(NEWEST).expect("nothing to write");
         assert_eq!(says(), format!("janua data {}\nshards 4\n", NEWEST + 1));
-        drop(folder);
-        assert!(matches!(Folder::open(&disk, dir.path(), 4), Err(OpenError::Newer { .. })));
+        drop(directory);
+        assert!(matches!(DataDirectory::open(&disk, dir.path(), 4), Err(OpenError::Newer { .. })));
     }
 }
