@@ -34,7 +34,6 @@ use janua_services::hashing::Cost;
 use janua_state::capability::cluster::{Node, NodeState};
 use janua_storage::membership::version;
 use janua_storage::replication::StateMachine;
-use janua_tests::endpoints;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::runtime::Handle;

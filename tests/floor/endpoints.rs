@@ -8,7 +8,6 @@ use futures::FutureExt;
 use http::Request;
 use janua_http::app::App;
 use janua_http::settings::Settings;
-use janua_tests::endpoints;
 use serde_json::{Value, json};
 
 use crate::support::{send, services};

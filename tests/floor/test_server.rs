@@ -15,7 +15,6 @@ use janua_http::settings::Settings;
 use janua_services::clock::{SharedClock, SystemClock};
 use janua_services::hashing::Cost;
 use janua_storage::replication::StateMachine;
-use janua_tests::endpoints;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
