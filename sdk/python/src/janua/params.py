@@ -19,8 +19,10 @@ class AcceptInvitationRequest(TypedDict):
 class AddMemberRequest(TypedDict):
     """Request to add a user to an organization."""
 
-    permissions: NotRequired[list[str]]
+    permissions: NotRequired[list[str] | None]
+    """Permissions that no role grants."""
     role: NotRequired[str | None]
+    """Main role; `member` by default."""
     user_id: str
 
 
@@ -34,9 +36,9 @@ class Attestation(TypedDict):
     """Attestation response of an authenticator for a new passkey."""
 
     attestation_object: str
-    """base64url"""
+    """Attestation object: CBOR, base64url."""
     client_data_json: str
-    """base64url"""
+    """Client data: JSON, base64url."""
     transports: NotRequired[list[str] | None]
     """Transports that reach the authenticator."""
 
@@ -48,7 +50,7 @@ class AttestedCredential(TypedDict):
     name: NotRequired[str | None]
     """Name that the user gives to the passkey."""
     raw_id: str
-    """base64url"""
+    """Same value as `id`, base64url."""
     response: Attestation
     type: str
     """Always `public-key`."""
@@ -61,7 +63,7 @@ class AuditQuery(TypedDict):
     """The `nextCursor` of the previous page. Unlike an offset, it repeats no event if others have arrived meanwhile."""
     end_date: NotRequired[datetime | None]
     """Latest time, inclusive."""
-    event_type: NotRequired[str]
+    event_type: NotRequired[str | None]
     limit: NotRequired[int | None]
     offset: NotRequired[int | None]
     organization_id: NotRequired[str | None]
@@ -110,7 +112,7 @@ class ChangePasswordRequest(TypedDict):
     Current password, required if the user has one. Other users must have logged in within the
     last 15 minutes.
     """
-    logout_other_sessions: NotRequired[bool]
+    logout_other_sessions: NotRequired[bool | None]
     """True if all other sessions are revoked; the default."""
     new_password: str
     """New password. The tenant's password policy applies too: 8 to 256 characters by default."""
@@ -144,6 +146,27 @@ class ConfirmPhoneRequest(TypedDict):
     code: str
 
 
+class ConnectionRequest(TypedDict):
+    """Values of a connection."""
+
+    client_id: NotRequired[str | None]
+    """Client id at the provider. Required, unless `enabled` is false."""
+    client_secret: NotRequired[str | None]
+    """Client secret at the provider. It is never returned."""
+    default_role: NotRequired[str | None]
+    """Role of users who join by their first login; `member` by default."""
+    enabled: NotRequired[bool | None]
+    """True if members can sign in with it."""
+    issuer: NotRequired[str | None]
+    """Issuer of the OpenID provider. Required, unless `enabled` is false."""
+    role_mapping: NotRequired[dict[str, str] | None]
+    """Role by the group or role that the provider sends. The first entry that applies counts."""
+    trusted_audiences: NotRequired[list[str] | None]
+    """Audiences that an ID token may have beside the client id."""
+    type: NotRequired[Literal["oidc"] | None]
+    """Protocol of a connection."""
+
+
 class CreateApiKeyRequest(TypedDict):
     """Request to create an API key."""
 
@@ -153,7 +176,11 @@ class CreateApiKeyRequest(TypedDict):
     request.
     """
     name: str
-    rate_limit: NotRequired[str | None]
+    rate_limit: NotRequired[str | int | None]
+    """
+    Rate limit that replaces the tenant's: "N/second", "N/min", "N/hour", "N/day"; "0" for none.
+    A number is accepted as requests per hour.
+    """
     scopes: NotRequired[
         list[
             Literal[
@@ -203,7 +230,9 @@ class CreateApiKeyRequest(TypedDict):
             ]
             | str
         ]
+        | None
     ]
+    """Permissions of the key; only for secret keys."""
     type: Literal["publishable", "secret"] | str
     """Type of an API key."""
 
@@ -213,7 +242,7 @@ class CreateRoleRequest(TypedDict):
 
     description: NotRequired[str | None]
     name: str
-    permissions: NotRequired[list[str]]
+    permissions: NotRequired[list[str] | None]
 
 
 class CreateUserRequest(TypedDict):
@@ -221,7 +250,8 @@ class CreateUserRequest(TypedDict):
 
     avatar: NotRequired[str | None]
     email: str
-    email_verified: NotRequired[bool]
+    """Email address"""
+    email_verified: NotRequired[bool | None]
     """True if the address is already verified."""
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
@@ -256,11 +286,22 @@ class CreateWebhookRequest(TypedDict):
             "api_key.updated",
             "api_key.revoked",
             "user.email_verified",
+            "auth.password_reset",
+            "user.password_changed",
             "user.password_removed",
-            "auth.mfa_enabled",
-            "auth.mfa_disabled",
+            "auth.account_locked",
+            "auth.passkey_registered",
+            "auth.passkey_removed",
             "auth.oauth_linked",
             "auth.oauth_unlinked",
+            "auth.login",
+            "auth.login_failed",
+            "auth.logout",
+            "session.created",
+            "session.revoked",
+            "session.reuse_detected",
+            "auth.mfa_enabled",
+            "auth.mfa_disabled",
             "organization.created",
             "organization.updated",
             "organization.deleted",
@@ -270,11 +311,6 @@ class CreateWebhookRequest(TypedDict):
             "organization.invite_created",
             "organization.invite_accepted",
             "organization.invite_revoked",
-            "auth.passkey_registered",
-            "auth.passkey_removed",
-            "auth.password_reset",
-            "user.password_changed",
-            "auth.account_locked",
             "role.created",
             "role.updated",
             "role.deleted",
@@ -283,12 +319,6 @@ class CreateWebhookRequest(TypedDict):
             "group.updated",
             "group.deleted",
             "organization.scim_token_revoked",
-            "auth.login",
-            "auth.login_failed",
-            "auth.logout",
-            "session.created",
-            "session.revoked",
-            "session.reuse_detected",
             "organization.connection_created",
             "organization.connection_updated",
             "organization.connection_deleted",
@@ -313,6 +343,7 @@ class CreateWebhookRequest(TypedDict):
         ]
         | str
     ]
+    """Names of events. `*` and `user.*` are wildcards."""
     ordering: NotRequired[Literal["strict", "window", "none"] | str | None]
     """Rule for the events after a failed delivery."""
     secret: NotRequired[str | None]
@@ -336,6 +367,7 @@ class DeleteRequest(TypedDict):
     """Request to delete the current user's account."""
 
     confirmation: Literal["DELETE"]
+    """Confirmation: the word `DELETE`."""
     password: NotRequired[str | None]
     """
     Current password, required if the user has one. Other users must have logged in within the
@@ -358,6 +390,7 @@ class DiscoverRequest(TypedDict):
     """Request to find the identity provider for an address."""
 
     email: str
+    """Email address"""
 
 
 class DisownFactorRequest(TypedDict):
@@ -390,6 +423,7 @@ class ForgotPasswordRequest(TypedDict):
     """Request for a password-reset mail."""
 
     email: str
+    """Email address"""
 
 
 class ImportLine(TypedDict):
@@ -399,14 +433,11 @@ class ImportLine(TypedDict):
     created_at: NotRequired[datetime | None]
     """Time of creation in the former system."""
     email: str
-    email_verified: NotRequired[bool]
-    external_id: NotRequired[str | None]
+    """Email address"""
+    email_verified: NotRequired[bool | None]
+    external_id: NotRequired[str | int | None]
     first_name: NotRequired[str | None]
-    id: NotRequired[str | None]
-    """
-    Id in the former system. An id of the form `usr_…` remains the id of the user, unless another
-    user has it. Any other id becomes `externalId`.
-    """
+    id: NotRequired[str | int | None]
     last_name: NotRequired[str | None]
     metadata: NotRequired[dict[str, Any] | None]
     """Custom data; at most 16 KiB as JSON."""
@@ -418,17 +449,20 @@ class ImportLine(TypedDict):
     the hash with Argon2id.
     """
     phone_number: NotRequired[str | None]
-    phone_verified: NotRequired[bool]
+    phone_verified: NotRequired[bool | None]
 
 
 class InviteRequest(TypedDict):
     """Request to invite an address."""
 
     email: str
+    """Email address"""
     message: NotRequired[str | None]
     """Message to the invited person. The mail omits it if it could contain a link or a telephone number."""
-    permissions: NotRequired[list[str]]
+    permissions: NotRequired[list[str] | None]
+    """Permissions of the new member that no role grants."""
     role: NotRequired[str | None]
+    """Main role of the new member; `member` by default."""
 
 
 class IssueScimTokenRequest(TypedDict):
@@ -462,6 +496,7 @@ class LogInRequest(TypedDict):
 
     device_info: NotRequired[DeviceInfo | None]
     email: str
+    """Email address"""
     password: str
 
 
@@ -475,7 +510,9 @@ class MemberRoleRequest(TypedDict):
     """Changes to the role of a member: absent fields stay unchanged."""
 
     permissions: NotRequired[list[str] | None]
+    """Permissions that no role grants. They replace the previous ones."""
     role: NotRequired[str | None]
+    """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
 
 
 class PasswordAndCodeRequest(TypedDict):
@@ -510,6 +547,7 @@ class RegisterRequest(TypedDict):
     """Request to register a user. It has no fields that only the server may set."""
 
     email: str
+    """Email address"""
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
     metadata: NotRequired[dict[str, Any] | None]
@@ -565,6 +603,7 @@ class SendLinkRequest(TypedDict):
     """Request for a magic link."""
 
     email: str
+    """Email address"""
     expires_in: NotRequired[int | None]
     """Lifetime of the link in seconds; 15 minutes by default."""
     redirect_url: NotRequired[str | None]
@@ -575,6 +614,7 @@ class SendVerificationRequest(TypedDict):
     """Request for a verification mail to an address."""
 
     email: str
+    """Email address"""
 
 
 class SetRecoveryKeyRequest(TypedDict):
@@ -587,7 +627,7 @@ class SetRecoveryKeyRequest(TypedDict):
     """
     public_key: str
     """Public key: 32 bytes (RFC 7748), base64url without padding."""
-    replace: NotRequired[bool]
+    replace: NotRequired[bool | None]
     """True if the request may replace a different recovery key."""
 
 
@@ -595,7 +635,9 @@ class SettingsRequest(TypedDict):
     """Changes to the settings of an organization: absent settings stay unchanged."""
 
     allowed_domains: NotRequired[list[str] | None]
+    """The domains whose addresses may join. An empty list allows every address."""
     allowed_ip_ranges: NotRequired[list[str] | None]
+    """The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address."""
     mfa_required: NotRequired[bool | None]
     session_timeout: NotRequired[int | None]
     """Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit."""
@@ -613,11 +655,11 @@ class SignedResponse(TypedDict):
     """Signature of an assertion, with the signed data."""
 
     authenticator_data: str
-    """base64url"""
+    """Authenticator data, base64url."""
     client_data_json: str
-    """base64url"""
+    """Client data: JSON, base64url."""
     signature: str
-    """base64url"""
+    """Signature, base64url."""
     user_handle: NotRequired[str | None]
     """
     User handle of the passkey's owner, base64url. Required if the login began without an email
@@ -716,7 +758,7 @@ class UpdateApiKeyRequest(TypedDict):
 
     expires_at: NotRequired[datetime | None]
     name: NotRequired[str | None]
-    rate_limit: NotRequired[str | None]
+    rate_limit: NotRequired[str | int | None]
     scopes: NotRequired[
         list[
             Literal[
@@ -811,6 +853,7 @@ class UpdateRoleRequest(TypedDict):
     description: NotRequired[str | None]
     name: NotRequired[str | None]
     permissions: NotRequired[list[str] | None]
+    """Permissions that the role grants. They replace the previous ones."""
 
 
 class UpdateUserRequest(TypedDict):
@@ -827,6 +870,7 @@ class UpdateUserRequest(TypedDict):
     password: NotRequired[str | None]
     """New password. Setting it revokes all sessions."""
     phone_number: NotRequired[str | None]
+    """Phone number. A new number is unverified unless `phoneVerified` is true."""
     phone_verified: NotRequired[bool | None]
 
 
@@ -855,11 +899,22 @@ class UpdateWebhookRequest(TypedDict):
                 "api_key.updated",
                 "api_key.revoked",
                 "user.email_verified",
+                "auth.password_reset",
+                "user.password_changed",
                 "user.password_removed",
-                "auth.mfa_enabled",
-                "auth.mfa_disabled",
+                "auth.account_locked",
+                "auth.passkey_registered",
+                "auth.passkey_removed",
                 "auth.oauth_linked",
                 "auth.oauth_unlinked",
+                "auth.login",
+                "auth.login_failed",
+                "auth.logout",
+                "session.created",
+                "session.revoked",
+                "session.reuse_detected",
+                "auth.mfa_enabled",
+                "auth.mfa_disabled",
                 "organization.created",
                 "organization.updated",
                 "organization.deleted",
@@ -869,11 +924,6 @@ class UpdateWebhookRequest(TypedDict):
                 "organization.invite_created",
                 "organization.invite_accepted",
                 "organization.invite_revoked",
-                "auth.passkey_registered",
-                "auth.passkey_removed",
-                "auth.password_reset",
-                "user.password_changed",
-                "auth.account_locked",
                 "role.created",
                 "role.updated",
                 "role.deleted",
@@ -882,12 +932,6 @@ class UpdateWebhookRequest(TypedDict):
                 "group.updated",
                 "group.deleted",
                 "organization.scim_token_revoked",
-                "auth.login",
-                "auth.login_failed",
-                "auth.logout",
-                "session.created",
-                "session.revoked",
-                "session.reuse_detected",
                 "organization.connection_created",
                 "organization.connection_updated",
                 "organization.connection_deleted",
@@ -914,6 +958,7 @@ class UpdateWebhookRequest(TypedDict):
         ]
         | None
     ]
+    """Names of events. `*` and `user.*` are wildcards."""
     ordering: NotRequired[Literal["strict", "window", "none"] | str | None]
     """Rule for the events after a failed delivery."""
     secret: NotRequired[str | None]
@@ -947,8 +992,7 @@ class VerifyWebhookRequest(TypedDict):
     """The body, exactly as received."""
     signature: str
     """The header `X-Janua-Signature`."""
-    timestamp: str
-    """The header `X-Janua-Timestamp`."""
+    timestamp: str | int
     webhook_id: str
     """The webhook that has received it."""
 
@@ -1334,30 +1378,11 @@ class ConfigureRequest(TypedDict):
     settings: NotRequired[TenantSettingsRequest | None]
 
 
-class ConnectionRequest(TypedDict):
-    """Values of a connection."""
-
-    client_id: NotRequired[str | None]
-    """Client id at the provider. Required, unless `enabled` is false."""
-    client_secret: NotRequired[str | None]
-    """Client secret at the provider. It is never returned."""
-    default_role: NotRequired[str | None]
-    enabled: NotRequired[bool | None]
-    """True if members can sign in with it."""
-    issuer: NotRequired[str | None]
-    """Issuer of the OpenID provider. Required, unless `enabled` is false."""
-    role_mapping: NotRequired[dict[str, str] | None]
-    """Role by the group or role that the provider sends. The first entry that applies counts."""
-    trusted_audiences: NotRequired[list[str] | None]
-    """Audiences that an ID token may have beside the client id."""
-    type: NotRequired[Literal["oidc"]]
-    """Protocol, which cannot be changed."""
-
-
 class CreateOrganizationRequest(TypedDict):
     """Request to create an organization."""
 
     domain: NotRequired[str | None]
+    """Main domain."""
     logo: NotRequired[str | None]
     name: str
     owner_id: NotRequired[str | None]
@@ -1383,7 +1408,7 @@ class SignedCredential(TypedDict):
 
     id: str
     raw_id: str
-    """base64url"""
+    """Same value as `id`, base64url."""
     response: SignedResponse
     type: str
     """Always `public-key`."""

@@ -21,7 +21,13 @@ export type AcceptInvitationRequest = {
  * Request to add a user to an organization.
  */
 export type AddMemberRequest = {
-    permissions?: Array<string>;
+    /**
+     * Permissions that no role grants.
+     */
+    permissions?: Array<string> | null;
+    /**
+     * Main role; `member` by default.
+     */
     role?: string | null;
     userId: string;
 };
@@ -73,11 +79,11 @@ export type Attachment = 'platform' | 'cross-platform';
  */
 export type Attestation = {
     /**
-     * base64url
+     * Attestation object: CBOR, base64url.
      */
     attestationObject: string;
     /**
-     * base64url
+     * Client data: JSON, base64url.
      */
     clientDataJSON: string;
     /**
@@ -96,7 +102,7 @@ export type AttestedCredential = {
      */
     name?: string | null;
     /**
-     * base64url
+     * Same value as `id`, base64url.
      */
     rawId: string;
     response: Attestation;
@@ -181,7 +187,7 @@ export type AuditQuery = {
      * Latest time, inclusive.
      */
     endDate?: string | null;
-    eventType?: string;
+    eventType?: string | null;
     limit?: number | null;
     offset?: number | null;
     /**
@@ -319,7 +325,7 @@ export type ChangePasswordRequest = {
     /**
      * True if all other sessions are revoked; the default.
      */
-    logoutOtherSessions?: boolean;
+    logoutOtherSessions?: boolean | null;
     /**
      * New password. The tenant's password policy applies too: 8 to 256 characters by default.
      */
@@ -596,6 +602,9 @@ export type ConnectionRequest = {
      * Client secret at the provider. It is never returned.
      */
     clientSecret?: string | null;
+    /**
+     * Role of users who join by their first login; `member` by default.
+     */
     defaultRole?: string | null;
     /**
      * True if members can sign in with it.
@@ -616,9 +625,9 @@ export type ConnectionRequest = {
      */
     trustedAudiences?: Array<string> | null;
     /**
-     * Protocol, which cannot be changed.
+     * Protocol of a connection.
      */
-    type?: ConnectionType;
+    type?: 'oidc' | null;
 };
 
 /**
@@ -657,8 +666,15 @@ export type CreateApiKeyRequest = {
      */
     expiresAt?: string | null;
     name: string;
-    rateLimit?: string | null;
-    scopes?: Array<'*' | 'users:*' | 'organizations:*' | 'members:*' | 'invites:*' | 'roles:*' | 'settings:*' | 'billing:*' | 'webhooks:*' | 'api_keys:*' | 'audit:*' | 'scim:*' | 'content:*' | 'analytics:*' | 'campaigns:*' | 'users:read' | 'users:write' | 'users:delete' | 'organizations:read' | 'organizations:write' | 'organizations:delete' | 'members:read' | 'members:write' | 'invites:read' | 'invites:write' | 'roles:read' | 'roles:write' | 'settings:read' | 'settings:write' | 'billing:read' | 'billing:write' | 'webhooks:read' | 'webhooks:write' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'scim:read' | 'scim:write' | 'content:read' | 'content:write' | 'analytics:read' | 'campaigns:read' | 'campaigns:write'>;
+    /**
+     * Rate limit that replaces the tenant's: "N/second", "N/min", "N/hour", "N/day"; "0" for none.
+     * A number is accepted as requests per hour.
+     */
+    rateLimit?: string | null | number;
+    /**
+     * Permissions of the key; only for secret keys.
+     */
+    scopes?: Array<'*' | 'users:*' | 'organizations:*' | 'members:*' | 'invites:*' | 'roles:*' | 'settings:*' | 'billing:*' | 'webhooks:*' | 'api_keys:*' | 'audit:*' | 'scim:*' | 'content:*' | 'analytics:*' | 'campaigns:*' | 'users:read' | 'users:write' | 'users:delete' | 'organizations:read' | 'organizations:write' | 'organizations:delete' | 'members:read' | 'members:write' | 'invites:read' | 'invites:write' | 'roles:read' | 'roles:write' | 'settings:read' | 'settings:write' | 'billing:read' | 'billing:write' | 'webhooks:read' | 'webhooks:write' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'scim:read' | 'scim:write' | 'content:read' | 'content:write' | 'analytics:read' | 'campaigns:read' | 'campaigns:write'> | null;
     type: ApiKeyType;
 };
 
@@ -666,6 +682,9 @@ export type CreateApiKeyRequest = {
  * Request to create an organization.
  */
 export type CreateOrganizationRequest = {
+    /**
+     * Main domain.
+     */
     domain?: string | null;
     logo?: string | null;
     name: string;
@@ -677,7 +696,13 @@ export type CreateOrganizationRequest = {
      * Changes to the settings of an organization: absent settings stay unchanged.
      */
     settings?: {
+        /**
+         * The domains whose addresses may join. An empty list allows every address.
+         */
         allowedDomains?: Array<string> | null;
+        /**
+         * The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address.
+         */
         allowedIpRanges?: Array<string> | null;
         mfaRequired?: boolean | null;
         /**
@@ -698,7 +723,7 @@ export type CreateOrganizationRequest = {
 export type CreateRoleRequest = {
     description?: string | null;
     name: string;
-    permissions?: Array<string>;
+    permissions?: Array<string> | null;
 };
 
 /**
@@ -776,11 +801,14 @@ export type CreateTenantRequest = {
  */
 export type CreateUserRequest = {
     avatar?: string | null;
+    /**
+     * Email address
+     */
     email: string;
     /**
      * True if the address is already verified.
      */
-    emailVerified?: boolean;
+    emailVerified?: boolean | null;
     firstName?: string | null;
     lastName?: string | null;
     /**
@@ -808,7 +836,10 @@ export type CreateWebhookRequest = {
      * A note for people.
      */
     description?: string | null;
-    events: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'>;
+    /**
+     * Names of events. `*` and `user.*` are wildcards.
+     */
+    events: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'>;
     /**
      * Rule for the events after a failed delivery.
      */
@@ -898,6 +929,9 @@ export type DefinedPermission = {
  * Request to delete the current user's account.
  */
 export type DeleteRequest = {
+    /**
+     * Confirmation: the word `DELETE`.
+     */
     confirmation: 'DELETE';
     /**
      * Current password, required if the user has one. Other users must have logged in within the
@@ -1019,7 +1053,7 @@ export type DescribedType = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
     };
     /**
      * Fields of `data.object` besides `id`.
@@ -1060,6 +1094,9 @@ export type DeviceSession = SessionTokens & {
  * Request to find the identity provider for an address.
  */
 export type DiscoverRequest = {
+    /**
+     * Email address
+     */
     email: string;
 };
 
@@ -1175,7 +1212,7 @@ export type Events = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
     }>;
     /**
      * True if there are more events now.
@@ -1315,6 +1352,9 @@ export type FederatedUser = {
  * Request for a password-reset mail.
  */
 export type ForgotPasswordRequest = {
+    /**
+     * Email address
+     */
     email: string;
 };
 
@@ -1353,15 +1393,14 @@ export type ImportLine = {
      * Time of creation in the former system.
      */
     createdAt?: string | null;
-    email: string;
-    emailVerified?: boolean;
-    externalId?: string | null;
-    firstName?: string | null;
     /**
-     * Id in the former system. An id of the form `usr_…` remains the id of the user, unless another
-     * user has it. Any other id becomes `externalId`.
+     * Email address
      */
-    id?: string | null;
+    email: string;
+    emailVerified?: boolean | null;
+    externalId?: string | null | number;
+    firstName?: string | null;
+    id?: string | null | number;
     lastName?: string | null;
     /**
      * Custom data; at most 16 KiB as JSON.
@@ -1377,7 +1416,7 @@ export type ImportLine = {
      */
     passwordHash?: string | null;
     phoneNumber?: string | null;
-    phoneVerified?: boolean;
+    phoneVerified?: boolean | null;
 };
 
 /**
@@ -1421,12 +1460,21 @@ export type Invitations = PageInfo & {
  * Request to invite an address.
  */
 export type InviteRequest = {
+    /**
+     * Email address
+     */
     email: string;
     /**
      * Message to the invited person. The mail omits it if it could contain a link or a telephone number.
      */
     message?: string | null;
-    permissions?: Array<string>;
+    /**
+     * Permissions of the new member that no role grants.
+     */
+    permissions?: Array<string> | null;
+    /**
+     * Main role of the new member; `member` by default.
+     */
     role?: string | null;
 };
 
@@ -1623,6 +1671,9 @@ export type LogInRequest = {
         ipAddress?: string | null;
         userAgent?: string | null;
     } | null;
+    /**
+     * Email address
+     */
     email: string;
     password: string;
 };
@@ -1692,7 +1743,13 @@ export type Member = {
  * Changes to the role of a member: absent fields stay unchanged.
  */
 export type MemberRoleRequest = {
+    /**
+     * Permissions that no role grants. They replace the previous ones.
+     */
     permissions?: Array<string> | null;
+    /**
+     * Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
+     */
     role?: string | null;
 };
 
@@ -2043,6 +2100,9 @@ export type RefreshTokenRequest = {
  * Request to register a user. It has no fields that only the server may set.
  */
 export type RegisterRequest = {
+    /**
+     * Email address
+     */
     email: string;
     firstName?: string | null;
     lastName?: string | null;
@@ -2192,7 +2252,7 @@ export type SecondFactorRequest = {
     credential?: {
         id: string;
         /**
-         * base64url
+         * Same value as `id`, base64url.
          */
         rawId: string;
         response: SignedResponse;
@@ -2253,6 +2313,9 @@ export type Selection = {
  * Request for a magic link.
  */
 export type SendLinkRequest = {
+    /**
+     * Email address
+     */
     email: string;
     /**
      * Lifetime of the link in seconds; 15 minutes by default.
@@ -2268,6 +2331,9 @@ export type SendLinkRequest = {
  * Request for a verification mail to an address.
  */
 export type SendVerificationRequest = {
+    /**
+     * Email address
+     */
     email: string;
 };
 
@@ -2358,14 +2424,20 @@ export type SetRecoveryKeyRequest = {
     /**
      * True if the request may replace a different recovery key.
      */
-    replace?: boolean;
+    replace?: boolean | null;
 };
 
 /**
  * Changes to the settings of an organization: absent settings stay unchanged.
  */
 export type SettingsRequest = {
+    /**
+     * The domains whose addresses may join. An empty list allows every address.
+     */
     allowedDomains?: Array<string> | null;
+    /**
+     * The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address.
+     */
     allowedIpRanges?: Array<string> | null;
     mfaRequired?: boolean | null;
     /**
@@ -2423,7 +2495,7 @@ export type ShownInvitation = {
 export type SignedCredential = {
     id: string;
     /**
-     * base64url
+     * Same value as `id`, base64url.
      */
     rawId: string;
     response: SignedResponse;
@@ -2438,15 +2510,15 @@ export type SignedCredential = {
  */
 export type SignedResponse = {
     /**
-     * base64url
+     * Authenticator data, base64url.
      */
     authenticatorData: string;
     /**
-     * base64url
+     * Client data: JSON, base64url.
      */
     clientDataJSON: string;
     /**
-     * base64url
+     * Signature, base64url.
      */
     signature: string;
     /**
@@ -2692,7 +2764,7 @@ export type Unready = {
 export type UpdateApiKeyRequest = {
     expiresAt?: string | null;
     name?: string | null;
-    rateLimit?: string | null;
+    rateLimit?: string | null | number;
     scopes?: Array<'*' | 'users:*' | 'organizations:*' | 'members:*' | 'invites:*' | 'roles:*' | 'settings:*' | 'billing:*' | 'webhooks:*' | 'api_keys:*' | 'audit:*' | 'scim:*' | 'content:*' | 'analytics:*' | 'campaigns:*' | 'users:read' | 'users:write' | 'users:delete' | 'organizations:read' | 'organizations:write' | 'organizations:delete' | 'members:read' | 'members:write' | 'invites:read' | 'invites:write' | 'roles:read' | 'roles:write' | 'settings:read' | 'settings:write' | 'billing:read' | 'billing:write' | 'webhooks:read' | 'webhooks:write' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'scim:read' | 'scim:write' | 'content:read' | 'content:write' | 'analytics:read' | 'campaigns:read' | 'campaigns:write'> | null;
 };
 
@@ -2711,7 +2783,13 @@ export type UpdateOrganizationRequest = {
      * Changes to the settings of an organization: absent settings stay unchanged.
      */
     settings?: {
+        /**
+         * The domains whose addresses may join. An empty list allows every address.
+         */
         allowedDomains?: Array<string> | null;
+        /**
+         * The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address.
+         */
         allowedIpRanges?: Array<string> | null;
         mfaRequired?: boolean | null;
         /**
@@ -2759,6 +2837,9 @@ export type UpdateRequest = {
 export type UpdateRoleRequest = {
     description?: string | null;
     name?: string | null;
+    /**
+     * Permissions that the role grants. They replace the previous ones.
+     */
     permissions?: Array<string> | null;
 };
 
@@ -2784,6 +2865,9 @@ export type UpdateUserRequest = {
      * New password. Setting it revokes all sessions.
      */
     password?: string | null;
+    /**
+     * Phone number. A new number is unverified unless `phoneVerified` is true.
+     */
     phoneNumber?: string | null;
     phoneVerified?: boolean | null;
 };
@@ -2800,7 +2884,10 @@ export type UpdateWebhookRequest = {
      * A note for people; `null` removes it.
      */
     description?: string | null;
-    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'user.password_removed' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.password_reset' | 'user.password_changed' | 'auth.account_locked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'> | null;
+    /**
+     * Names of events. `*` and `user.*` are wildcards.
+     */
+    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'> | null;
     /**
      * Rule for the events after a failed delivery.
      */
@@ -2891,10 +2978,7 @@ export type VerifyWebhookRequest = {
      * The header `X-Janua-Signature`.
      */
     signature: string;
-    /**
-     * The header `X-Janua-Timestamp`.
-     */
-    timestamp: string;
+    timestamp: string | number;
     /**
      * The webhook that has received it.
      */
@@ -3068,13 +3152,6 @@ export type CreateTenantRequestWritable = {
         } | null;
     } | null;
     slug: string;
-};
-
-export type GetData = {
-    body?: never;
-    path?: never;
-    query?: never;
-    url: '/';
 };
 
 export type GetWellKnownAuditKeysJsonData = {
@@ -6040,1129 +6117,6 @@ export type GetTenantsTenantIdWellKnownJwksJsonResponses = {
 };
 
 export type GetTenantsTenantIdWellKnownJwksJsonResponse = GetTenantsTenantIdWellKnownJwksJsonResponses[keyof GetTenantsTenantIdWellKnownJwksJsonResponses];
-
-export type GetUiData = {
-    body?: never;
-    path?: never;
-    query?: never;
-    url: '/ui';
-};
-
-export type GetUiAccountData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/account';
-};
-
-export type GetUiAccountResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiAccountResponse = GetUiAccountResponses[keyof GetUiAccountResponses];
-
-export type GetUiAssetsFileData = {
-    body?: never;
-    path: {
-        file: string;
-    };
-    query?: never;
-    url: '/ui/assets/{file}';
-};
-
-export type GetUiAssetsFileResponses = {
-    /**
-     * Success
-     */
-    200: Blob | File;
-};
-
-export type GetUiAssetsFileResponse = GetUiAssetsFileResponses[keyof GetUiAssetsFileResponses];
-
-export type GetUiAuthenticatorData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/authenticator';
-};
-
-export type GetUiAuthenticatorResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiAuthenticatorResponse = GetUiAuthenticatorResponses[keyof GetUiAuthenticatorResponses];
-
-export type GetUiCallbackData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/callback';
-};
-
-export type GetUiCallbackResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiCallbackResponse = GetUiCallbackResponses[keyof GetUiCallbackResponses];
-
-export type GetUiDataData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/data';
-};
-
-export type GetUiDataResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiDataResponse = GetUiDataResponses[keyof GetUiDataResponses];
-
-export type GetUiDataExportData = {
-    body?: never;
-    path?: never;
-    query?: never;
-    url: '/ui/data/export';
-};
-
-export type GetUiDataExportResponses = {
-    /**
-     * Success
-     */
-    200: Exported;
-};
-
-export type GetUiDataExportResponse = GetUiDataExportResponses[keyof GetUiDataExportResponses];
-
-export type GetUiDoneWhatData = {
-    body?: never;
-    path: {
-        what: string;
-    };
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/done/{what}';
-};
-
-export type GetUiDoneWhatResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiDoneWhatResponse = GetUiDoneWhatResponses[keyof GetUiDoneWhatResponses];
-
-export type GetUiForgotData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/forgot';
-};
-
-export type GetUiForgotResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiForgotResponse = GetUiForgotResponses[keyof GetUiForgotResponses];
-
-export type GetUiIdentitiesData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/identities';
-};
-
-export type GetUiIdentitiesResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiIdentitiesResponse = GetUiIdentitiesResponses[keyof GetUiIdentitiesResponses];
-
-export type GetUiInvitationData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/invitation';
-};
-
-export type GetUiInvitationResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiInvitationResponse = GetUiInvitationResponses[keyof GetUiInvitationResponses];
-
-export type GetUiLinkData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/link';
-};
-
-export type GetUiLinkResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiLinkResponse = GetUiLinkResponses[keyof GetUiLinkResponses];
-
-export type GetUiMagicLinkData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/magic-link';
-};
-
-export type GetUiMagicLinkResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiMagicLinkResponse = GetUiMagicLinkResponses[keyof GetUiMagicLinkResponses];
-
-export type GetUiMfaData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/mfa';
-};
-
-export type GetUiMfaResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiMfaResponse = GetUiMfaResponses[keyof GetUiMfaResponses];
-
-export type GetUiOrganizationMemberData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/organization/member';
-};
-
-export type GetUiOrganizationMemberResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiOrganizationMemberResponse = GetUiOrganizationMemberResponses[keyof GetUiOrganizationMemberResponses];
-
-export type GetUiOrganizationMembersData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/organization/members';
-};
-
-export type GetUiOrganizationMembersResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiOrganizationMembersResponse = GetUiOrganizationMembersResponses[keyof GetUiOrganizationMembersResponses];
-
-export type GetUiOrganizationRolesData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/organization/roles';
-};
-
-export type GetUiOrganizationRolesResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiOrganizationRolesResponse = GetUiOrganizationRolesResponses[keyof GetUiOrganizationRolesResponses];
-
-export type GetUiOrganizationSettingsData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/organization/settings';
-};
-
-export type GetUiOrganizationSettingsResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiOrganizationSettingsResponse = GetUiOrganizationSettingsResponses[keyof GetUiOrganizationSettingsResponses];
-
-export type GetUiOrganizationsData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/organizations';
-};
-
-export type GetUiOrganizationsResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiOrganizationsResponse = GetUiOrganizationsResponses[keyof GetUiOrganizationsResponses];
-
-export type GetUiPasskeysData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/passkeys';
-};
-
-export type GetUiPasskeysResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiPasskeysResponse = GetUiPasskeysResponses[keyof GetUiPasskeysResponses];
-
-export type GetUiPasswordData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/password';
-};
-
-export type GetUiPasswordResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiPasswordResponse = GetUiPasswordResponses[keyof GetUiPasswordResponses];
-
-export type GetUiProfileData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/profile';
-};
-
-export type GetUiProfileResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiProfileResponse = GetUiProfileResponses[keyof GetUiProfileResponses];
-
-export type GetUiResetData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/reset';
-};
-
-export type GetUiResetResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiResetResponse = GetUiResetResponses[keyof GetUiResetResponses];
-
-export type GetUiSetupData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/setup';
-};
-
-export type GetUiSetupResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiSetupResponse = GetUiSetupResponses[keyof GetUiSetupResponses];
-
-export type GetUiSignInData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/sign-in';
-};
-
-export type GetUiSignInResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiSignInResponse = GetUiSignInResponses[keyof GetUiSignInResponses];
-
-export type GetUiSignUpData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/sign-up';
-};
-
-export type GetUiSignUpResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiSignUpResponse = GetUiSignUpResponses[keyof GetUiSignUpResponses];
-
-export type GetUiVerifyData = {
-    body?: never;
-    path?: never;
-    query?: {
-        /**
-         * Application that the page links to: one of the tenant's redirectUrls
-         */
-        application?: string;
-        /**
-         * PKCE code challenge for the exchange of the code (RFC 7636)
-         */
-        code_challenge?: string;
-        /**
-         * `S256`; required with a challenge
-         */
-        code_challenge_method?: string;
-        /**
-         * `en` or `es`
-         */
-        lang?: string;
-        /**
-         * Page of the application that receives a code after the login: one of the tenant's redirectUrls
-         */
-        redirect_uri?: string;
-        /**
-         * Opaque value that is returned to redirect_uri with the code
-         */
-        state?: string;
-        /**
-         * Id of the tenant, if it is not the default one
-         */
-        tenant?: string;
-    };
-    url: '/ui/verify';
-};
-
-export type GetUiVerifyResponses = {
-    /**
-     * Success
-     */
-    200: string;
-};
-
-export type GetUiVerifyResponse = GetUiVerifyResponses[keyof GetUiVerifyResponses];
 
 export type GetUsersData = {
     body?: never;
