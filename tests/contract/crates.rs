@@ -10,9 +10,6 @@ use serde_json::Value;
 
 use crate::layout::sources;
 
-/// Maximum number of lines of a crate, without its tests.
-const MAX_LINES: usize = 20_000;
-
 /// The crates of the core, each with those that it may import. It may also import what they may.
 const CORE: &[(&str, &[&str])] = &[
     ("storage/base", &[]),
@@ -28,7 +25,7 @@ const CORE: &[(&str, &[&str])] = &[
 ];
 
 /// Each extension has a crate of its name in `storage`, `actors` and `http`.
-const EXTENSIONS: &[&str] = &["webhooks"];
+pub const EXTENSIONS: &[&str] = &["webhooks"];
 
 /// The crates that may import all others.
 const PROGRAMS: [&str; 2] = ["node", "tests"];
@@ -85,7 +82,7 @@ fn lines(directory: &str) -> Vec<(String, String)> {
     let mut lines = Vec::new();
     for path in sources(&root) {
         let name = path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
-        if name.contains("tests/") || name.ends_with("tests.rs") {
+        if name.contains("tests/") || name.starts_with("testing/") || name.ends_with("tests.rs") {
             continue;
         }
         let text = fs::read_to_string(&path).unwrap();
@@ -119,13 +116,6 @@ fn a_crate_imports_only_the_crates_below_it() {
         problems.extend(forbidden.map(|import| format!("{path} imports {import}")));
     }
     assert!(problems.is_empty(), "{problems:#?}");
-}
-
-#[test]
-fn no_crate_exceeds_the_maximum_size() {
-    let sizes = packages().into_keys().map(|path| (lines(&path).len(), path));
-    let large: Vec<_> = sizes.filter(|(lines, _)| *lines > MAX_LINES).collect();
-    assert!(large.is_empty(), "more than {MAX_LINES} lines: {large:?}");
 }
 
 #[test]

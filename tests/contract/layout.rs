@@ -129,8 +129,9 @@ const OF_CLUSTER: [&str; 5] =
 #[test]
 fn each_command_runs_in_a_test_of_the_state_machine() {
     let read = |path: PathBuf| fs::read_to_string(path).unwrap();
-    let tests = workspace().join("storage/state/src/state_machine/tests");
-    let tests: String = sources(&tests).into_iter().map(read).collect();
+    let tests = ["state_machine/tests", "testing"]
+        .map(|name| workspace().join("storage/state/src").join(name));
+    let tests: String = tests.iter().flat_map(|directory| sources(directory)).map(read).collect();
     let directory = workspace().join("storage/state/src/capability");
     let mut missing = Vec::new();
     for path in sources(&directory) {
@@ -151,6 +152,20 @@ fn each_command_runs_in_a_test_of_the_state_machine() {
         }
     }
     assert!(missing.is_empty(), "no test of the state machine runs {missing:?}");
+}
+
+#[test]
+fn each_command_of_an_extension_runs_in_its_tests() {
+    for extension in crate::crates::EXTENSIONS {
+        let directory = workspace().join("storage").join(extension).join("src");
+        let tests = fs::read_to_string(directory.join("tests.rs")).unwrap();
+        for path in sources(&directory) {
+            let text = fs::read_to_string(path).unwrap();
+            for command in text.lines().filter_map(|line| line.strip_prefix("impl Command for ")) {
+                assert!(tests.contains(command), "no test of {extension} runs {command}");
+            }
+        }
+    }
 }
 
 #[test]

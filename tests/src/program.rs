@@ -54,7 +54,7 @@ fn newest(directory: &Path) -> Option<SystemTime> {
     entries
         .filter_map(|entry| {
             let path = entry.path();
-            if path.file_stem()? == "tests" {
+            if ["tests", "testing"].contains(&path.file_stem()?.to_str()?) {
                 None
             } else if path.is_dir() {
                 newest(&path)

@@ -20,6 +20,4 @@ pub mod subject_index;
 pub mod view;
 
 #[cfg(any(test, feature = "testing"))]
-pub mod golden;
-#[cfg(any(test, feature = "testing"))]
 pub mod testing;

@@ -6,11 +6,10 @@ use janua_state::authorization::{Authorization, Principal};
 use janua_state::capability::organizations::{self, Leave, Organization};
 use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::command::{EncodedCommand, Rejection};
-use janua_state::golden;
 use janua_state::notice::Item;
 use janua_state::record::Record;
 use janua_state::testing::{
-    DAY, HOUR, START, TENANT, World, acting, decode_reply, encrypted, new_organization, org,
+    DAY, HOUR, START, TENANT, World, acting, decode_reply, encrypted, golden, new_organization, org,
 };
 
 use crate::{

@@ -161,6 +161,14 @@ mod tests {
     }
 
     #[test]
+    fn every_permission_has_its_own_description() {
+        let all = registry().permissions();
+        let described: BTreeSet<_> = all.iter().map(|one| (one.name, one.description)).collect();
+        assert_eq!(described.len(), all.len());
+        assert!(all.iter().all(|one| ![one.name, one.description, one.category].contains(&"")));
+    }
+
+    #[test]
     fn the_newest_version_is_that_of_the_newest_command() {
         let commands = CORE.iter().flat_map(|one| one.commands);
         let released = commands.filter(|command| !command.name.starts_with("test."));

@@ -5,7 +5,7 @@ use janua_base::error::StorageError;
 
 use crate::command::{ApplyError, Command, Reply};
 #[cfg(any(test, feature = "testing"))]
-use crate::golden;
+use crate::testing::golden;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 

@@ -3,6 +3,7 @@
 
 mod commands;
 mod event_checks;
+pub mod golden;
 mod scenarios;
 mod values;
 

@@ -17,7 +17,7 @@ use crate::command::Command;
 use crate::record::{self, Record};
 
 #[cfg(test)]
-const GOLDEN: &str = include_str!("../../golden/v1.txt");
+const GOLDEN: &str = include_str!("../../../golden/v1.txt");
 
 /// The encoding of a type.
 pub struct Format {
