@@ -63,6 +63,8 @@ pub struct Endpoint {
     pub statuses_without_body: Vec<StatusCode>,
     /// Returns the OpenAPI description of the body, if the endpoint has one.
     pub input: crate::input::Describe,
+    /// Example of a body whose schema has no fields.
+    pub example: Option<serde_json::Value>,
     /// True if the API documents contain the endpoint.
     pub is_documented: bool,
     /// Returns the schema of the query parameters.
@@ -197,6 +199,7 @@ impl Endpoint {
             contents: Vec::new(),
             statuses_without_body: Vec::new(),
             input: Empty::describe,
+            example: None,
             is_documented: true,
             query: Empty::query,
             output,
@@ -216,6 +219,12 @@ impl Endpoint {
     /// Replaces the default protocol, [`Rest`].
     pub fn with_protocol(mut self, protocol: &'static dyn Protocol) -> Self {
         self.protocol = protocol;
+        self
+    }
+
+    /// Sets the example of a body whose schema has no fields.
+    pub fn with_example(mut self, body: serde_json::Value) -> Self {
+        self.example = Some(body);
         self
     }
 

@@ -128,6 +128,6 @@ pub fn payload() -> Object {
         )
         .property("timestamp", string("2025-01-15T10:30:00Z"))
         .property("apiVersion", string("2025-01-15"))
-        .property("sequence", ObjectBuilder::new().schema_type(Type::Integer));
+        .property("sequence", ObjectBuilder::new().schema_type(Type::Integer).examples([1042]));
     fields.into_iter().fold(schema, |schema, name| schema.required(name)).build()
 }

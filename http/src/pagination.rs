@@ -114,6 +114,7 @@ where
 pub struct PageInfo {
     /// Number of items in the whole list when its first page was requested. In a very long list, it is the number of
     /// those that were counted so far.
+    #[schema(example = 137)]
     total_count: u32,
     has_more: bool,
     /// Value of `cursor` for the next page, if there is one.

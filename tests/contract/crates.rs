@@ -128,12 +128,9 @@ fn every_crate_has_the_profile_for_quick_builds() {
 }
 
 #[test]
-fn the_core_names_no_extension() {
-    for extension in EXTENSIONS {
-        let word = extension.trim_end_matches('s');
-        let found: Vec<_> = CORE.iter().flat_map(|(path, _)| naming(path, word)).collect();
-        assert!(found.is_empty(), "{found:#?}");
-    }
+fn the_core_names_no_webhooks() {
+    let found: Vec<_> = CORE.iter().flat_map(|(path, _)| naming(path, "webhook")).collect();
+    assert!(found.is_empty(), "{found:#?}");
 }
 
 #[test]

@@ -109,7 +109,7 @@ impl TenantRef {
     }
 
     /// Returns the payload of a single-use token that is still valid.
-    pub(crate) async fn unused_token<P: TokenPayload>(
+    pub async fn unused_token<P: TokenPayload>(
         &self,
         token: &SecretHash,
     ) -> Result<P, RequestError> {

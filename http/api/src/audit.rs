@@ -226,6 +226,7 @@ pub struct AuditEvent {
     #[schema(example = "evt_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
     /// Sequence number in the tenant, without a gap.
+    #[schema(example = 1042)]
     sequence: u64,
     #[schema(example = "user.created")]
     event_type: String,
@@ -275,8 +276,10 @@ impl From<(Event, bool)> for AuditEvent {
 pub struct AuditVerification {
     valid: bool,
     /// Number of events that were checked.
+    #[schema(example = 1042)]
     checked: u64,
     /// Sequence number of the first event that does not match its hash.
+    #[schema(example = 517)]
     first_invalid: Option<u64>,
     head: AuditHead,
 }
@@ -288,8 +291,10 @@ pub struct AuditHead {
     #[schema(example = "default")]
     tenant_id: String,
     /// Number of the epoch. A restored log continues in a new epoch.
+    #[schema(example = 1)]
     epoch: u32,
     /// Sequence number of the last event; 0 if there is none.
+    #[schema(example = 1042)]
     sequence: u64,
     /// Hash of the last event.
     #[schema(example = "h1:n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
@@ -325,11 +330,11 @@ pub struct ProofQuery {
 pub struct ConsistencyQuery {
     /// Sequence number of the earlier head.
     #[garde(skip)]
-    #[schema(minimum = 1)]
+    #[schema(example = 512, minimum = 1)]
     from: u64,
     /// Sequence number of the later head; by default, the current one.
     #[garde(skip)]
-    #[schema(minimum = 1)]
+    #[schema(example = 1042, minimum = 1)]
     to: Option<u64>,
 }
 
@@ -341,7 +346,9 @@ pub struct EventProof {
     event_id: String,
     #[schema(example = "h1:n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     hash_chain: String,
+    #[schema(example = 516)]
     leaf_index: u64,
+    #[schema(example = 1042)]
     tree_size: u64,
     /// The hashes on the way to the root, base64url.
     #[schema(example = json!(["n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg"]))]
@@ -353,7 +360,9 @@ pub struct EventProof {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ConsistencyProof {
+    #[schema(example = 512)]
     from: u64,
+    #[schema(example = 1042)]
     to: u64,
     #[schema(example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     from_root_hash: String,

@@ -125,8 +125,10 @@ pub enum ClusterNodeState {
 #[derive(Serialize, ToSchema)]
 pub struct ClusterVersion {
     /// Version of the protocol between nodes.
+    #[schema(example = 1)]
     protocol: u16,
     /// Version of commands and records.
+    #[schema(example = 1)]
     data: u16,
 }
 
@@ -134,13 +136,18 @@ pub struct ClusterVersion {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterShard {
+    #[schema(example = 1)]
     id: u16,
     /// Id of the leader; absent if no node reports itself as leader.
+    #[schema(example = 2)]
     leader: Option<u64>,
+    #[schema(example = 4)]
     term: Option<u64>,
     replicas: Vec<ClusterReplica>,
     /// Number of tenants in the shard.
+    #[schema(example = 12)]
     tenants: usize,
+    #[schema(example = 48213)]
     applied_index: Option<u64>,
 }
 
@@ -148,11 +155,14 @@ pub struct ClusterShard {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterReplica {
+    #[schema(example = 2)]
     node: u64,
     role: ClusterRole,
     /// Index of the last log entry that the replica is known to have.
+    #[schema(example = 48213)]
     matched_index: u64,
     /// Number of log entries that the replica lags behind.
+    #[schema(example = 0)]
     lag_entries: u64,
 }
 

@@ -113,7 +113,7 @@ pub struct EventsQuery {
 pub struct StreamQuery {
     /// Starts behind this sequence number; by default, with the next event. The header `Last-Event-ID` replaces it.
     #[garde(skip)]
-    #[schema(format = "uint64", minimum = 0)]
+    #[schema(example = 1000, format = "uint64", minimum = 0)]
     after: Option<u64>,
     /// Types of events, separated by commas; all types by default.
     #[garde(skip)]
@@ -128,6 +128,7 @@ pub struct Events {
     #[schema(schema_with = payloads)]
     events: Vec<Value>,
     /// Value of `after` for the next request.
+    #[schema(example = 1042)]
     next: u64,
     /// True if there are more events now.
     has_more: bool,

@@ -292,7 +292,7 @@ pub struct Role {
     is_system: bool,
     /// Number of members with the role. A new role has none.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(example = 25, nullable = false)]
     member_count: Option<u32>,
 }
 

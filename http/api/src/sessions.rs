@@ -192,5 +192,6 @@ impl Sessions {
 #[serde(rename_all = "camelCase")]
 pub struct Revoked {
     /// Number of revoked sessions.
+    #[schema(example = 2)]
     pub revoked_count: u32,
 }

@@ -141,7 +141,7 @@ impl Shape {
             Value::Bool(_) => self.plain(Type::Boolean).enum_values(values(at)).build().into(),
             Value::Number(_) => {
                 let (min, max) = bounds(at);
-                let number = self.plain(Type::Integer).format(None);
+                let number = self.plain(Type::Integer).format(None).examples([value.clone()]);
                 number.minimum(Some(min as f64)).maximum(Some(max as f64)).build().into()
             }
             _ => self

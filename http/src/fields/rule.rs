@@ -60,6 +60,6 @@ pub fn string(example: &str) -> ObjectBuilder {
 
 /// Returns the schema of a string that a client may also send as a whole number.
 pub fn string_or_integer(string: ObjectBuilder) -> Schema {
-    let integer = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0));
+    let integer = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0)).examples([1000]);
     Schema::OneOf(OneOfBuilder::new().item(string).item(integer).build())
 }

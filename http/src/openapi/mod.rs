@@ -156,12 +156,18 @@ fn operation(app: &App, endpoint: &Endpoint, schemas: &mut Schemas) -> Operation
         let described = ContentBuilder::new().schema(Some(schema)).build();
         answer.content.insert(content.media_type.into(), described.into());
     }
+    let mut body = (endpoint.input)(schemas);
+    for content in body.iter_mut().flat_map(|body| body.content.values_mut()) {
+        if let (RefOr::T(content), Some(example)) = (content, &endpoint.example) {
+            content.example = Some(example.clone());
+        }
+    }
     let mut operation = OperationBuilder::new()
         .operation_id(Some(operation_id(endpoint)))
         .tags(tag(&app.tags, endpoint.path).map(|name| [name]))
         .summary(Some(endpoint.summary))
         .description(Some(conditions(endpoint)))
-        .request_body((endpoint.input)(schemas))
+        .request_body(body)
         .response(status.as_str(), answer);
     for parameter in parameters::of(app, endpoint, schemas) {
         operation = operation.parameter(parameter);
@@ -306,7 +312,7 @@ fn error() -> RefOr<Schema> {
         .property("code", string("validation_error"))
         .property("message", string("Invalid input data"))
         .property("details", ArrayBuilder::new().items(detail))
-        .property("retryAfter", ObjectBuilder::new().schema_type(Type::Integer))
+        .property("retryAfter", ObjectBuilder::new().schema_type(Type::Integer).examples([60]))
         .required("code")
         .required("message");
     ObjectBuilder::new()

@@ -35,7 +35,7 @@ pub struct Exported {
     events_complete: bool,
     /// Value of `after` for the next page of events. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(example = 1042, nullable = false)]
     next: Option<u64>,
 }
 

@@ -18,7 +18,9 @@ pub struct SecondFactorStatus {
     #[schema(example = json!(["totp", "backup_code"]))]
     methods: Vec<&'static str>,
     totp: TotpStatus,
+    #[schema(example = 8)]
     backup_codes_remaining: usize,
+    #[schema(example = 1)]
     passkeys: usize,
 }
 

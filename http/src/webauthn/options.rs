@@ -64,6 +64,7 @@ pub struct CreationOptions {
     user: PartyUser,
     pub_key_cred_params: Vec<Parameters>,
     /// Timeout in milliseconds.
+    #[schema(example = 300000)]
     timeout: u64,
     /// Always `none`.
     #[schema(example = "none")]
@@ -100,6 +101,7 @@ pub struct Parameters {
     #[schema(example = "public-key")]
     kind: &'static str,
     /// COSE algorithm identifier (RFC 9053).
+    #[schema(example = -7)]
     alg: i64,
 }
 
@@ -136,6 +138,7 @@ pub struct RequestOptions {
     /// Accepted passkeys; empty if any passkey is accepted.
     allow_credentials: Vec<Descriptor>,
     /// Timeout in milliseconds.
+    #[schema(example = 300000)]
     timeout: u64,
     user_verification: Requirement,
 }

@@ -239,6 +239,7 @@ pub struct Delivery {
     event_type: String,
     status: DeliveryStatus,
     /// Number of attempts so far.
+    #[schema(example = 1)]
     attempts: u32,
     /// Time of the last attempt.
     #[serde(serialize_with = "serialize::as_text")]
@@ -249,6 +250,7 @@ pub struct Delivery {
     #[schema(value_type = Option<String>, format = DateTime)]
     next_attempt_at: Option<Timestamp>,
     /// Duration of the last attempt in milliseconds.
+    #[schema(example = 84)]
     duration: u64,
     request: DeliveryRequest,
     /// Response to the last attempt; null if there was none.
@@ -272,6 +274,7 @@ pub struct DeliveryRequest {
 /// Response to a delivery.
 #[derive(Serialize, ToSchema)]
 pub struct DeliveryResponse {
+    #[schema(example = 200)]
     status: u16,
     /// The first 500 characters of the body; empty without `audit:read`.
     #[schema(example = "OK")]

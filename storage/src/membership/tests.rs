@@ -124,7 +124,7 @@ impl Member {
         drop(membership);
         shards.close().await;
         drop(shards);
-        let identity = NodeIdentity::read(directory.path()).expect("a file").expect("a identity");
+        let identity = NodeIdentity::read(directory.path()).expect("a file").expect("an identity");
         Self::start(directory, identity, LATER).await
     }
 

@@ -90,7 +90,7 @@ impl Record for OneTimeToken {
 
 impl OneTimeToken {
     /// Issues a token and returns its expiry.
-    pub(crate) fn issue<P: TokenPayload>(
+    pub fn issue<P: TokenPayload>(
         context: &mut ApplyContext<'_, '_>,
         hash: SecretHash,
         payload: &P,
@@ -100,7 +100,7 @@ impl OneTimeToken {
     }
 
     /// Issues a token that only the client with the verifier of the challenge can use.
-    pub(crate) fn issue_with_challenge<P: TokenPayload>(
+    pub fn issue_with_challenge<P: TokenPayload>(
         context: &mut ApplyContext<'_, '_>,
         hash: SecretHash,
         payload: &P,
@@ -127,7 +127,7 @@ impl OneTimeToken {
     }
 
     /// Finds an unused token and its payload.
-    pub(crate) fn find<P: TokenPayload>(
+    pub fn find<P: TokenPayload>(
         context: &ApplyContext<'_, '_>,
         hash: SecretHash,
     ) -> Result<(Self, P), ApplyError> {
@@ -157,7 +157,7 @@ impl OneTimeToken {
     }
 
     /// Replaces the payload.
-    pub(crate) fn set_payload<P: TokenPayload>(&mut self, payload: &P) -> Result<(), StorageError> {
+    pub fn set_payload<P: TokenPayload>(&mut self, payload: &P) -> Result<(), StorageError> {
         self.payload = codec::encode(payload)?;
         Ok(())
     }
@@ -165,7 +165,7 @@ impl OneTimeToken {
     /// Marks the token as used.
     ///
     /// Invariant: every entry that acts on a token uses it up.
-    pub(crate) fn consume(
+    pub fn consume(
         mut self,
         context: &mut ApplyContext<'_, '_>,
         hash: SecretHash,

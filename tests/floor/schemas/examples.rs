@@ -45,13 +45,14 @@ fn collect<'a>(at: String, schema: &'a Value, found: &mut Vec<(String, &'a Value
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_text_has_an_example() {
+async fn every_text_and_number_has_an_example() {
     let (_server, document) = client::start().await;
     let has_example = |schema: &Value| {
-        schema.get("example").or(schema.get("enum")).is_some() || schema["format"] == "date-time"
+        ["example", "enum", "default"].iter().any(|key| schema.get(key).is_some())
+            || schema["format"] == "date-time"
     };
     let mut texts = schemas(&document);
-    texts.retain(|(_, schema)| schema["type"] == "string");
+    texts.retain(|(_, schema)| schema["type"] == "string" || schema["type"] == "integer");
     let lacking: Vec<_> =
         texts.iter().filter(|(_, text)| !has_example(text)).map(|(at, _)| at).collect();
     assert!(lacking.is_empty(), "{lacking:#?}");

@@ -159,6 +159,7 @@ fn exposed<S: Serializer>(secrets: &[Secret], json: S) -> Result<S::Ok, S::Error
 #[serde(rename_all = "camelCase")]
 pub struct SteppedUp {
     /// Duration in seconds.
+    #[schema(example = 600)]
     valid_for: u64,
 }
 

@@ -191,6 +191,7 @@ pub struct OrganizationSummary {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    #[schema(example = 25)]
     member_count: u32,
 }
 
@@ -267,6 +268,7 @@ pub struct Organization {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    #[schema(example = 25)]
     member_count: u32,
     #[schema(example = "active")]
     subscription_status: String,
@@ -284,6 +286,7 @@ pub struct OrganizationSettings {
     /// True if members need a second factor to act in the organization.
     mfa_required: bool,
     /// Seconds without activity after which the session of a managed member ends, and a guest must sign in again.
+    #[schema(example = 3600)]
     session_timeout: Option<u32>,
     /// The address ranges from which members may act. Every address is allowed if there are none.
     #[schema(example = json!(["203.0.113.0/24", "2001:db8::/32"]))]

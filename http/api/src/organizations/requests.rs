@@ -79,7 +79,7 @@ pub struct SettingsRequest {
     /// Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
     #[serde(deserialize_with = "json::nullable")]
     #[garde(inner(inner(custom(timeout))))]
-    #[schema(value_type = Option<u32>, minimum = 1, maximum = 31_536_000)]
+    #[schema(example = 3600, value_type = Option<u32>, minimum = 1, maximum = 31_536_000)]
     session_timeout: Option<Option<u32>>,
     /// The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address.
     #[serde(deserialize_with = "json::clearable")]

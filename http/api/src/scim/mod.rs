@@ -3,6 +3,7 @@
 mod bulk;
 mod discovery;
 mod error;
+mod examples;
 mod message;
 mod protocol;
 mod query;
@@ -90,9 +91,11 @@ fn endpoints() -> Vec<Endpoint> {
                 search(call, body, ResourceType::ALL)
             })
             .describes("Search for users and groups")
+            .with_example(examples::search())
             .idempotent(),
             endpoint::post("/scim/v2/Bulk", WRITE, LIMIT, bulk::bulk)
                 .describes("Change several users and groups, or none of them")
+                .with_example(examples::bulk())
                 .errors(&[Code::PayloadTooLarge]),
         ],
     ];
@@ -133,9 +136,11 @@ fn resources(
             .allows_trailing_slash(),
         endpoint::post(search_path, READ, LIMIT, move |call, body| search(call, body, [of]))
             .describes(searches)
+            .with_example(examples::search())
             .idempotent(),
         endpoint::post(list_path, WRITE, LIMIT, move |call, body| create(call, body, of))
             .describes(creates)
+            .with_example(examples::resource(of))
             .allows_trailing_slash()
             .errors(CHANGE),
         endpoint::get(path, READ, LIMIT, move |call, query| get(call, query, of))
@@ -144,9 +149,11 @@ fn resources(
             .errors(&[Code::ResourceNotFound]),
         endpoint::put(path, WRITE, LIMIT, move |call, body| replace(call, body, of))
             .describes(replaces)
+            .with_example(examples::resource(of))
             .errors(CHANGE),
         endpoint::patch(path, WRITE, LIMIT, move |call, body| change(call, body, of))
             .describes(changes)
+            .with_example(examples::patch(of))
             .errors(CHANGE),
         endpoint::delete(path, WRITE, LIMIT, move |call, empty| delete(call, empty, of))
             .describes(deletes)

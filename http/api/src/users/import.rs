@@ -252,7 +252,9 @@ fn former_id() -> Schema {
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Imported {
+    #[schema(example = 249)]
     imported: u64,
+    #[schema(example = 1)]
     failed: u64,
     /// Errors of the lines; at most 1,000. A user with an invalid optional field is imported without
     /// this field.
@@ -263,6 +265,7 @@ pub struct Imported {
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct ImportError {
     /// Line number, starting at 1.
+    #[schema(example = 17)]
     line: u64,
     #[schema(example = "email_already_exists")]
     code: String,

@@ -226,6 +226,7 @@ pub struct UpdatedProfile {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PasswordChanged {
+    #[schema(example = 2)]
     sessions_invalidated: u32,
 }
 

@@ -87,13 +87,13 @@ pub struct Profile {
     pub first_name: Option<String>,
     /// Family name.
     pub last_name: Option<String>,
-    /// True if the user has proven access to mails of the address.
+    /// True if the user has verified the address.
     pub email_verified: bool,
     /// Address that will replace the current one when its reader confirms it.
     pub pending_email: Option<PendingEmail>,
     /// Phone number (E.164).
     pub phone_number: Option<String>,
-    /// True if the user has proven possession of the number.
+    /// True if the user has verified the number.
     pub phone_verified: bool,
     /// URL of a picture.
     pub avatar: Option<String>,

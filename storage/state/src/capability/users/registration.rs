@@ -19,7 +19,7 @@ pub struct NewUser {
     pub id: UserId,
     /// Normalized address.
     pub email: String,
-    /// True if the user has proven access to mails of the address.
+    /// True if the user has verified the address.
     pub email_verified: bool,
     /// Given name.
     pub first_name: Option<String>,
@@ -27,7 +27,7 @@ pub struct NewUser {
     pub last_name: Option<String>,
     /// Phone number (E.164).
     pub phone_number: Option<String>,
-    /// True if the user has proven possession of the number.
+    /// True if the user has verified the number.
     pub phone_verified: bool,
     /// URL of a picture.
     pub avatar: Option<String>,
