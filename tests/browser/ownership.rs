@@ -53,6 +53,7 @@ async fn an_unverified_user_signs_in_by_link_and_sets_a_new_password() {
     browser.press("Save the new password").await;
     browser.expect_heading("Your account").await;
     browser.press("Sign out").await;
+    browser.expect_heading("You are signed out").await;
 
     browser.open("/ui/sign-in").await;
     browser.fill("email", "alice@example.com").await;

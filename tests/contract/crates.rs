@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use janua_tests::program::workspace;
+use regex::Regex;
 use serde_json::Value;
 
 use crate::layout::sources;
@@ -76,31 +77,20 @@ fn packages() -> BTreeMap<String, Package> {
     metadata["packages"].as_array().expect("a list").iter().map(package).collect()
 }
 
-/// The lines of a crate without its tests, each with its file.
-fn lines(directory: &str) -> Vec<(String, String)> {
+/// The identifiers of a file in lower case, without its tests, comments and strings.
+fn code_of(text: &str) -> String {
+    let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+    let other = Regex::new(r#"(?s)//[^\n]*|r\#".*?"\#|'\\?"'|"(\\.|[^"\\])*""#).unwrap();
+    other.replace_all(text, "").to_lowercase()
+}
+
+/// The files of a crate whose code contains a word.
+fn naming(directory: &str, word: &str) -> Vec<PathBuf> {
     let root = workspace().join(directory).join("src");
-    let mut lines = Vec::new();
-    for path in sources(&root) {
-        let name = path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
-        if name.contains("tests/") || name.starts_with("testing/") || name.ends_with("tests.rs") {
-            continue;
-        }
-        let text = fs::read_to_string(&path).unwrap();
-        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-        lines.extend(code.lines().map(|line| (format!("{directory}/src/{name}"), line.to_owned())));
-    }
-    lines
-}
-
-/// The identifiers of a line in lower case, without its comment and its strings.
-fn code_of(line: &str) -> String {
-    let outside_strings: String = line.split('"').step_by(2).collect();
-    outside_strings.split("//").next().unwrap_or_default().to_lowercase()
-}
-
-/// The lines of a crate whose code contains a word.
-fn naming(directory: &str, word: &str) -> Vec<(String, String)> {
-    lines(directory).into_iter().filter(|(_, line)| code_of(line).contains(word)).collect()
+    let mut files = sources(&root);
+    files.retain(|path| !path.strip_prefix(&root).unwrap().to_str().unwrap().contains("test"));
+    files.retain(|path| code_of(&fs::read_to_string(path).unwrap()).contains(word));
+    files
 }
 
 #[test]

@@ -29,7 +29,8 @@ pub fn input_schema(operation: &Operation<'_>) -> Value {
     for parameter in items(&operation.json["parameters"]).filter(|one| one["in"] == "query") {
         let (name, schema) = (parameter["name"].as_str().unwrap(), &parameter["schema"]);
         fields.insert(name.to_owned(), schema.clone());
-        if parameter["required"] == true {
+        // A callback needs either `code` or `error`, so neither is required.
+        if parameter["required"] == true || name == "code" {
             let given = parameter.get("example").or(schema.get("example"));
             example.insert(name.to_owned(), given.unwrap_or(&schema["minimum"]).clone());
         }
