@@ -174,7 +174,7 @@ pub enum ClusterRole {
     Leader,
     /// Replicates the log and votes.
     Voter,
-    /// Replicates the log without a vote.
+    /// Replicates the log without a vote, or is still becoming a voter.
     Learner,
 }
 
@@ -278,7 +278,7 @@ impl ClusterShard {
                 let matched_index = members.matched.get(node).copied().unwrap_or_default();
                 ClusterReplica {
                     node: *node,
-                    role: role(*node, &members.voters),
+                    role: role(*node, &members.established_voters),
                     matched_index,
                     lag_entries: members.last.saturating_sub(matched_index),
                 }

@@ -50,6 +50,8 @@ pub struct Members {
     pub term: u64,
     /// Voters; during a change, those before and after it.
     pub voters: BTreeSet<u64>,
+    /// Voters before an unfinished change. Until a quorum has stored its end, the group fails without their majority.
+    pub established_voters: BTreeSet<u64>,
     /// Members that replicate without a vote.
     pub learners: BTreeSet<u64>,
     /// Voters after the change, while one is in progress.
@@ -75,10 +77,12 @@ impl Members {
         let last = metrics.last_log_index.unwrap_or_default();
         let replication = metrics.replication.iter().flatten();
         let matched = replication.filter_map(|(id, at)| Some((*id, at.as_ref()?.index())));
+        let committed = metrics.committed_membership_config.get_joint_config();
         Self {
             term: metrics.current_term,
             learners: nodes.filter(|id| !voters.contains(id)).collect(),
             voters,
+            established_voters: committed.first().cloned().unwrap_or_default(),
             changing: match membership.get_joint_config().as_slice() {
                 [_, .., next] => Some(next.clone()),
                 _ => None,

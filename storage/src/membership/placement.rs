@@ -217,6 +217,7 @@ mod tests {
         Members {
             term: 1,
             voters: set(voters),
+            established_voters: set(voters),
             learners: set(learners),
             changing: None,
             matched: voters.iter().chain(learners).map(|id| (*id, 10)).collect(),
