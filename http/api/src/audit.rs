@@ -330,11 +330,11 @@ pub struct ProofQuery {
 pub struct ConsistencyQuery {
     /// Sequence number of the earlier head.
     #[garde(skip)]
-    #[schema(example = 512, minimum = 1)]
+    #[schema(example = 1, minimum = 1)]
     from: u64,
     /// Sequence number of the later head; by default, the current one.
     #[garde(skip)]
-    #[schema(example = 1042, minimum = 1)]
+    #[schema(example = 2, minimum = 1)]
     to: Option<u64>,
 }
 
@@ -360,9 +360,9 @@ pub struct EventProof {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ConsistencyProof {
-    #[schema(example = 512)]
+    #[schema(example = 1)]
     from: u64,
-    #[schema(example = 1042)]
+    #[schema(example = 2)]
     to: u64,
     #[schema(example = "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg")]
     from_root_hash: String,

@@ -104,6 +104,7 @@ pub struct ClusterNode {
     state: ClusterNodeState,
     version: ClusterVersion,
     /// Shards that this node leads.
+    #[schema(example = json!([0, 3]))]
     leads: Vec<u16>,
 }
 

@@ -81,9 +81,13 @@ struct ManagedUserBody<'a> {
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     locked_until: Option<Timestamp>,
+    #[schema(example = 2)]
     session_count: u32,
+    #[schema(example = 2)]
     device_count: u32,
+    #[schema(example = 1)]
     identity_count: u32,
+    #[schema(example = 1)]
     passkey_count: u32,
     /// Id in the system from which the user was imported.
     #[schema(example = "auth0|507f1f77bcf86cd799439020")]
