@@ -80,7 +80,7 @@ fn packages() -> BTreeMap<String, Package> {
 /// The identifiers of a file in lower case, without its tests, comments and strings.
 fn code_of(text: &str) -> String {
     let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-    let other = Regex::new(r#"(?s)//[^\n]*|r\#".*?"\#|'\\?"'|"(\\.|[^"\\])*""#).unwrap();
+    let other = Regex::new(r#"(?s)//[^\n]*|r\#".*?"\#|'\\?"'|"(\\.|[^"\\])*""#).expect("a pattern");
     other.replace_all(text, "").to_lowercase()
 }
 
@@ -88,8 +88,10 @@ fn code_of(text: &str) -> String {
 fn naming(directory: &str, word: &str) -> Vec<PathBuf> {
     let root = workspace().join(directory).join("src");
     let mut files = sources(&root);
-    files.retain(|path| !path.strip_prefix(&root).unwrap().to_str().unwrap().contains("test"));
-    files.retain(|path| code_of(&fs::read_to_string(path).unwrap()).contains(word));
+    files.retain(|path| {
+        !path.strip_prefix(&root).expect("a source").to_string_lossy().contains("test")
+    });
+    files.retain(|path| code_of(&fs::read_to_string(path).expect("a file")).contains(word));
     files
 }
 

@@ -212,7 +212,10 @@ impl Core {
     }
 }
 
-fn answer(replies: Vec<(Option<ApplyResponder<Types>>, Option<Vec<u8>>)>) {
+/// The waiting proposer of an entry, if there is one, and the reply to the entry.
+type PendingReply = (Option<ApplyResponder<Types>>, Option<Vec<u8>>);
+
+fn answer(replies: Vec<PendingReply>) {
     for (responder, reply) in replies {
         if let Some(responder) = responder {
             responder.send(reply);
