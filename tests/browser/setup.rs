@@ -85,6 +85,15 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
         visitor.submit(SETUP, &fields).await;
         visitor.expect_text(text);
     }
+    for (jit, text) in
+        [("false", r#"value="false" selected"#), ("true", r#"value="true" selected"#)]
+    {
+        let options = [("groupsClaim", "cognito:groups"), ("jitProvisioning", jit)];
+        let client = [("action", "connect"), ("issuer", issuer.base()), ("clientId", CLIENT)];
+        visitor.submit(SETUP, &[&client[..], &options].concat()).await;
+        visitor.expect_text(r#"value="cognito:groups""#);
+        visitor.expect_text(text);
+    }
     visitor.submit(SETUP, &[("action", "test")]).await;
     let stranger = json!({ "sub": "b", "email": "bob@bank.example" });
     return_from_provider(&mut visitor, &issuer, &stranger).await;

@@ -107,6 +107,7 @@ fn in_field(detail: &Detail, frame: &Frame) -> Option<(&'static str, String)> {
         ("domain", _) => ("domain", t.setup_domain_invalid),
         ("issuer", Problem::Missing) => ("issuer", t.setup_required),
         ("issuer", _) => ("issuer", t.setup_issuer_invalid),
+        ("groupsClaim", _) => ("groupsClaim", t.setup_groups_claim_invalid),
         ("clientId", _) => ("clientId", t.setup_required),
         ("code", Problem::Missing) => ("code", t.code_missing),
         ("code", _) => ("code", Code::InvalidMfaCode.form_text()?.in_language(frame.language)),

@@ -65,6 +65,8 @@ struct SetupPage<'a> {
     callback_url: String,
     issuer: &'a str,
     client_id: &'a str,
+    groups_claim: &'a str,
+    has_jit_provisioning: bool,
     has_secret: bool,
     is_connected: bool,
     is_ready: bool,
@@ -119,6 +121,10 @@ pub struct SetupForm {
     issuer: String,
     client_id: String,
     client_secret: String,
+    /// Claim with the groups; empty for the usual claims.
+    groups_claim: Option<String>,
+    /// `true` if a login adds new members, else `false`.
+    jit_provisioning: Option<String>,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -227,6 +233,8 @@ fn update(form: &SetupForm) -> Result<ConnectionUpdate, Error> {
         issuer: Some(form.issuer.clone()),
         client_id: Some(form.client_id.clone()),
         client_secret: (!secret.is_empty()).then(|| Some(Secret::given(secret))),
+        groups_claim: form.groups_claim.clone(),
+        jit_provisioning: form.jit_provisioning.as_ref().map(|value| value == "true"),
         ..ConnectionUpdate::default()
     })
 }
@@ -252,6 +260,8 @@ fn values(token: &Secret, setup: &Setup) -> SetupForm {
         token: token.expose().to_owned(),
         issuer: connection.map(|known| known.issuer.clone()).unwrap_or_default(),
         client_id: connection.map(|known| known.client_id.clone()).unwrap_or_default(),
+        groups_claim: connection.and_then(|known| known.groups_claim.clone()),
+        jit_provisioning: connection.map(|known| known.allows_jit_provisioning.to_string()),
         ..SetupForm::default()
     }
 }
@@ -286,6 +296,8 @@ fn render(
         callback_url: page.owner.callback_url(setup.connection_id),
         issuer: &form.issuer,
         client_id: &form.client_id,
+        groups_claim: form.groups_claim.as_deref().unwrap_or_default(),
+        has_jit_provisioning: form.jit_provisioning.as_ref().is_none_or(|value| value == "true"),
         has_secret: connection.is_some_and(|connection| connection.client_secret.is_some()),
         is_connected: connection.is_some_and(|connection| connection.is_complete()),
         is_ready: is_enabled || setup.tests.iter().any(accepted),

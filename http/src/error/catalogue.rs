@@ -253,7 +253,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             "This session comes from the identity provider of one organization and acts only there; sign in another way"
         }
         Rejection::MembershipRequired => {
-            "Only members can link the identity provider of an organization; ask for an invitation"
+            "Only members can use the identity provider of this organization; ask for an invitation"
         }
         Rejection::SessionTimedOut => {
             "The session was inactive for longer than the organization allows; sign in again"

@@ -27,6 +27,8 @@ pub struct Account {
     pub avatar: Option<String>,
     /// The groups of the user that map to roles. They are not stored with a linked account.
     pub groups: Vec<String>,
+    /// True if the user may have groups that the provider has not sent.
+    pub has_more_groups: bool,
 }
 
 impl Account {

@@ -23,6 +23,8 @@ async fn a_connection_is_created_changed_and_deleted_without_showing_its_secret(
         ("trustedAudiences", json!([])),
         ("defaultRole", json!("member")),
         ("roleMapping", json!({ "staff": "viewer" })),
+        ("groupsClaim", Value::Null),
+        ("jitProvisioning", json!(true)),
         ("enabled", json!(true)),
         ("redirectUri", json!(callback)),
     ] {
@@ -68,6 +70,7 @@ async fn an_unusable_connection_is_rejected_with_the_field() {
         (json!({ "type": "oidc" }), "issuer"),
         (json!({ "issuer": "http://127.0.0.1:1", "clientId": "x" }), "issuer"),
         (json!({ "issuer": "login.example", "clientId": "x" }), "issuer"),
+        (json!({ "enabled": false, "groupsClaim": "a".repeat(257) }), "groupsClaim"),
         (json!({ "enabled": false, "defaultRole": "boss" }), "defaultRole"),
         (json!({ "enabled": false, "roleMapping": { "a": "boss" } }), "roleMapping.a"),
         (json!({ "type": "saml" }), "type"),

@@ -2,6 +2,7 @@
 
 mod administration;
 mod certified_issuers;
+mod directories;
 mod guests;
 mod logins;
 

@@ -5,9 +5,6 @@ use std::time::Duration;
 use janua_base::timestamp::Timestamp;
 use serde_json::{Map, Value};
 
-/// Claims that may contain groups.
-const GROUP_CLAIMS: [&str; 2] = ["groups", "roles"];
-
 /// Claims of an ID token, of a userinfo response or of a user API.
 #[derive(Debug, Clone, Default)]
 pub struct Claims {
@@ -36,21 +33,19 @@ impl Claims {
 
     /// Returns the elements of a list; a text counts as a list with one element.
     pub fn texts(&self, name: &str) -> Vec<String> {
-        let list = self.read(name, |value| match value {
-            Value::Array(items) => Some(items.iter().filter_map(as_text).collect()),
-            value => as_text(value).map(|text| vec![text]),
-        });
-        list.unwrap_or_default()
+        self.read(name, as_texts).unwrap_or_default()
     }
 
-    /// Returns the groups of the user, which some issuers name roles.
-    pub fn groups(&self) -> impl Iterator<Item = String> {
-        GROUP_CLAIMS.into_iter().flat_map(move |name| self.texts(name))
+    /// Returns the groups in a claim, by its name or its dotted path; `None` if there is no such claim.
+    pub fn groups(&self, path: &str) -> Option<Vec<String>> {
+        find(&self.values, path).map(|value| as_texts(value).unwrap_or_default())
     }
 
-    /// True if there is a claim with the groups of the user.
-    pub fn has_groups(&self) -> bool {
-        GROUP_CLAIMS.iter().any(|name| self.values.contains_key(*name))
+    /// True if the provider refers to another source instead of sending a claim (OpenID Connect Core §5.6.2). Microsoft
+    /// Entra ID does so, or sends `hasgroups`, for a user with too many groups.
+    pub fn omits(&self, name: &str) -> bool {
+        self.values.get("_claim_names").is_some_and(|names| names.get(name).is_some())
+            || (name == "groups" && self.flag("hasgroups") == Some(true))
     }
 
     /// Returns a flag: `true`, `"true"`, `1` or `"1"`.
@@ -89,6 +84,21 @@ impl Claims {
             tracing::warn!(provider, claim = name, "a claim of a provider cannot be read");
         }
         found
+    }
+}
+
+/// Finds a value by its path. Names may contain dots: on each level, the longest name wins.
+fn find<'a>(values: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
+    values.get(path).or_else(|| {
+        let mut dots = path.rmatch_indices('.');
+        dots.find_map(|(at, _)| find(values.get(&path[..at])?.as_object()?, &path[at + 1..]))
+    })
+}
+
+fn as_texts(value: &Value) -> Option<Vec<String>> {
+    match value {
+        Value::Array(items) => Some(items.iter().filter_map(as_text).collect()),
+        value => as_text(value).map(|text| vec![text]),
     }
 }
 

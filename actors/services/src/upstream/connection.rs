@@ -10,6 +10,9 @@ use super::provider::{Kind, Provider, TokenPolicy};
 /// Scope that some issuers need to send the groups of a user.
 pub(super) const GROUPS: &str = "groups";
 
+/// Claims that contain groups, unless a connection names another one.
+const GROUP_CLAIMS: [&str; 2] = ["groups", "roles"];
+
 /// Maximum number of groups that one login considers.
 const MAX_GROUPS: usize = 10_000;
 
@@ -19,6 +22,8 @@ pub struct ConnectionOptions {
     pub organization: OrganizationId,
     /// The groups that map to roles.
     pub groups: Vec<String>,
+    /// The claim with the groups, instead of the usual ones.
+    pub groups_claim: Option<String>,
     /// True if members can sign in with it.
     pub is_enabled: bool,
     /// True during a test login, whose errors contain the reason.
@@ -86,16 +91,36 @@ impl Provider {
         self.connection.as_ref().map(|connection| &*connection.groups).unwrap_or_default()
     }
 
+    fn group_claims(&self) -> Vec<&str> {
+        let named = self.connection.as_ref().and_then(|options| options.groups_claim.as_deref());
+        named.map_or(GROUP_CLAIMS.to_vec(), |name| vec![name])
+    }
+
+    /// True if groups map to roles, and these claims have none.
+    pub(super) fn misses_groups(&self, claims: &Claims) -> bool {
+        !self.mapped_groups().is_empty()
+            && self.group_claims().iter().all(|name| claims.groups(name).is_none())
+    }
+
+    /// True if the provider has omitted a claim with groups from all sources.
+    pub(super) fn omits_groups(&self, sources: [&Claims; 2]) -> bool {
+        self.group_claims().iter().any(|name| {
+            sources.iter().any(|claims| claims.omits(name))
+                && sources
+                    .iter()
+                    .all(|claims| claims.groups(name).is_none_or(|sent| sent.is_empty()))
+        })
+    }
+
     /// Returns the groups in these claims that map to roles.
-    pub(super) fn mapped_groups_in<'a>(
-        &self,
-        claims: impl IntoIterator<Item = &'a Claims>,
-    ) -> Vec<String> {
-        let mapped = self.mapped_groups();
+    pub(super) fn mapped_groups_in(&self, sources: [&Claims; 2]) -> Vec<String> {
+        let (mapped, names) = (self.mapped_groups(), self.group_claims());
         if mapped.is_empty() {
             return Vec::new();
         }
-        let groups: Vec<_> = claims.into_iter().flat_map(Claims::groups).take(MAX_GROUPS).collect();
+        let lists =
+            sources.iter().flat_map(|claims| names.iter().filter_map(|name| claims.groups(name)));
+        let groups: Vec<_> = lists.flatten().take(MAX_GROUPS).collect();
         mapped.iter().filter(|group| groups.contains(group)).cloned().collect()
     }
 }

@@ -91,6 +91,7 @@ pub async fn account(
         last_name: name(family.as_deref()),
         avatar: picture(user.avatar_url.as_deref()),
         groups: Vec::new(),
+        has_more_groups: false,
     })
 }
 

@@ -108,6 +108,7 @@ fn person(provider: &Provider, api: &OAuthApi, user: &Value) -> Result<Account, 
         last_name: name(family.as_deref()),
         avatar: picture(text(fields.picture).as_deref()),
         groups: Vec::new(),
+        has_more_groups: false,
     })
 }
 

@@ -116,7 +116,10 @@ pub async fn account(
         .check(provider, &claims)
         .map_err(|reason| invalid_response(provider, format!("invalid ID token: {reason}")))?;
     let user = userinfo(upstream, provider, &found, tokens.access.as_ref(), &claims).await?;
-    person(provider, expected.issuer, &claims, &user)
+    let has_lost_groups = user.is_none() && provider.misses_groups(&claims);
+    let mut account = person(provider, expected.issuer, &claims, &user.unwrap_or_default())?;
+    account.has_more_groups |= has_lost_groups;
+    Ok(account)
 }
 
 /// Returns the issuer that must have signed: the configured one or, at Microsoft, that of the
@@ -228,28 +231,31 @@ pub(super) fn usual_name(issuer: &str) -> &str {
 /// Requests the claims that the ID token does not contain (§5.3). The response must have the same
 /// subject (§5.3.2). It may be a signed token.
 ///
-/// A failure is ignored if the ID token has an address.
+/// A failure is ignored if the ID token has an address. The result of a temporary one is `None`.
 async fn userinfo(
     upstream: &UpstreamClient,
     provider: &Provider,
     found: &Arc<IssuerDocuments>,
     access: Option<&Secret>,
     claims: &Claims,
-) -> Result<Claims, UpstreamError> {
+) -> Result<Option<Claims>, UpstreamError> {
     let has_address = claims.text("email").is_some();
-    let has_groups = provider.mapped_groups().is_empty() || claims.has_groups();
     let has_status = claims.flag("email_verified").is_some() || quirks(provider).is_microsoft;
-    let is_complete = has_address && has_status && has_groups;
+    let is_complete = has_address && has_status && !provider.misses_groups(claims);
     let (Some(url), Some(access), false) = (&found.metadata.userinfo_endpoint, access, is_complete)
     else {
-        return Ok(Claims::default());
+        return Ok(Some(Claims::default()));
     };
     let request = oauth2::http::Request::get(url)
         .header("accept", "application/json, application/jwt")
         .header("authorization", format!("Bearer {}", access.expose()))
         .body(Vec::new())
         .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
-    let user_info = match upstream.call(provider, request).await {
+    let response = upstream.call(provider, request).await;
+    let is_temporary = response.as_ref().ok().is_none_or(|answer| {
+        answer.status().is_server_error() || answer.status() == StatusCode::TOO_MANY_REQUESTS
+    });
+    let user_info = match response {
         Ok(answer) if answer.status() == StatusCode::OK => read_userinfo(found, answer.body()),
         Ok(answer) => Err(format!("status {}", answer.status())),
         Err(error) if has_address => Err(error.to_string()),
@@ -259,7 +265,7 @@ async fn userinfo(
         Ok(user_info) => Claims::new(&provider.name, user_info),
         Err(reason) if has_address => {
             tracing::warn!(provider = %provider.name, reason, "userinfo cannot be read");
-            return Ok(Claims::default());
+            return Ok((!is_temporary).then(Claims::default));
         }
         Err(reason) => {
             let reason = format!("userinfo of {} cannot be read: {reason}", provider.name);
@@ -267,7 +273,7 @@ async fn userinfo(
         }
     };
     if user_info.text("sub") == claims.text("sub") {
-        Ok(user_info)
+        Ok(Some(user_info))
     } else {
         Err(invalid_response(provider, "userinfo has another subject than the ID token"))
     }
@@ -318,6 +324,7 @@ fn person(
         last_name: name(family.as_deref()),
         avatar: picture(text("picture").as_deref()),
         groups: provider.mapped_groups_in([claims, user]),
+        has_more_groups: provider.omits_groups([claims, user]),
     })
 }
 

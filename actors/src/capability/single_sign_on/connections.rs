@@ -7,6 +7,7 @@ use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::Secret;
 use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider, UpstreamError};
 use janua_state::capability::roles::RoleId;
+use janua_state::capability::scim::{ContinueRemapping, Remapping};
 use janua_state::capability::single_sign_on::{
     Connection, ConnectionChanges, CreateConnection, DeleteConnection, SetupChange,
     UpdateConnection, check_authority,
@@ -22,6 +23,9 @@ use crate::tenant::TenantRef;
 /// End of the address of a discovery document, which people also take for the issuer.
 const DISCOVERY: &str = "/.well-known/openid-configuration";
 
+/// Maximum length of `groupsClaim` in bytes.
+const MAX_CLAIM_LENGTH: usize = 256;
+
 /// Changes of a connection, or the values of a new one. `None` leaves a value, or its default.
 #[derive(Debug, Clone, Default)]
 pub struct ConnectionUpdate {
@@ -36,6 +40,10 @@ pub struct ConnectionUpdate {
     pub default_role: Option<RoleId>,
     /// Roles by the groups of the provider.
     pub role_mapping: Option<Vec<(String, RoleId)>>,
+    /// Claim with the groups; an empty text restores the usual claims.
+    pub groups_claim: Option<String>,
+    /// True if a login adds a user who is neither a member nor invited.
+    pub jit_provisioning: Option<bool>,
     /// True if members can sign in with it.
     pub enabled: Option<bool>,
 }
@@ -92,7 +100,9 @@ impl TenantRef {
             let changes = self.changes(&before, update).await?;
             PreparedCommand::new(&CreateConnection { connection: changes.merge_into(before) })
         });
-        Ok(created.await?.reply)
+        let connection = created.await?.reply;
+        self.complete_remapping(context).await?;
+        Ok(connection)
     }
 
     /// Changes a connection of the organization of the request.
@@ -109,7 +119,9 @@ impl TenantRef {
             let changes = self.changes(&before, update).await?;
             PreparedCommand::new(&UpdateConnection { id, changes })
         });
-        Ok(updated.await?.reply)
+        let connection = updated.await?.reply;
+        self.complete_remapping(context).await?;
+        Ok(connection)
     }
 
     /// Deletes a connection of the organization of the request.
@@ -118,7 +130,25 @@ impl TenantRef {
         context: &Context,
         id: ConnectionId,
     ) -> Result<(), RequestError> {
-        self.propose(context, DeleteConnection { id }).await
+        self.propose(context, DeleteConnection { id }).await?;
+        self.complete_remapping(context).await
+    }
+
+    /// Runs the steps that apply a changed mapping of roles. If the request ends early, a background job completes them.
+    pub(super) async fn complete_remapping(&self, context: &Context) -> Result<(), RequestError> {
+        let organization = context.organization()?;
+        // The mapping may take the permission from its author, and a completed setup ends its link.
+        let mut step = Context::system();
+        step.authorization.organization = Some(organization);
+        while self.is_remapping(organization).await? {
+            self.propose(&step, ContinueRemapping).await?;
+        }
+        Ok(())
+    }
+
+    async fn is_remapping(&self, organization: OrganizationId) -> Result<bool, RequestError> {
+        let records = self.0.shard.read().await?;
+        Ok(self.0.view(&records).get::<Remapping>(organization)?.is_some())
     }
 
     /// Rejects a principal that may not make a change, before any outgoing call.
@@ -159,6 +189,11 @@ impl TenantRef {
             let issuer = issuer.trim();
             issuer.strip_suffix(DISCOVERY).unwrap_or(issuer).to_owned()
         });
+        let groups_claim = update.groups_claim.map(|name| name.trim().to_owned());
+        if groups_claim.as_ref().is_some_and(|name| name.len() > MAX_CLAIM_LENGTH) {
+            let rule = format!("must have at most {MAX_CLAIM_LENGTH} bytes");
+            return Err(RequestError::field("groupsClaim", rule));
+        }
         let changes = ConnectionChanges {
             issuer,
             client_id: update.client_id.map(|id| id.trim().to_owned()),
@@ -166,6 +201,8 @@ impl TenantRef {
             trusted_audiences: update.trusted_audiences,
             default_role: update.default_role,
             role_mapping: update.role_mapping,
+            groups_claim: groups_claim.map(|name| Some(name).filter(|name| !name.is_empty())),
+            allows_jit_provisioning: update.jit_provisioning,
             is_enabled: update.enabled,
         };
         let after = changes.clone().merge_into(before.clone());
@@ -234,6 +271,7 @@ fn provider_of(connection: &Connection, client_secret: Option<Secret>) -> Option
         options: ConnectionOptions {
             organization: connection.organization,
             groups: connection.role_mapping.iter().map(|(group, _)| group.clone()).collect(),
+            groups_claim: connection.groups_claim.clone(),
             is_enabled: connection.is_enabled,
             is_test: false,
         },

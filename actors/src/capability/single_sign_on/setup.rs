@@ -169,6 +169,8 @@ impl TenantRef {
 
     /// Completes the setup, which ends its link. Returns true if members can sign in with the connection.
     pub async fn complete_setup(&self, context: &Context) -> Result<bool, RequestError> {
-        self.propose(context, CompleteSetup).await
+        let is_enabled = self.propose(context, CompleteSetup).await?;
+        self.complete_remapping(context).await?;
+        Ok(is_enabled)
     }
 }

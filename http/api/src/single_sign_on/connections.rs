@@ -82,16 +82,26 @@ pub struct ConnectionRequest {
     #[garde(length(max = 20), inner(inner(length(max = 1024))))]
     #[schema(max_items = 20, example = json!(["https://api.acme.example"]))]
     trusted_audiences: Option<Vec<String>>,
-    /// Role of users who join by their first login; `member` by default.
+    /// Role of users who join by their first login or by SCIM; `member` by default.
     #[garde(dive)]
     default_role: Option<Role>,
-    /// Role by the group or role that the provider sends. The first entry that applies counts.
+    /// Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
+    /// applies counts.
     #[garde(inner(custom(few_groups)))]
     #[schema(
         value_type = Option<std::collections::BTreeMap<String, String>>,
         example = json!({ "IT": "admin", "Sales": "member" })
     )]
     role_mapping: Option<RoleMapping>,
+    /// Claim with the groups, instead of `groups` and `roles`: its exact name, else a dotted path. `null` restores these.
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(skip)]
+    #[schema(value_type = Option<String>, max_length = 256, example = "realm_access.roles")]
+    groups_claim: Option<Option<String>>,
+    /// True if a login adds new members. If false, only members and invited people sign in.
+    #[garde(skip)]
+    #[schema(default = true)]
+    jit_provisioning: Option<bool>,
     /// True if members can sign in with it.
     #[garde(skip)]
     #[schema(default = true)]
@@ -165,6 +175,8 @@ impl ConnectionRequest {
             trusted_audiences: self.trusted_audiences,
             default_role: self.default_role.value()?,
             role_mapping: role_mapping.transpose()?,
+            groups_claim: self.groups_claim.map(Option::unwrap_or_default),
+            jit_provisioning: self.jit_provisioning,
             enabled: self.enabled,
         })
     }
@@ -191,6 +203,11 @@ pub struct Connection {
         example = json!({ "IT": "admin", "Sales": "member" })
     )]
     role_mapping: RoleMapping,
+    /// Claim with the groups; `null` for `groups` and `roles`.
+    #[schema(example = "realm_access.roles")]
+    groups_claim: Option<String>,
+    /// True if a login adds new members.
+    jit_provisioning: bool,
     enabled: bool,
     /// URL to register at the provider.
     #[schema(
@@ -223,6 +240,8 @@ impl Connection {
             trusted_audiences: connection.trusted_audiences,
             default_role: connection.default_role.name(),
             role_mapping: RoleMapping(mapping.map(|(group, role)| (group, role.name())).collect()),
+            groups_claim: connection.groups_claim,
+            jit_provisioning: connection.allows_jit_provisioning,
             enabled: connection.is_enabled,
             created_at: connection.created,
         }

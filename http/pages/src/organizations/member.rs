@@ -107,7 +107,10 @@ impl OrganizationForm for MemberForm {
         match self.action.as_str() {
             "save" => {
                 let permissions = permissions(&self.permissions)?;
-                tenant.set_member_role(&members, user, Some(role()?), Some(permissions)).await?;
+                // An unchanged role keeps its source, so that it still ends with its group.
+                let present = tenant.member(selected.organization.id, user).await?.member.role;
+                let role = Some(role()?).filter(|role| *role != present);
+                tenant.set_member_role(&members, user, role, Some(permissions)).await?;
             }
             "assign" => {
                 tenant.assign_role(&roles, role()?, user).await?;

@@ -81,6 +81,7 @@ texts! {
     setup_txt_name setup_txt_value setup_check setup_remove setup_verified
     setup_provider setup_provider_lead setup_callback setup_issuer setup_issuer_hint setup_client_id
     setup_client_secret setup_secret_kept setup_save
+    setup_groups_claim setup_groups_claim_hint setup_groups_claim_invalid setup_jit setup_jit_on setup_jit_off
     setup_scim setup_scim_lead setup_scim_once setup_scim_url setup_scim_token setup_scim_issue
     setup_scim_requests setup_scim_no_request
     setup_test setup_test_lead setup_test_start setup_test_accepted setup_test_address setup_test_failed

@@ -34,6 +34,7 @@ const SILENT: &[(&str, &str)] = &[
     ("oauth.redeem_code", "a session that is transferred to an application continues"),
     ("organizations.resend_invitation", "the invitation stays the same"),
     ("scim.continue_group", "the first step has the event"),
+    ("scim.continue_remapping", "the change of the connection has the event"),
     ("scim.record_request", "requests during a setup"),
     ("sessions.expire", "the end was known at the beginning"),
     ("sessions.refresh", "the session continues"),

@@ -149,6 +149,7 @@ fn a_connection_trusts_the_addresses_of_one_directory_only() {
         let options = ConnectionOptions {
             organization,
             groups: Vec::new(),
+            groups_claim: None,
             is_enabled: true,
             is_test: false,
         };

@@ -12,7 +12,7 @@ use super::access::{self, Authentication};
 use super::authors::{self, AuthoredInvitation, Credential};
 use super::{
     INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
-    MemberCounts, Organization, event, find, withdrawal,
+    MemberCounts, Organization, RoleSources, event, find, withdrawal,
 };
 use crate::capability::email_verification;
 use crate::capability::roles::{self, RoleId};
@@ -201,7 +201,8 @@ impl Invitation {
         profile: &Profile,
     ) -> Result<Member, ApplyError> {
         organization.require_address(&profile.email)?;
-        let mut member = Member::new(self.organization, profile.id, self.role, context.now);
+        let sources = RoleSources { invitation: Some(self.role), ..RoleSources::default() };
+        let mut member = Member::from_sources(self.organization, profile.id, sources, context.now);
         member.permissions = self.permissions.clone();
         match roles::require_role(context, self.organization, self.role) {
             // The role was deleted after the invitation.

@@ -87,7 +87,8 @@ impl Command for SetRole {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
         let id = context.organization()?.id;
         let before = member(context, id, self.user)?;
-        let mut after = before.with_main_role(self.role.unwrap_or(before.role));
+        let mut after =
+            self.role.map_or_else(|| before.clone(), |role| before.with_main_role(role));
         after.permissions = self.permissions.unwrap_or(after.permissions);
         roles::require_role(context, id, after.role)?;
         roles::require_known(context, &after.permissions)?;

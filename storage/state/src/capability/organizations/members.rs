@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::counts::{MemberCounts, RoleHolder};
 use super::earlier_memberships::{self, Admission};
 use super::lifecycle::MAX_PER_USER;
+use super::role_sources::RoleSources;
 use super::{MEMBER_ADDED, MEMBER_REMOVED, Organization, ROLE_CHANGED, event, search, withdrawal};
 use crate::capability::roles::{Role, RoleId, SystemRole};
 use crate::capability::users::{Profile, User};
@@ -31,9 +32,10 @@ pub(super) const OWNER: RoleId = RoleId::System(SystemRole::Owner);
 pub struct Member {
     pub organization: OrganizationId,
     pub user: UserId,
-    /// The main role.
+    /// The main role. It follows from `sources`, like the further roles.
     pub role: RoleId,
     pub further_roles: Vec<RoleId>,
+    pub sources: RoleSources,
     /// Permissions that no role grants.
     pub permissions: Permissions,
     /// True if the directory of the organization has suspended the member.
@@ -72,7 +74,7 @@ impl Record for Memberships {
 }
 
 impl Member {
-    /// Creates a member without further roles and permissions.
+    /// Creates a member with a role that is set by hand.
     pub fn new(
         organization: OrganizationId,
         user: UserId,
@@ -84,6 +86,7 @@ impl Member {
             user,
             role,
             further_roles: Vec::new(),
+            sources: RoleSources { by_hand: Some(role), ..RoleSources::default() },
             permissions: Permissions::default(),
             is_suspended: false,
             admission: Admission::Ordinary,
@@ -91,11 +94,15 @@ impl Member {
         }
     }
 
-    /// The same member with another main role.
-    pub(crate) fn with_main_role(&self, role: RoleId) -> Self {
-        let mut member = Self { role, ..self.clone() };
-        member.further_roles.retain(|other| *other != role);
-        member
+    /// Creates a member with the roles of these sources.
+    pub(crate) fn from_sources(
+        organization: OrganizationId,
+        user: UserId,
+        sources: RoleSources,
+        joined: Timestamp,
+    ) -> Self {
+        Self::new(organization, user, RoleId::System(SystemRole::Viewer), joined)
+            .with_sources(sources)
     }
 
     /// True if the member owns the organization.
@@ -159,17 +166,6 @@ impl Member {
         earlier_memberships::forget_account(context, self)?;
         self.count(context, Some(self), None)?;
         Ok(withdrawal::after_member_change(context, self, None)?)
-    }
-
-    /// The same member without a role. A member who loses the main role gets the lowest one, so that the loss of a role
-    /// grants as little as possible.
-    pub(crate) fn without(&self, role: RoleId) -> Self {
-        let mut member = self.clone();
-        member.further_roles.retain(|other| *other != role);
-        if member.role == role {
-            member.role = RoleId::System(SystemRole::Viewer);
-        }
-        member
     }
 
     /// Rejects a change of `before` into this member if it would leave the organization without an owner.
@@ -237,7 +233,7 @@ pub(crate) fn member(
 }
 
 impl Member {
-    /// Replaces a member by the same one with other roles or permissions.
+    /// Replaces a member by the same one with other roles or permissions. Other sources of the same roles are no event.
     pub(crate) fn replace(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -247,10 +243,13 @@ impl Member {
             return Ok(());
         }
         self.save(context, Some(before))?;
+        let (granted, revoked) = (self.grants_beyond(before), before.grants_beyond(self));
+        if self.role == before.role && granted.is_empty() && revoked.is_empty() {
+            return Ok(());
+        }
         let mut changed = event(ROLE_CHANGED, self.user, self.organization)
             .with("role", self.role.name().as_str())
             .with("previousRole", before.role.name().as_str());
-        let (granted, revoked) = (self.grants_beyond(before), before.grants_beyond(self));
         for (name, grants) in [("granted", granted), ("revoked", revoked)] {
             if !grants.is_empty() {
                 changed = changed.with(name, grants.as_str());
@@ -316,6 +315,15 @@ impl View<'_> {
     /// The number of members of an organization.
     pub fn member_counts(&self, id: OrganizationId) -> Result<MemberCounts, StorageError> {
         Ok(self.get::<MemberCounts>(id)?.unwrap_or_default())
+    }
+
+    /// True if a role exists in an organization.
+    pub(crate) fn has_role(
+        &self,
+        organization: OrganizationId,
+        id: RoleId,
+    ) -> Result<bool, StorageError> {
+        Ok(matches!(id, RoleId::System(_)) || self.role(organization, id)?.is_some())
     }
 
     /// A custom role of an organization; `None` if it does not exist.

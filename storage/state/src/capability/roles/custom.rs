@@ -234,14 +234,14 @@ impl Command for AssignRole {
         find(context, organization, id)?;
         require_grantable(context, organization, [self.role], &Permissions::default())?;
         let member = organizations::member(context, organization, self.user)?;
-        if member.roles().any(|role| role == self.role) {
+        if member.sources.by_hand == Some(self.role) || member.sources.further.contains(&self.role)
+        {
             return Ok(member);
         }
-        if member.further_roles.len() >= MAX_ADDITIONAL_ROLES {
+        if member.sources.further.len() >= MAX_ADDITIONAL_ROLES {
             return Err(Rejection::TooMany.into());
         }
-        let mut changed = member.clone();
-        changed.further_roles.push(self.role);
+        let changed = member.with_further_role(self.role);
         changed.replace(context, &member)?;
         Ok(changed)
     }

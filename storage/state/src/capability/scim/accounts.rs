@@ -4,7 +4,6 @@ use janua_base::ids::UserId;
 
 use super::{Scope, UserData, authority};
 use crate::capability::email_verification;
-use crate::capability::organizations::Member;
 use crate::capability::users::{Changes, EmailOwner, NewUser, Profile, UpdateAccount, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::permission::Permission;
@@ -59,11 +58,8 @@ pub(super) fn adopt(
     scope: Scope,
     mut account: User,
 ) -> Result<Profile, ApplyError> {
-    let Scope::Organization(organization) = scope else {
+    if scope == Scope::Tenant {
         return Err(Rejection::EmailAlreadyExists.into());
-    };
-    if context.contains::<Member>((organization, account.profile.id))? {
-        return Err(Rejection::MemberAlreadyExists.into());
     }
     if authority::owns_domain(context, scope, &account.profile.email)? {
         remove_stranger(context, &mut account)?;
@@ -112,6 +108,8 @@ pub(super) fn update(
     {
         email = None;
     }
+    // After the check of the scope, whose result must not reveal the present password.
+    password.take_if(|phc| account.password.as_ref().is_some_and(|present| present.phc == *phc));
     let has_other_name =
         data.first_name != profile.first_name || data.last_name != profile.last_name;
     if !has_other_name && email.is_none() && password.is_none() {

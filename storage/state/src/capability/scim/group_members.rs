@@ -137,8 +137,7 @@ fn apply_some(
     changes: Vec<MemberChange>,
     pace: Pace,
 ) -> Result<Vec<MemberChange>, ApplyError> {
-    // A member who leaves may still have an earlier role of the group.
-    let withdrawn = GroupUpdate::withdrawn_with(context, scope, group.id, group.role)?;
+    let default = roles::default_role(&context.view(), scope)?;
     let mut changes = changes.into_iter();
     while (pace == Pace::Atomic || context.has_room())
         && let Some(change) = changes.next()
@@ -146,11 +145,10 @@ fn apply_some(
         match change {
             MemberChange::Remove(user) => {
                 remove_member(context, scope, group.id, user);
-                if !withdrawn.is_empty() {
-                    roles::update(context, scope, user, &withdrawn)?;
-                }
+                // The member may still have an earlier role of the group.
+                roles::update(context, scope, user, default)?;
             }
-            MemberChange::Add(member) => add_member(context, scope, group, &member)?,
+            MemberChange::Add(member) => add_member(context, scope, group, &member, default)?,
         }
         if pace == Pace::Atomic {
             context.require_atomic_size()?;
@@ -164,6 +162,7 @@ fn add_member(
     scope: Scope,
     group: &ScimGroup,
     member: &GroupMember,
+    default: Option<RoleId>,
 ) -> Result<(), ApplyError> {
     let user = member.user;
     context.reads += 3;
@@ -177,7 +176,7 @@ fn add_member(
     context.put::<GroupMember>((scope, (group.id, user)), member)?;
     context.put::<UserGroup>((scope, (user, group.id)), &UserGroup(group.id))?;
     if group.role.is_some() {
-        roles::update(context, scope, user, &[])?;
+        roles::update(context, scope, user, default)?;
     }
     Ok(())
 }
@@ -193,8 +192,6 @@ fn remove_member(context: &mut ApplyContext<'_, '_>, scope: Scope, group: GroupI
 pub struct GroupUpdate {
     scope: Scope,
     group: GroupId,
-    /// The roles that the group no longer assigns.
-    withdrawn: Vec<RoleId>,
     /// The last member that was updated.
     after: Option<UserId>,
     since: Timestamp,
@@ -215,6 +212,7 @@ impl Record for GroupUpdate {
             return Ok(context.put::<Self>((scope, group), &self)?);
         }
         let exists = context.contains::<ScimGroup>((scope, group))?;
+        let default = roles::default_role(&context.view(), scope)?;
         let after = self.after.map(|user| (scope, (group, user)));
         let mut members = Vec::new();
         context.view().scan((scope, group), after, |member: GroupMember| {
@@ -231,9 +229,7 @@ impl Record for GroupUpdate {
             if !exists {
                 remove_member(context, scope, group, user);
             }
-            if exists || !self.withdrawn.is_empty() {
-                roles::update(context, scope, user, &self.withdrawn)?;
-            }
+            roles::update(context, scope, user, default)?;
             self.after = Some(user);
         }
         if has_more {
@@ -251,24 +247,8 @@ impl GroupUpdate {
         context: &mut ApplyContext<'_, '_>,
         scope: Scope,
         group: GroupId,
-        role: Option<RoleId>,
     ) -> Result<(), ApplyError> {
-        let withdrawn = Self::withdrawn_with(context, scope, group, role)?;
-        let since = context.now;
-        Self { scope, group, withdrawn, after: None, since }.remove(context, &[])
-    }
-
-    /// The roles that a running update withdraws, and a further one.
-    fn withdrawn_with(
-        context: &ApplyContext<'_, '_>,
-        scope: Scope,
-        group: GroupId,
-        role: Option<RoleId>,
-    ) -> Result<Vec<RoleId>, StorageError> {
-        let running = context.get::<Self>((scope, group))?;
-        let mut withdrawn = running.map(|running| running.withdrawn).unwrap_or_default();
-        withdrawn.extend(role.filter(|role| !withdrawn.contains(role)));
-        Ok(withdrawn)
+        Self { scope, group, after: None, since: context.now }.remove(context, &[])
     }
 }
 

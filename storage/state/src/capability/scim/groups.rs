@@ -5,8 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use super::group_members::GroupUpdate;
 use super::index::{self, IndexedValues};
+use super::roles::GroupRoles;
 use super::{GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope, roles};
-use crate::capability::roles::RoleId;
+use crate::capability::roles::{RoleId, SystemRole};
 use crate::command::{ApplyError, Rejection};
 use crate::event::EventType;
 use crate::record::Record;
@@ -29,6 +30,8 @@ pub struct ScimGroup {
     pub indexed: IndexedValues,
     /// The role that its members have.
     pub role: Option<RoleId>,
+    /// The role of the last writer, which limits the role that a later mapping assigns. `None` is below `admin`.
+    pub authority: Option<SystemRole>,
     /// The number of changes.
     pub version: u32,
     /// Time of creation.
@@ -79,7 +82,8 @@ pub(super) fn save(
         (Some(_), Some(_)) => return Err(Rejection::Stale.into()),
     }
     require_complete(context, scope, id)?;
-    let role = roles::of_group(context, scope, &data.name)?;
+    let role = GroupRoles::of(&context.view(), scope)?.find(&data.name, &data.indexed);
+    let role = roles::if_grantable(context, scope, role)?;
     let is_same = before.as_ref().is_some_and(|before| {
         (before.role, &before.name, &before.attributes) == (role, &data.name, &data.attributes)
     });
@@ -91,6 +95,7 @@ pub(super) fn save(
     let group = ScimGroup {
         id,
         role,
+        authority: roles::authority(context, scope)?,
         name: data.name,
         attributes: data.attributes,
         indexed: data.indexed,
@@ -104,9 +109,7 @@ pub(super) fn save(
     context.put::<ScimGroup>((scope, id), &group)?;
     record(context, scope, if before.is_some() { GROUP_UPDATED } else { GROUP_CREATED }, id);
     match before {
-        Some(before) if before.role != group.role => {
-            GroupUpdate::start(context, scope, id, before.role)
-        }
+        Some(before) if before.role != group.role => GroupUpdate::start(context, scope, id),
         _ => Ok(()),
     }
 }
@@ -139,7 +142,7 @@ pub(super) fn delete(
     index::replace(context, scope, *id.as_bytes(), &group.indexed, &IndexedValues::default())?;
     context.delete::<ScimGroup>((scope, id));
     record(context, scope, GROUP_DELETED, id);
-    GroupUpdate::start(context, scope, id, group.role)
+    GroupUpdate::start(context, scope, id)
 }
 
 fn record(context: &mut ApplyContext<'_, '_>, scope: Scope, event_type: EventType, group: GroupId) {

@@ -32,6 +32,14 @@ pub enum IndexedAttribute {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexedValues(pub Vec<(IndexedAttribute, String)>);
 
+impl IndexedValues {
+    /// The `externalId`, if these are the values of a group that has one.
+    pub(super) fn group_external_id(&self) -> Option<&str> {
+        let found = self.0.iter().find(|(name, _)| *name == IndexedAttribute::GroupExternalId);
+        found.map(|(_, value)| value.as_str())
+    }
+}
+
 /// Id of a resource with a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexEntry(pub [u8; 16]);

@@ -9,6 +9,7 @@ mod dry_run;
 mod group_members;
 mod groups;
 mod index;
+mod remapping;
 mod requests;
 mod roles;
 mod status;
@@ -24,6 +25,7 @@ pub use group_members::{
 };
 pub use groups::{GroupData, GroupId, ScimGroup};
 pub use index::{IndexEntry, IndexedAttribute, IndexedValues};
+pub use remapping::{ContinueRemapping, Remapping};
 pub use requests::{RecordRequest, ScimClientRequest, ScimClientRequests};
 pub use tokens::{CurrentScimToken, IssueToken, IssuedToken, RevokeToken, ScimToken};
 pub(crate) use tokens::{revoke_tokens, withdraw_token};
@@ -50,6 +52,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<IssueToken>(),
         CommandType::of::<RevokeToken>(),
         CommandType::of::<RecordRequest>(),
+        CommandType::of::<ContinueRemapping>(),
     ],
     records: &[
         RecordType::of::<ScimToken>(),
@@ -63,6 +66,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<PendingMembers>(),
         RecordType::of::<FormerGroups>(),
         RecordType::of::<ScimClientRequests>(),
+        RecordType::of::<Remapping>(),
     ],
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED, TOKEN_REVOKED],
     hooks: Hooks {

@@ -7,9 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::index::{self, IndexedValues};
 use super::status::set_active;
-use super::{Scope, accounts, authority, group_members};
+use super::{Scope, accounts, authority, group_members, roles};
 use crate::capability::organizations::Member;
-use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::users::{Delete, EndSessions, Status, UPDATED, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::permission::Permission;
@@ -54,7 +53,7 @@ pub struct UserData {
     pub first_name: Option<String>,
     /// Family name.
     pub last_name: Option<String>,
-    /// PHC string of a new password.
+    /// PHC string of the password. It is the stored one if the directory repeats the present password.
     pub password: Option<String>,
     /// False to suspend the user, true to end the suspension; `None` if the request has no such value.
     pub is_active: Option<bool>,
@@ -127,7 +126,8 @@ impl View<'_> {
     }
 }
 
-/// Creates a user: an account with a membership, or the membership of an existing account. Returns the user's id.
+/// Creates a user: an account with a membership, the membership of an existing account, or the first resource of a
+/// member. Returns the user's id.
 pub(super) fn create(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
@@ -139,16 +139,30 @@ pub(super) fn create(
     // First, so that the response is the same for known and unknown addresses.
     accounts::require_address(context, scope, email)?;
     index::require_unique_name(context, scope, None, &data.indexed)?;
-    let profile = match context.view().user_by_email(email)? {
+    let account = context.view().user_by_email(email)?;
+    let member = match scope.organization().zip(account.as_ref()) {
+        Some((organization, account)) => {
+            context.get::<Member>((organization, account.profile.id))?
+        }
+        None => None,
+    };
+    let profile = match account {
+        Some(account) if member.is_some() => account.profile,
         Some(account) => accounts::adopt(context, scope, account)?,
         None if may_register || context.principal.is_server() => {
             accounts::create(context, scope, new, email, &data)?
         }
         None => return Err(Rejection::RegistrationClosed.into()),
     };
-    if let Scope::Organization(organization) = scope {
-        let role = RoleId::System(SystemRole::Member);
-        let mut member = Member::new(organization, profile.id, role, context.now);
+    if let Some(member) = member {
+        if context.contains::<ScimUser>((scope, profile.id))? {
+            return Err(Rejection::MemberAlreadyExists.into());
+        }
+        authority::require_removable(context, &member)?;
+        context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
+    } else if let Scope::Organization(organization) = scope {
+        let sources = roles::of_new_member(context, organization)?;
+        let mut member = Member::from_sources(organization, profile.id, sources, context.now);
         if data.is_active == Some(false) {
             authority::require_removable(context, &member)?;
         }

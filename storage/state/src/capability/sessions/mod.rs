@@ -297,7 +297,7 @@ pub(crate) fn start(
         origin: new.origin,
         methods,
         connection,
-        organization: None,
+        organization: connection.map(|(organization, _)| organization),
         timed_out: Vec::new(),
         created: context.now,
         last_active: context.now,

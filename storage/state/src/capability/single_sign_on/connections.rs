@@ -13,6 +13,7 @@ use super::{CONNECTION_CREATED, CONNECTION_DELETED, CONNECTION_UPDATED, TestLogi
 use crate::authorization::Principal;
 use crate::capability::organizations::{self, Withdrawal};
 use crate::capability::roles::{self, RoleId, SystemRole};
+use crate::capability::scim::Remapping;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
 use crate::notice::Item;
@@ -42,10 +43,14 @@ pub struct Connection {
     pub client_secret: Option<Encrypted>,
     /// Further audiences that an ID token may have.
     pub trusted_audiences: Vec<String>,
-    /// The role of members who join by their first login.
+    /// The role of members who join by their first login or by SCIM.
     pub default_role: RoleId,
     /// Roles by the groups of the provider. The first entry with a group of the user counts.
     pub role_mapping: Vec<(String, RoleId)>,
+    /// The claim with the groups, instead of the usual ones.
+    pub groups_claim: Option<String>,
+    /// True if a login adds a user who is neither a member nor invited.
+    pub allows_jit_provisioning: bool,
     /// True if members can sign in with it.
     pub is_enabled: bool,
     /// Time of creation.
@@ -98,6 +103,9 @@ pub struct ConnectionChanges {
     pub default_role: Option<RoleId>,
     /// Roles by the groups of the provider.
     pub role_mapping: Option<Vec<(String, RoleId)>>,
+    /// The claim with the groups; `Some(None)` restores the usual ones.
+    pub groups_claim: Option<Option<String>>,
+    pub allows_jit_provisioning: Option<bool>,
     /// True if members can sign in with it.
     pub is_enabled: Option<bool>,
 }
@@ -128,6 +136,8 @@ impl Connection {
             trusted_audiences: Vec::new(),
             default_role: BASIC_ROLE,
             role_mapping: Vec::new(),
+            groups_claim: None,
+            allows_jit_provisioning: true,
             is_enabled: false,
             created,
         }
@@ -143,7 +153,20 @@ impl Connection {
         self.is_enabled = false;
         let updated = organizations::event(CONNECTION_UPDATED, None, self.organization);
         context.record(updated.without_origin().with("connectionId", self.id.to_string().as_str()));
-        context.put::<Self>((self.organization, self.id), &self)
+        self.put(context)
+    }
+
+    /// Writes the record. Another mapping applies to the existing groups and members.
+    pub(super) fn put(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        let before = context.get::<Self>((self.organization, self.id))?;
+        if before.as_ref().map_or(&[][..], Self::active_mapping) != self.active_mapping() {
+            Remapping::start(context, self.organization)?;
+        }
+        context.put::<Self>((self.organization, self.id), self)
+    }
+
+    fn active_mapping(&self) -> &[(String, RoleId)] {
+        if self.is_enabled { &self.role_mapping } else { &[] }
     }
 
     fn delete(&self, context: &mut ApplyContext<'_, '_>) {
@@ -156,7 +179,7 @@ impl Connection {
             return Err(Rejection::InvalidInput.into());
         }
         context.put::<ConnectionOwner>(self.id, &ConnectionOwner(self.organization))?;
-        Ok(context.put::<Self>((self.organization, self.id), self)?)
+        Ok(self.put(context)?)
     }
 
     fn record(&self, context: &mut ApplyContext<'_, '_>, event_type: EventType) {
@@ -225,6 +248,10 @@ impl ConnectionChanges {
             trusted_audiences: self.trusted_audiences.unwrap_or(connection.trusted_audiences),
             default_role: self.default_role.unwrap_or(connection.default_role),
             role_mapping: self.role_mapping.unwrap_or(connection.role_mapping),
+            groups_claim: self.groups_claim.unwrap_or(connection.groups_claim),
+            allows_jit_provisioning: self
+                .allows_jit_provisioning
+                .unwrap_or(connection.allows_jit_provisioning),
             is_enabled: self.is_enabled.unwrap_or(connection.is_enabled),
             ..connection
         }
@@ -297,6 +324,9 @@ impl Command for DeleteConnection {
         require_authority(context, SetupChange::Connection)?;
         let connection = find(context, self.id)?;
         connection.delete(context);
+        if !connection.active_mapping().is_empty() {
+            Remapping::start(context, connection.organization)?;
+        }
         TestLogin::forget(context, &connection)?;
         connection.record(context, CONNECTION_DELETED);
         Ok(())
@@ -310,6 +340,14 @@ impl View<'_> {
         organization: OrganizationId,
     ) -> Result<Vec<Connection>, StorageError> {
         self.list(organization)
+    }
+
+    /// The connections with which members can sign in.
+    pub(crate) fn enabled_connections(
+        &self,
+        id: OrganizationId,
+    ) -> Result<Vec<Connection>, StorageError> {
+        Ok(self.connections_of(id)?.into_iter().filter(|one| one.is_enabled).collect())
     }
 
     /// Adds the organization to the connection of a login, if it has one. The connection must still exist.

@@ -5,8 +5,8 @@ use janua_base::ids::UserId;
 use janua_base::upstream_account::Account;
 
 use super::Connection;
-use crate::capability::organizations::{self, Member};
-use crate::capability::roles::{self, RoleId, SystemRole};
+use crate::capability::organizations::{self, LoginGroup, Member, RoleSources};
+use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::users::Profile;
 use crate::command::{ApplyError, Rejection};
 use crate::state_machine::ApplyContext;
@@ -27,6 +27,21 @@ pub(crate) fn enabled_connection(
     Ok(Some(connection))
 }
 
+/// The groups of a member's logins, with the roles that these connections map to them now.
+pub(crate) fn remap(
+    view: &View<'_>,
+    connections: &[Connection],
+    member: &Member,
+) -> Result<Vec<LoginGroup>, StorageError> {
+    let mut groups = Vec::new();
+    for group in &member.sources.logins {
+        if let Some(connection) = connections.iter().find(|one| one.id == group.connection) {
+            groups.extend(connection.mapped_group(view, |name| *name == group.name)?);
+        }
+    }
+    Ok(groups)
+}
+
 impl Connection {
     /// Marks the address of an account as unverified if it belongs to no domain of the organization.
     pub(super) fn check_address(
@@ -39,26 +54,50 @@ impl Connection {
         Ok(())
     }
 
-    /// The role that a user with these groups gets. A role that was deleted is replaced by `member`.
-    pub(super) fn role(
+    /// The first entry of the mapping with a group of the user. An entry whose role was deleted does not count.
+    fn mapped_group(
         &self,
-        context: &ApplyContext<'_, '_>,
-        groups: &[String],
-    ) -> Result<RoleId, ApplyError> {
-        let mut mapping = self.role_mapping.iter();
-        let mapped = mapping.find(|(group, _)| groups.contains(group)).map(|(_, role)| *role);
-        let role = mapped.unwrap_or(self.default_role);
-        match roles::require_role(context, self.organization, role) {
-            Err(ApplyError::Rejected(_)) => Ok(RoleId::System(SystemRole::Member)),
-            checked => checked.map(|()| role),
+        view: &View<'_>,
+        has_group: impl Fn(&String) -> bool,
+    ) -> Result<Option<LoginGroup>, StorageError> {
+        for (name, role) in self.role_mapping.iter().filter(|(name, _)| has_group(name)) {
+            if view.has_role(self.organization, *role)? {
+                return Ok(Some(LoginGroup {
+                    connection: self.id,
+                    name: name.clone(),
+                    role: *role,
+                }));
+            }
         }
+        Ok(None)
     }
 
-    /// True if the groups of the provider decide who has a role.
-    fn assigns(&self, role: RoleId) -> bool {
-        let mut mapped = self.role_mapping.iter().map(|(_, role)| *role);
-        !self.role_mapping.is_empty()
-            && (role == self.default_role || mapped.any(|one| one == role))
+    /// The default role; `member` if it was deleted.
+    fn existing_default_role(&self, view: &View<'_>) -> Result<RoleId, StorageError> {
+        let exists = view.has_role(self.organization, self.default_role)?;
+        Ok(if exists { self.default_role } else { RoleId::System(SystemRole::Member) })
+    }
+
+    /// The role with which a user with these groups joins.
+    pub(super) fn role(&self, view: &View<'_>, groups: &[String]) -> Result<RoleId, StorageError> {
+        let mapped = self.mapped_group(view, |name| groups.contains(name))?;
+        mapped.map_or_else(|| self.existing_default_role(view), |group| Ok(group.role))
+    }
+
+    /// The sources with the group of a login. If the provider has omitted groups, that of the last login counts too.
+    fn sources_after(
+        &self,
+        view: &View<'_>,
+        mut sources: RoleSources,
+        account: &Account,
+    ) -> Result<RoleSources, StorageError> {
+        let last = sources.logins.extract_if(.., |group| group.connection == self.id).next();
+        let last = last.filter(|_| account.has_more_groups).map(|group| group.name);
+        let has_group =
+            |name: &String| account.groups.contains(name) || Some(name) == last.as_ref();
+        sources.logins.extend(self.mapped_group(view, has_group)?);
+        sources.logins.sort_by_key(|group| group.connection);
+        Ok(sources)
     }
 
     /// Rejects a link by a user who is no active member.
@@ -71,31 +110,27 @@ impl Connection {
     }
 
     /// Adds a managed user to the organization at the first login; a guest is a member already. Later logins update
-    /// the role, unless it was given by other means.
+    /// the role that comes from their groups.
     pub(crate) fn admit(
         &self,
         context: &mut ApplyContext<'_, '_>,
         profile: &Profile,
-        groups: &[String],
+        account: &Account,
     ) -> Result<(), ApplyError> {
         let organization = organizations::find(context, self.organization)?;
-        let role = self.role(context, groups)?;
-        let Some(member) = context.get::<Member>((organization.id, profile.id))? else {
-            organization.require_address(&profile.email)?;
-            return Member::new(organization.id, profile.id, role, context.now)
-                .add(context, profile);
-        };
-        if member.role == role || !self.assigns(member.role) {
-            return Ok(());
+        let view = context.view();
+        let default = Some(self.existing_default_role(&view)?);
+        if let Some(member) = view.get::<Member>((organization.id, profile.id))? {
+            let sources = self.sources_after(&view, member.sources.clone(), account)?;
+            return member.set_group_roles(context, sources, default);
         }
-        let changed = member.with_main_role(role);
-        match changed.require_owner_besides(context, &member) {
-            // The last owner keeps the role, or nobody could manage the organization.
-            Err(ApplyError::Rejected(Rejection::LastOwner)) => Ok(()),
-            checked => {
-                checked?;
-                Ok(changed.replace(context, &member)?)
-            }
+        if !self.allows_jit_provisioning {
+            return Err(Rejection::MembershipRequired.into());
         }
+        organization.require_address(&profile.email)?;
+        let sources = RoleSources { default, ..RoleSources::default() };
+        let sources = self.sources_after(&view, sources, account)?;
+        Member::from_sources(organization.id, profile.id, sources, context.now)
+            .add(context, profile)
     }
 }

@@ -5,6 +5,7 @@ mod authority;
 mod connections;
 mod domains;
 mod login;
+mod profile;
 mod setup_links;
 mod test_logins;
 
@@ -14,7 +15,7 @@ pub use connections::{
     UpdateConnection,
 };
 pub use domains::{AddDomain, Domain, DomainOwner, RemoveDomain, VerifyDomain, domain_of};
-pub(crate) use login::enabled_connection;
+pub(crate) use login::{enabled_connection, remap};
 pub use setup_links::{CompleteSetup, CreateSetupLink, RevokeSetupLinks, SetupLink, SetupToken};
 pub(crate) use setup_links::{SETUP_PERMISSIONS, require_setup_link};
 pub use test_logins::{RecordTestLogin, TestLogin, TestResult};

@@ -226,7 +226,7 @@ impl Command for CompleteSetup {
         let has_succeeded = tests.iter().any(|test| matches!(test.result, TestResult::Accepted(_)));
         if !connection.is_enabled && has_succeeded {
             connection.is_enabled = true;
-            context.put::<Connection>(key, &connection)?;
+            connection.put(context)?;
             let enabled = organizations::event(CONNECTION_UPDATED, None, payload.organization);
             context.record(enabled.with("connectionId", connection.id.to_string().as_str()));
         }

@@ -25,6 +25,8 @@ pub struct Identity {
     pub user: UserId,
     /// The account, as the provider has described it at the last login.
     pub account: Account,
+    /// The client id of the connection at the last login or link, if the provider is one.
+    pub client_id: Option<String>,
     /// True if the provider is a connection whose organization managed the user at the last login or link.
     pub depends_on_domain: bool,
     /// Time at which it was linked.
@@ -73,15 +75,22 @@ impl Identity {
     pub(super) fn save(
         context: &mut ApplyContext<'_, '_>,
         profile: &Profile,
-        account: Account,
+        mut account: Account,
     ) -> Result<Self, ApplyError> {
         let (view, user) = (context.view(), profile.id);
-        let depends_on_domain = match view.connection_key(account.connection())? {
-            Some((organization, _)) => view.manages(organization, &profile.email)?,
-            None => false,
+        account.groups.clear();
+        let (depends_on_domain, client_id) = match account.connection() {
+            Some(id) => {
+                let connection = view.connection(id)?.ok_or(Rejection::InvalidToken)?;
+                (view.manages(connection.organization, &profile.email)?, Some(connection.client_id))
+            }
+            None => (false, None),
         };
         let before = match view.get::<Self>((user, &account.provider))? {
-            Some(before) if before.is_obsolete(&account) || before.has_ended(&view, profile)? => {
+            Some(before)
+                if before.is_obsolete(&account, client_id.as_deref())
+                    || before.has_ended(&view, profile)? =>
+            {
                 before.unlink(context);
                 None
             }
@@ -96,14 +105,18 @@ impl Identity {
             context.record(linked.with("provider", account.provider.as_str()));
         }
         let linked = before.map_or(context.now, |before| before.linked);
-        let identity = Self { user, account, depends_on_domain, linked, last_used: context.now };
+        let identity =
+            Self { user, account, client_id, depends_on_domain, linked, last_used: context.now };
         context.put::<Self>((user, &identity.account.provider), &identity)?;
         Ok(identity)
     }
 
-    /// True if the organization has connected another issuer since this account was linked.
-    fn is_obsolete(&self, account: &Account) -> bool {
-        account.connection().is_some() && self.account.issuer != account.issuer
+    /// True if the connection has another issuer or client than at the last login, and the subject is another one.
+    /// Subjects may differ from client to client (OpenID Connect Core §8).
+    fn is_obsolete(&self, account: &Account, client_id: Option<&str>) -> bool {
+        let has_other_subject =
+            self.client_id.as_deref() != client_id && self.account.subject != account.subject;
+        client_id.is_some() && (self.account.issuer != account.issuer || has_other_subject)
     }
 
     /// True if the link to a connection has ended.

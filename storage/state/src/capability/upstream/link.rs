@@ -105,7 +105,6 @@ fn link(
     if let Some(connection) = single_sign_on::enabled_connection(context, &mut account)? {
         connection.require_linkable(&context.view(), user.profile.id)?;
     }
-    account.groups.clear();
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());
     }

@@ -48,7 +48,6 @@ impl Command for CompleteProviderLogin {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         let Self { mut account, new_user, may_register, needs_verified_email, notice, next } = self;
         let connection = single_sign_on::enabled_connection(context, &mut account)?;
-        let groups = std::mem::take(&mut account.groups);
         let is_accepted = account.email_verified || !needs_verified_email || connection.is_some();
         let email = account.email.as_deref().filter(|_| is_accepted);
         let (mut user, is_new_user) = match find(context, &account, email, notice)? {
@@ -60,7 +59,8 @@ impl Command for CompleteProviderLogin {
             return Err(Rejection::AccountSuspended.into());
         }
         if let Some(connection) = connection {
-            connection.admit(context, &user.profile, &groups)?;
+            user = connection.update_profile(context, user, &account)?;
+            connection.admit(context, &user.profile, &account)?;
         }
         let provider = Some(account.provider.clone());
         Identity::save(context, &user.profile, account)?;

@@ -143,6 +143,32 @@ fn the_members_of_a_large_group_change_in_steps() {
 }
 
 #[test]
+fn a_mapping_reaches_the_members_of_a_large_group_in_steps() {
+    use crate::capability::scim::{ContinueRemapping, Remapping};
+    use crate::capability::single_sign_on::{Connection, CreateConnection, DeleteConnection};
+
+    let mut world = World::with_employees(1500);
+    world.save(save_group(1, None, "IT", 0..1500, 0..0));
+    world.complete_steps();
+    let id = janua_base::ids::ConnectionId::new(1, 1);
+    let connection = Connection {
+        issuer: "https://login.example".into(),
+        client_id: "janua".into(),
+        role_mapping: vec![("IT".into(), ADMIN)],
+        is_enabled: true,
+        ..Connection::new(id, organization(1), START)
+    };
+    world.operate(CreateConnection { connection }).expect("a connection");
+    world.operate(ContinueRemapping).expect("a step");
+    assert!((1..1500).contains(&world.holders(ADMIN)));
+    world.complete_steps();
+    assert_eq!(world.holders(ADMIN), 1500);
+    world.operate(DeleteConnection { id }).expect("a deletion");
+    world.complete_steps();
+    assert_eq!((world.holders(ADMIN), world.count::<Remapping>()), (0, 0));
+}
+
+#[test]
 fn many_renamings_of_a_group_cause_few_events_in_one_entry() {
     let mut world = World::with_employees(200);
     world.save(save_group(1, None, "Other", 0..200, 0..0));

@@ -39,6 +39,7 @@ pub(super) fn account() -> Account {
         last_name: None,
         avatar: None,
         groups: Vec::new(),
+        has_more_groups: false,
     }
 }
 

@@ -3,6 +3,8 @@
 mod authority;
 mod former_members;
 mod guests;
+mod people;
+mod role_sources;
 mod setup_links;
 
 use janua_base::ids::{ConnectionId, OrganizationId};

@@ -122,6 +122,8 @@ fn single_sign_on_replaces_other_logins() {
         trusted_audiences: Vec::new(),
         default_role: MEMBER,
         role_mapping: Vec::new(),
+        groups_claim: None,
+        allows_jit_provisioning: true,
         is_enabled,
         created: START,
     };

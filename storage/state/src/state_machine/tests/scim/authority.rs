@@ -322,3 +322,27 @@ fn a_password_from_the_token_of_an_administrator_does_not_count_as_that_of_the_p
         assert_eq!(world.user(8).owner_verified, is_verified);
     }
 }
+
+#[test]
+fn a_directory_adopts_once_a_managed_member_whom_its_author_could_remove() {
+    let mut world = World::with_token_of(ADMIN, &[]);
+    world.register(3).expect("a user");
+    world.add_to(1, 3, ADMIN);
+    assert_eq!(world.write_as(SCIM_CLIENT, creation(9, takeover(3))), Ok(()));
+    assert_eq!(world.membership(3).expect("a member").role, ADMIN);
+    assert!(world.version(3) == 1 && world.has_session(3) && !world.has_stolen_password(3));
+    let again = UserData { email: Some(email(3)), ..data(9) };
+    assert_eq!(
+        world.write_as(SCIM_CLIENT, creation(9, again)),
+        Err(Rejection::MemberAlreadyExists)
+    );
+    assert_eq!(world.write_as(SCIM_CLIENT, creation(9, data(1))), Err(Rejection::OwnerRequired));
+}
+
+#[test]
+fn a_key_without_the_scope_cannot_test_a_password() {
+    let mut world = World::with_directory();
+    let key = world.secret_key(&["scim:write"]);
+    let password = world.user(1).password.map(|present| present.phc);
+    assert_eq!(world.update_as(key, 1, UserData { password, ..data(1) }), missing("users:write"));
+}
