@@ -28,6 +28,11 @@ pub trait Protocol: Sync {
         None
     }
 
+    /// True if the fixed segments of paths below the prefix match in any case.
+    fn ignores_path_case(&self) -> bool {
+        false
+    }
+
     /// True if pages of other origins may read responses below the prefix, as the tenant permits.
     fn allows_cross_origin(&self) -> bool {
         true

@@ -1,5 +1,8 @@
 //! Router: finds the endpoint for a method and a path.
 
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
 use http::{HeaderValue, Method};
 use percent_encoding::percent_decode_str;
 
@@ -33,6 +36,8 @@ pub struct Path {
 pub struct Router {
     paths: matchit::Router<Path>,
     endpoints: Vec<Endpoint>,
+    /// The segments that match in any case, each with the prefix of its protocol.
+    spellings: BTreeSet<(&'static str, &'static str)>,
 }
 
 /// Error for a list of endpoints with conflicting routes.
@@ -79,13 +84,33 @@ impl Router {
             }
             router.insert(path, has_methods).map_err(conflict)?;
         }
-        Ok(Self { paths: router, endpoints })
+        let mut spellings = BTreeSet::new();
+        for Endpoint { protocol, path, .. } in &endpoints {
+            if let Some(prefix) = protocol.prefix().filter(|_| protocol.ignores_path_case()) {
+                spellings.extend(path.split('/').map(|segment| (prefix, segment)));
+            }
+        }
+        Ok(Self { paths: router, endpoints, spellings })
+    }
+
+    /// Returns a path with the declared spelling of the segments that match in any case.
+    fn respell<'a>(&self, path: &'a str) -> Cow<'a, str> {
+        let known = || self.spellings.iter().filter(|(prefix, _)| path.starts_with(prefix));
+        if known().next().is_none() {
+            return Cow::Borrowed(path);
+        }
+        let segments = path.split('/').map(|sent| {
+            let found = known().find(|(_, segment)| segment.eq_ignore_ascii_case(sent));
+            found.map_or(sent, |(_, segment)| *segment)
+        });
+        Cow::Owned(segments.collect::<Vec<_>>().join("/"))
     }
 
     /// Finds the endpoint of a request and its path parameters. `HEAD` finds the `GET`, unless that
     /// consumes a single-use token.
     pub fn find(&self, method: &Method, path: &str) -> Result<(&Endpoint, Parameters), Error> {
-        let found = self.paths.at(path).map_err(|_| Error::not_found())?;
+        let path = self.respell(path);
+        let found = self.paths.at(&path).map_err(|_| Error::not_found())?;
         let is_head = *method == Method::HEAD;
         let method = if is_head { &Method::GET } else { method };
         let index = found.value.methods.iter().find(|(known, index)| {
@@ -103,7 +128,7 @@ impl Router {
 
     /// Returns the endpoints of a path, regardless of the method.
     pub fn path(&self, path: &str) -> Option<&Path> {
-        self.paths.at(path).ok().map(|found| found.value)
+        self.paths.at(&self.respell(path)).ok().map(|found| found.value)
     }
 
     /// Returns all endpoints, in the order of their declaration.

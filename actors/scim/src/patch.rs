@@ -14,7 +14,7 @@ use crate::error::{INVALID_PATH, INVALID_SYNTAX, MUTABILITY, NO_TARGET, ScimErro
 use crate::filter;
 use crate::normalize::{self, invalid, is_primary};
 use crate::path::{self, Attributes, Location};
-use crate::schema::{self, Attribute, Mutability, ResourceType};
+use crate::schema::{self, Attribute, DataType, Mutability, ResourceType};
 use crate::values::{
     change_item, change_part, cleared_parts, described, keep_one_primary, remove_values, set_value,
 };
@@ -192,6 +192,10 @@ impl Patch<'_> {
         if definition.is_some_and(|known| known.mutability == Mutability::ReadOnly) {
             return Err(ScimError::new(MUTABILITY, text, "cannot be changed"));
         }
+        let names_part = matches!(path, PatchPath::Value(_)) || location.sub_attribute.is_some();
+        if names_part && definition.is_some_and(|known| known.data_type != DataType::Complex) {
+            return Err(ScimError::new(INVALID_PATH, text, "names a part of a simple attribute"));
+        }
         match path {
             PatchPath::Value(selection) => self.change_selected(&location, &selection, value),
             PatchPath::Attr(_) => self.change(text, &location, definition, value),
@@ -304,6 +308,7 @@ impl Patch<'_> {
             Some(single) => vec![single],
             None => Vec::new(),
         };
+        let is_list = definition.is_none_or(|known| known.is_multi_valued);
         let primary = items.iter().position(is_primary);
         let is_selected = |item: &Value| filter::selects(&selection.filter, item, definition);
         let result = match (operator, part) {
@@ -314,7 +319,7 @@ impl Patch<'_> {
             _ => {
                 let copies = items.iter().filter(|item| is_selected(item)).count();
                 require_space(copies * copied_bytes(part, value.as_ref()), max_bytes)?;
-                let is_absent = copies == 0;
+                let is_absent = copies == 0 && (is_list || items.is_empty());
                 // A filter by the value itself selects an existing one, such as a member who may have left.
                 let template = described(&selection.filter)
                     .filter(|new| part.is_some() && path::key(new, "value").is_none());
@@ -331,7 +336,8 @@ impl Patch<'_> {
         };
         keep_one_primary(&mut items, primary);
         if !items.is_empty() {
-            container.insert(name.clone(), Value::Array(items));
+            let value = if is_list { Value::Array(items) } else { items.swap_remove(0) };
+            container.insert(name.clone(), value);
         }
         self.drop_empty(location.extension.as_deref());
         result

@@ -1,5 +1,6 @@
 //! SCIM: users and groups of a directory.
 
+mod deviations;
 mod entra;
 mod guests;
 mod okta;

@@ -127,8 +127,8 @@ async fn errors_have_the_form_of_scim() {
     assert_eq!(count.body["detail"], "count: expected a whole number");
     let path = format!("/Users?{}", query(&[("filter", "userName xx 1")]));
     directory.get(&path).await.expect_scim_error(400, "invalidFilter");
-    let weak = json!({ "userName": "a@example.com", "password": "password" });
-    directory.post("/Users", weak).await.expect_scim_error(400, "invalidValue");
+    let nameless = json!({ "userName": "ada" });
+    directory.post("/Users", nameless).await.expect_scim_error(400, "invalidValue");
     let user = directory.create_user("ada").await;
     let path = json!([{ "op": "replace", "path": "emails[", "value": 1 }]);
     directory.patch(&user, path).await.expect_scim_error(400, "invalidPath");

@@ -6,11 +6,12 @@ use janua_scim::normalize;
 use janua_scim::patch::{self, PatchOperation};
 use janua_scim::path::Attributes;
 use janua_scim::schema::{Mutability, ResourceType};
-use janua_state::capability::scim::{Change, GroupId, ScimGroup, UserData};
+use janua_state::capability::scim::{Change, GroupId, ScimAccount, ScimGroup, UserData};
 use janua_state::capability::users::User;
 use janua_state::command::Rejection;
 use serde_json::json;
 
+use super::error::is_bound;
 use super::members::{WantedMembers, is_members};
 use super::resource::{self, Reader, ResourceId, user_attributes};
 use super::write::{Action, Operation, is_same_version};
@@ -21,6 +22,9 @@ const PASSES: usize = 4;
 
 /// The cost of a member in an operation that reads all members, in values.
 const MEMBER_WEIGHT: usize = 10;
+
+/// The number of hexadecimal digits that Microsoft Entra ID puts in front of the name of a deleted user.
+const DELETION_PREFIX: usize = 32;
 
 /// Computes the change of one operation.
 pub fn compute(
@@ -47,46 +51,94 @@ fn change_user(
     password: Option<String>,
     may_register: bool,
 ) -> Result<Change, RequestError> {
-    let (present, stored) = match operation.id {
-        Some(_) => {
-            let user = reader.view.shown_scim_user(reader.scope, id)?.ok_or(Rejection::NotFound)?;
-            let stored = user_attributes(&user)?;
-            reader.budget.spend_on_operations(PASSES * budget::weight(&stored))?;
-            require_version(operation, || resource::user_version(&stored))?;
-            (Some(user), stored)
+    let action = &operation.action;
+    if operation.id.is_none() {
+        let attributes = new_attributes(reader, action, Attributes::new(), true)?;
+        let email = Some(resource::address(&attributes)?);
+        let data = UserData { email, password, ..resource::user_data(attributes)? };
+        return Ok(Change::CreateUser { id, data, may_register });
+    }
+    let present = reader.view.shown_scim_user(reader.scope, id)?.ok_or(Rejection::NotFound)?;
+    let stored = user_attributes(&present)?;
+    reader.budget.spend_on_operations(PASSES * budget::weight(&stored))?;
+    require_version(operation, || resource::user_version(&stored))?;
+    let expected = present.version();
+    if matches!(action, Action::Delete) {
+        return Ok(Change::DeleteUser { id, expected });
+    }
+    let data = match update_user(reader, action, &present, stored) {
+        // Invariant: a deactivation applies, also if the other values of its request are invalid.
+        Err(error @ RequestError::Rejected(..)) if action.deactivates() && !is_bound(&error) => {
+            let mut data = resource::user_data(user_attributes(&present)?)?;
+            keep_name(reader, id, &mut data)?;
+            UserData { is_active: Some(false), ..data }
         }
-        None => (None, Attributes::new()),
+        data => UserData { password, ..data? },
     };
-    let expected = present.as_ref().map(|user| user.version()).unwrap_or_default();
-    let attributes = match &operation.action {
-        Action::Delete => return Ok(Change::DeleteUser { id, expected }),
+    Ok(Change::UpdateUser { id, expected, data })
+}
+
+fn new_attributes(
+    reader: Reader<'_>,
+    action: &Action,
+    stored: Attributes,
+    is_active: bool,
+) -> Result<Attributes, RequestError> {
+    match action {
         Action::Put(attributes) => {
-            let is_active = present.as_ref().is_none_or(|user| user.is_active());
             let mut attributes = writable(ResourceType::User, attributes)?;
             attributes.entry("active").or_insert(is_active.into());
-            attributes
+            Ok(attributes)
         }
         Action::Patch(operations) => {
-            patch::apply(ResourceType::User, stored, operations, reader.budget)?
+            Ok(patch::apply(ResourceType::User, stored, operations, reader.budget)?)
         }
+        Action::Delete => Ok(stored),
+    }
+}
+
+/// Computes the new resource of a user.
+///
+/// Invariant: only the values of the request reach the account. The stored ones may come from a party with less authority.
+fn update_user(
+    reader: Reader<'_>,
+    action: &Action,
+    present: &ScimAccount,
+    stored: Attributes,
+) -> Result<UserData, RequestError> {
+    let attributes = new_attributes(reader, action, stored, present.is_active())?;
+    let (source, address) = resource::address_source(&attributes);
+    let is_inactive = attributes.get("active").is_some_and(|active| *active == false);
+    let is_deleted = without_deletion_prefix(address).is_some_and(|rest| {
+        is_inactive || rest.eq_ignore_ascii_case(&present.account.profile.email)
+    });
+    let names_address = action.names(source) || action.names("emails");
+    let email = match resource::address(&attributes) {
+        _ if is_deleted || !names_address => None,
+        Err(_) if action.deactivates() => None,
+        address => Some(address?),
     };
-    let address = if attributes.contains_key("emails") { "emails" } else { "userName" };
     let mut data = resource::user_data(attributes)?;
-    let Some(present) = present else {
-        return Ok(Change::CreateUser { id, data: UserData { password, ..data }, may_register });
-    };
     if let Some(record) = &present.record {
         resource::keep_equal(&mut data.attributes, &record.attributes)?;
     }
-    // Only the values of the request reach the account. The stored ones may come from a party with less authority.
-    let is_active = data.is_active.filter(|_| operation.action.names("active"));
-    let email = data.email.filter(|_| operation.action.names(address));
-    if matches!(operation.action, Action::Patch(_)) && !operation.action.names("name") {
-        let profile = reader.view.get::<User>(id)?.ok_or(Rejection::NotFound)?.profile;
-        (data.first_name, data.last_name) = (profile.first_name, profile.last_name);
+    if matches!(action, Action::Patch(_)) && !action.names("name") {
+        keep_name(reader, present.account.profile.id, &mut data)?;
     }
-    let data = UserData { password, is_active, email, ..data };
-    Ok(Change::UpdateUser { id, expected, data })
+    let is_active = data.is_active.filter(|_| action.names("active"));
+    Ok(UserData { is_active, email, ..data })
+}
+
+/// The former name of a user whom Microsoft Entra ID has deleted softly; `None` for any other name.
+fn without_deletion_prefix(name: &str) -> Option<&str> {
+    let (prefix, rest) = name.split_at_checked(DELETION_PREFIX)?;
+    prefix.bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(rest)
+}
+
+fn keep_name(reader: Reader<'_>, id: UserId, data: &mut UserData) -> Result<(), RequestError> {
+    let profile = reader.view.get::<User>(id)?.ok_or(Rejection::NotFound)?.profile;
+    (data.first_name, data.last_name) = (profile.first_name, profile.last_name);
+    Ok(())
 }
 
 fn change_group(

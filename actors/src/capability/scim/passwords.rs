@@ -9,32 +9,51 @@ use serde_json::Value;
 use super::ScimService;
 use super::write::{Action, Operation};
 use crate::capability::passwords::Rules;
+use crate::context::Context;
 use crate::error::RequestError;
 
-/// Takes the new password out of an operation, and hashes it.
+/// Takes the password out of an operation, and returns its hash: the stored one, if the user has this password already.
+///
+/// Decision: a password that the policy rejects is dropped. Okta sends a placeholder with each new user.
 pub async fn hash(
     service: &ScimService,
+    context: &Context,
     operation: &mut Operation,
 ) -> Result<Option<String>, RequestError> {
     let Some(password) = take(operation) else { return Ok(None) };
-    let tenant = &service.tenant;
-    let (email, names) = match &operation.id {
+    let (tenant, party) = (&service.tenant, service.party().in_background());
+    let (email, names, stored) = match &operation.id {
         Some(id) => {
             let user = id.parse().map_err(|_| Rejection::NotFound)?;
             // The rules for passwords must not reveal anything that the organization cannot read.
             let records = tenant.0.shard.read().await?;
-            let shown = tenant.0.view(&records).shown_scim_user(service.scope, user)?;
-            let profile = shown.ok_or(Rejection::NotFound)?.account.profile;
-            (profile.email, [profile.first_name, profile.last_name])
+            let view = tenant.0.view(&records);
+            let account =
+                view.shown_scim_user(service.scope, user)?.ok_or(Rejection::NotFound)?.account;
+            if let Some(organization) = service.scope.organization()
+                && !context.authorization.principal.is_server()
+                && !view.manages_user(organization, user)?
+            {
+                return Ok(None);
+            }
+            let profile = account.profile;
+            (profile.email, [profile.first_name, profile.last_name], account.password)
         }
-        None => owner(operation),
+        None => {
+            let (email, names) = owner(operation);
+            (email, names, None)
+        }
     };
-    let policy = &tenant.settings().await?.passwords;
-    let rules = Rules::of(policy, &email, names.each_ref());
-    tenant
-        .hash_new_password(service.party().in_background(), Plaintext::new(&password), rules)
-        .await
-        .map(Some)
+    let rules = Rules::of(&tenant.settings().await?.passwords, &email, names.each_ref());
+    let password = Plaintext::new(&password);
+    // Invariant: the work is the same for the present password and for any other, so its duration reveals nothing.
+    let hash = match tenant.hash_new_password(party, password.clone(), rules).await {
+        Err(RequestError::Rejected(..)) => return Ok(None),
+        hash => hash?,
+    };
+    let Some(stored) = stored else { return Ok(Some(hash)) };
+    let check = tenant.0.node.verify_password(party, password, Some(stored.clone())).await?;
+    Ok(Some(if check.matches { stored.phc } else { hash }))
 }
 
 /// Address and names in a new resource.

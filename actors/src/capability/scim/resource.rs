@@ -305,30 +305,45 @@ pub fn parse(text: &str) -> Result<Attributes, RequestError> {
     serde_json::from_str(text).map_err(|error| RequestError::unavailable(error.to_string()))
 }
 
-/// Extracts the values of a user's attributes that the account and the index need.
+/// The values of `emails` that have an address. Microsoft Entra ID removes an address, and leaves its type.
+fn emails(resource: &Attributes) -> impl Iterator<Item = (&str, bool)> {
+    let items = resource.get("emails").and_then(Value::as_array).into_iter().flatten();
+    let items = items.filter_map(|item| Some((item["value"].as_str()?, is_primary(item))));
+    items.filter(|(address, _)| !address.is_empty())
+}
+
+/// The attribute that has the address of a user, and its text: the primary value of `emails`, else the first, else
+/// `userName`.
+pub fn address_source(resource: &Attributes) -> (&'static str, &str) {
+    let primary = emails(resource).find(|(_, is_primary)| *is_primary);
+    match primary.or_else(|| emails(resource).next()) {
+        Some((address, _)) => ("emails", address),
+        None => ("userName", resource.get("userName").and_then(Value::as_str).unwrap_or_default()),
+    }
+}
+
+/// The normalized address of a user.
+pub fn address(resource: &Attributes) -> Result<String, RequestError> {
+    required(resource, "userName")?;
+    let (attribute, text) = address_source(resource);
+    match text.parse::<EmailAddress>() {
+        Ok(address) => Ok(address.as_str().to_owned()),
+        Err(_) if attribute == "emails" => {
+            Err(invalid("emails.value", "must be an email address").into())
+        }
+        Err(_) => Err(invalid("emails", "is required if userName is not an email address").into()),
+    }
+}
+
+/// Extracts the values of a user's attributes that the account and the index need, except the address.
 pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
     resource.remove("password");
     let user_name = required(&resource, "userName")?;
-    let emails = resource.get("emails").and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
-    // Microsoft Entra ID removes an address, and leaves its type.
-    let has_address = |item: &&Value| item["value"].as_str().is_some_and(|text| !text.is_empty());
-    let primary = emails.iter().filter(has_address).find(|item| is_primary(item));
-    let main = primary.or_else(|| emails.iter().find(has_address));
-    let email = match main {
-        Some(email) => {
-            let address = email["value"].as_str().unwrap_or_default().parse::<EmailAddress>();
-            address.map_err(|_| invalid("emails.value", "must be an email address"))?
-        }
-        None => user_name
-            .parse()
-            .map_err(|_| invalid("emails", "is required if userName is not an email address"))?,
-    };
     let mut indexed = vec![(IndexedAttribute::UserName, user_name.to_lowercase())];
     if let Some(id) = resource.get("externalId").and_then(Value::as_str) {
         indexed.push((IndexedAttribute::UserExternalId, id.to_owned()));
     }
-    let texts = emails.iter().filter(has_address).filter_map(|item| item["value"].as_str());
-    let mut addresses: Vec<_> = texts.map(str::to_lowercase).collect();
+    let mut addresses: Vec<_> = emails(&resource).map(|(text, _)| text.to_lowercase()).collect();
     addresses.sort();
     addresses.dedup();
     if addresses.len() > MAX_INDEXED_ADDRESSES {
@@ -337,7 +352,7 @@ pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
     indexed.extend(addresses.into_iter().map(|text| (IndexedAttribute::EmailValue, text)));
     let name = |part: &str| resource.get("name").and_then(|name| clean(name[part].as_str()?));
     Ok(UserData {
-        email: Some(email.as_str().to_owned()),
+        email: None,
         first_name: name("givenName"),
         last_name: name("familyName"),
         password: None,

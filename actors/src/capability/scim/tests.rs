@@ -24,15 +24,15 @@ fn unknown_extensions_are_stored_unchanged() {
 
 #[test]
 fn the_address_of_a_user_is_the_primary_one_or_the_user_name() {
-    let email = |user: Value| resource::user_data(object(user)).map(|data| data.email);
+    let email = |user: Value| resource::address(&object(user));
     let emails = json!([{ "value": "b@b.cd" }, { "value": "C@b.cd", "primary": true }]);
     let found = email(json!({ "userName": "ada", "emails": emails }));
-    assert_eq!(found, Ok(Some("c@b.cd".into())));
-    assert_eq!(email(json!({ "userName": "A@b.cd" })), Ok(Some("a@b.cd".into())));
+    assert_eq!(found, Ok("c@b.cd".into()));
+    assert_eq!(email(json!({ "userName": "A@b.cd" })), Ok("a@b.cd".into()));
     // Microsoft Entra ID has removed the value.
     let emails = json!([{ "type": "work", "primary": true }]);
     let found = email(json!({ "userName": "A@b.cd", "emails": emails }));
-    assert_eq!(found, Ok(Some("a@b.cd".into())));
+    assert_eq!(found, Ok("a@b.cd".into()));
     assert!(email(json!({ "userName": "ada" })).is_err());
     assert!(email(json!({ "emails": [{ "value": "a@b.cd" }] })).is_err());
 }

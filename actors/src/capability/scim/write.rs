@@ -13,7 +13,8 @@ use std::time::Duration;
 use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_scim::budget::{self, Budget, Size};
-use janua_scim::patch::PatchOperation;
+use janua_scim::normalize;
+use janua_scim::patch::{Operator, PatchOperation};
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_state::authorization::Authorization;
@@ -81,6 +82,36 @@ impl Action {
             }),
             Self::Delete => false,
         }
+    }
+
+    /// True if the last value of `active` in the request is false.
+    pub(super) fn deactivates(&self) -> bool {
+        let core = ResourceType::User.schema().id;
+        let is_status = |path: &str| {
+            let path = path::parse(path);
+            path.name.eq_ignore_ascii_case("active")
+                && path.uri.is_none_or(|uri| uri.eq_ignore_ascii_case(core))
+        };
+        let value_in = |attributes: &Attributes| {
+            let nested = path::get(attributes, core).and_then(Value::as_object);
+            let mut all = attributes.iter().chain(nested.into_iter().flatten());
+            all.find(|(name, _)| is_status(name)).map(|(_, value)| value.clone())
+        };
+        let last = match self {
+            Self::Put(attributes) => value_in(attributes),
+            Self::Patch(operations) => operations.iter().rev().find_map(|one| {
+                let value = one.value.as_ref().filter(|_| one.operator != Operator::Remove)?;
+                match &one.path {
+                    Some(path) => is_status(path).then(|| value.clone()),
+                    None => value_in(value.as_object()?),
+                }
+            }),
+            Self::Delete => None,
+        };
+        let definition = ResourceType::User.attribute("active");
+        last.is_some_and(|value| {
+            normalize::value(definition, "active", value) == Ok(Some(false.into()))
+        })
     }
 
     /// The cost of one pass over the content, in values.
@@ -152,7 +183,7 @@ impl ScimService {
         let types: Vec<_> = operations.iter().map(|operation| operation.resource_type).collect();
         let mut hashes = Vec::with_capacity(operations.len());
         for (index, operation) in operations.iter_mut().enumerate() {
-            match passwords::hash(self, operation).await {
+            match passwords::hash(self, context, operation).await {
                 Ok(hash) => hashes.push(hash),
                 Err(error @ RequestError::Rejected(..)) => {
                     return Ok(BulkOutcome::Failed { index: order[index], error });

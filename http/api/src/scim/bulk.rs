@@ -118,7 +118,8 @@ impl<'a> Request<'a> {
         let endpoint = parts.next().unwrap_or_default();
         let id = parts.next().filter(|id| !id.is_empty()).map(str::to_owned);
         let mut types = ResourceType::ALL.into_iter();
-        let resource_type = types.find(|one| one.endpoint().trim_start_matches('/') == endpoint);
+        let resource_type =
+            types.find(|one| one.endpoint().trim_start_matches('/').eq_ignore_ascii_case(endpoint));
         let invalid = |field: &str, message: &str| scim_error(INVALID_VALUE, field, message);
         let resource_type =
             resource_type.ok_or_else(|| invalid("path", "must begin with /Users or /Groups"))?;

@@ -31,6 +31,10 @@ impl Protocol for ScimProtocol {
         Some(SERVICE_PATH)
     }
 
+    fn ignores_path_case(&self) -> bool {
+        true
+    }
+
     fn authenticate<'a>(&self, request: ClientRequest<'a>) -> BoxFuture<'a, Result<Caller, Error>> {
         Box::pin(authenticate(request))
     }
