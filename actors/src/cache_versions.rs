@@ -31,7 +31,10 @@ impl CacheVersions {
         for effect in effects {
             match *effect {
                 Effect::Tenant(tenant) => bump(self.slot(tenant)),
-                Effect::Message(_) | Effect::Events(..) | Effect::Records { .. } => {}
+                Effect::Message(_)
+                | Effect::Events(..)
+                | Effect::Records { .. }
+                | Effect::SessionEnded(_) => {}
                 Effect::Everything => self.0.iter().for_each(bump),
             }
         }

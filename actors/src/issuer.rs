@@ -1,7 +1,8 @@
 //! Lookup of the tenant that issued a secret.
 
+use janua_base::refresh_token::RefreshToken;
 use janua_base::secret::{Purpose, Secret};
-use janua_state::capability::sessions::RefreshToken;
+use janua_state::command::{ApplyError, Rejection};
 use janua_state::idempotency::RecordedOutcome;
 use janua_state::one_time_token::OneTimeToken;
 use janua_state::view::View;
@@ -24,13 +25,16 @@ impl Runtime {
         purpose: Purpose,
         request: Option<&ClientIdempotencyKey>,
     ) -> Result<Option<TenantRef>, RequestError> {
-        let Some(number) = secret.tenant(purpose) else { return Ok(None) };
+        let token = RefreshToken::parse(secret).filter(|_| purpose == Purpose::RefreshToken);
+        let number = token.as_ref().map(|token| token.tenant).or_else(|| secret.tenant(purpose));
+        let Some(number) = number else { return Ok(None) };
         self.require_leadership(number)?;
         let records = self.node().shards.of(number).read().await?;
-        let (view, hash) = (View::new(&records, number), secret.hash());
-        let is_issued = match purpose {
-            Purpose::RefreshToken => view.get::<RefreshToken>(hash)?.is_some(),
-            _ => view.get::<OneTimeToken>(hash)?.is_some(),
+        let view = View::new(&records, number);
+        let is_issued = match token.map(|token| view.session_of_token(&token.presented())) {
+            Some(Err(ApplyError::Rejected(Rejection::InvalidToken))) => false,
+            Some(_) => true,
+            None => view.get::<OneTimeToken>(secret.hash())?.is_some(),
         };
         let is_answered = match request {
             Some(request) => view.get::<RecordedOutcome>(request.digest())?.is_some(),

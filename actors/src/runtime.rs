@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use dashmap::DashMap;
@@ -34,7 +34,7 @@ use crate::gateway::{Gateway, Links};
 use crate::mail::{self, MailLimits, MailWarning};
 use crate::outbox::OutboxSenderMessage;
 use crate::routing::RemoteTenants;
-use crate::session::ActiveSession;
+use crate::session::{ActiveSession, SessionActors};
 use crate::settings::Settings;
 use crate::shard::ShardHandles;
 use crate::supervisor::{Supervisor, SupervisorMessage};
@@ -59,6 +59,10 @@ pub struct Options {
     pub sessions_per_user: u32,
     /// Maximum number of open event streams of a session at one node.
     pub streams_per_session: u32,
+    /// Maximum number of session actors without watchers.
+    pub session_actors: u32,
+    /// Maximum number of session actors with watchers.
+    pub watched_sessions: u32,
     /// Age at which a signing key is replaced by a new one.
     pub signing_key_ttl: Duration,
     /// Maximum age of a login that permits changes of login methods without a password.
@@ -90,6 +94,8 @@ impl Default for Options {
             providers: BTreeMap::new(),
             sessions_per_user: 200,
             streams_per_session: 10,
+            session_actors: 10_000,
+            watched_sessions: 100_000,
             signing_key_ttl: Duration::from_secs(90 * 24 * 3600),
             fresh_for: Duration::from_secs(600),
             breaches: "https://api.pwnedpasswords.com/range".into(),
@@ -133,6 +139,8 @@ pub struct LocalNode {
     /// Notifications of new events.
     pub event_notifier: EventNotifier,
     pub(crate) open_streams: Arc<OpenStreams>,
+    pub(crate) session_actors: SessionActors,
+    runtime: OnceLock<Weak<Inner>>,
     pub(crate) scans: Scans,
     /// The pool that decodes large bodies of requests.
     pub(crate) large_bodies: Scans,
@@ -142,10 +150,16 @@ pub struct LocalNode {
 const FINISH: Duration = Duration::from_secs(3);
 
 impl LocalNode {
+    /// The handle of this node's actors, unless it was dropped.
+    pub(crate) fn runtime(&self) -> Option<Runtime> {
+        self.runtime.get()?.upgrade().map(Runtime)
+    }
+
     /// Notifies the actors that depend on the records that a batch has changed.
     fn apply_effects(&self, effects: &[Effect]) {
         self.cache_versions.invalidate(effects);
         self.event_notifier.notify(effects);
+        self.session_actors.notify(effects);
         self.extensions().iter().for_each(|extension| extension.notify(effects));
         for effect in effects {
             if let Effect::Message(message) = *effect
@@ -233,6 +247,8 @@ impl Runtime {
             dns: options.dns,
             event_notifier: EventNotifier::default(),
             open_streams: OpenStreams::new(options.streams_per_session),
+            session_actors: SessionActors::new(options.session_actors, options.watched_sessions),
+            runtime: OnceLock::new(),
             scans: Scans::new("scans"),
             large_bodies: Scans::new("large_bodies"),
         });
@@ -243,7 +259,9 @@ impl Runtime {
         }
         let supervisor = Supervisor::start(node.clone(), options.is_offline).await?;
         let inner = Inner { node, supervisor, tenants: DashMap::new(), numbers: DashMap::new() };
-        Ok(Self(Arc::new(inner)))
+        let runtime = Self(Arc::new(inner));
+        runtime.node().runtime.get_or_init(|| Arc::downgrade(&runtime.0));
+        Ok(runtime)
     }
 
     /// Connects to the other nodes. Requests for shards that they lead are then forwarded.
@@ -267,6 +285,7 @@ impl Runtime {
             gateway.finish(FINISH).await;
             gateway.stop();
         }
+        self.0.node.session_actors.stop().await;
         let tenants: Vec<_> = self.0.tenants.iter().map(|tenant| tenant.clone()).collect();
         join_all(tenants.iter().map(TenantRef::write_activity)).await;
         let node = &self.0.node;

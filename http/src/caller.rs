@@ -16,6 +16,7 @@ use http::header::AUTHORIZATION;
 use janua_actors::capability::api_keys::ApiKeyCaller;
 use janua_actors::error::VerifiedCredentials;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::session::Usage;
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{TenantId, TenantNumber};
@@ -214,7 +215,7 @@ async fn authenticate(
             Some(token) if token.starts_with("jsk_") => {
                 Err(Error::invalid_token().with_message("Send the secret key as X-API-Key: jsk_…"))
             }
-            Some(token) => session(app, &claims, token, credentials).await,
+            Some(token) => session(app, &claims, token, credentials, endpoint.usage).await,
             None => anonymous(app, &claims, admitted).await,
         },
         Access::Client | Access::ClientOr(_) => {
@@ -305,6 +306,7 @@ async fn session(
     claims: &Claims<'_>,
     token: &str,
     credentials: VerifiedCredentials,
+    usage: Usage,
 ) -> Result<Caller, Error> {
     let api_key = api_key(app, claims).await?;
     let by_key = api_key.as_ref().map(|caller| caller.tenant.id());
@@ -313,10 +315,11 @@ async fn session(
         require_same_tenant([by_key, claims.tenant.as_ref(), claims.tenant_of_token().as_ref()])?;
     }
     let runtime = app.runtime()?;
-    let session = match credentials.token {
-        Some(verified) => runtime.caller_of_verified_token(verified).await?,
-        None => runtime.authenticate(token).await?,
+    let verified = match credentials.token {
+        Some(verified) => verified,
+        None => runtime.verify(token).await?,
     };
+    let session = runtime.caller_of_verified_token(verified, usage).await?;
     let tenant = session.tenant.clone();
     let credential = Credential::Session(session);
     Ok(Caller { tenant: Some(tenant), not_leader: None, named_tenant: true, api_key, credential })

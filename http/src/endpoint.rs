@@ -17,6 +17,7 @@ use std::future::Future;
 use bytes::Bytes;
 use futures::future::{BoxFuture, FutureExt};
 use http::{Method, StatusCode};
+use janua_actors::session::Usage;
 use utoipa::openapi::schema::Object;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -79,6 +80,8 @@ pub struct Endpoint {
     pub idempotent: bool,
     /// True if a restricted session may call the endpoint although it selects no organization.
     pub allows_restricted_session: bool,
+    /// The effect of a request on the activity of its session.
+    pub usage: Usage,
     /// True if the path also matches with a slash at its end.
     pub allows_trailing_slash: bool,
     /// True if a secret in the body identifies the tenant.
@@ -207,6 +210,7 @@ impl Endpoint {
             consumes_token: false,
             idempotent: false,
             allows_restricted_session: false,
+            usage: Usage::Activity,
             allows_trailing_slash: false,
             tenant_from_body: false,
             media_types: Empty::MEDIA_TYPES,
@@ -252,6 +256,11 @@ impl Endpoint {
     pub fn idempotent(mut self) -> Self {
         self.idempotent = true;
         self
+    }
+
+    /// Declares that a request is no activity of its session.
+    pub fn without_activity(self) -> Self {
+        Self { usage: Usage::Passive, ..self }
     }
 
     /// Admits the session of a guest that is restricted to one organization. The handler reveals nothing about others.

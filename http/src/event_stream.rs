@@ -32,14 +32,19 @@ const ACCEPTED: HeaderName = HeaderName::from_static("x-janua-event-stream");
 const BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 
 /// Message in a time without events.
-const KEEP_ALIVE: &str = ":\n\n";
+pub(crate) const KEEP_ALIVE: &str = ":\n\n";
 
 /// Creates the response to an accepted request. `open` adds its body.
 pub fn accept(request: &StreamRequest) -> Result<Response, Error> {
-    let encoded = URL_SAFE_NO_PAD.encode(request.encode()?);
+    accepted_response(ACCEPTED, &request.encode()?)
+}
+
+/// Creates the head of a stream. The header `name` carries the request to the node that opens it.
+pub(crate) fn accepted_response(name: HeaderName, request: &[u8]) -> Result<Response, Error> {
+    let encoded = URL_SAFE_NO_PAD.encode(request);
     let mut response = Response::default();
     let headers = response.headers_mut();
-    headers.insert(ACCEPTED, HeaderValue::from_str(&encoded).map_err(|_| Error::internal())?);
+    headers.insert(name, HeaderValue::from_str(&encoded).map_err(|_| Error::internal())?);
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
     headers.insert(BUFFERING, HeaderValue::from_static("no"));
     Ok(response)
@@ -68,7 +73,7 @@ pub(crate) fn relay(app: &App, response: &mut Response) {
 }
 
 /// Replaces an accepted response by an error. Its other headers remain, such as those of CORS.
-fn reject(response: &mut Response, error: Error) {
+pub(crate) fn reject(response: &mut Response, error: Error) {
     let (head, body) = error.into_response().into_parts();
     (*response.status_mut(), *response.body_mut()) = (head.status, body);
     response.headers_mut().extend(head.headers);

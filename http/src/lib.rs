@@ -46,6 +46,7 @@ mod response_headers;
 pub mod router;
 pub mod serialize;
 pub mod server;
+pub mod session_stream;
 pub mod settings;
 pub mod stream;
 pub mod validation;

@@ -34,7 +34,7 @@ use crate::output::Response;
 use crate::request_head::RequestHead;
 use crate::{
     access, client_address, cors, event_stream, head_checks, idempotency, observe, request_id,
-    response_headers,
+    response_headers, session_stream,
 };
 
 /// State of one request, kept across forwarding attempts.
@@ -134,6 +134,7 @@ where
         }
     };
     event_stream::open(app, &mut response);
+    session_stream::open(app, &mut response);
     finish(app, &request, &mut response);
     if head.version == Version::HTTP_2 {
         // HTTP/2 closes connections with GOAWAY and forbids this header (RFC 9113 §8.2.2).

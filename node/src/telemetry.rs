@@ -57,7 +57,7 @@ const LABELLED: [&str; 8] = [
     "janua_webhook_deliveries_total",
 ];
 
-const GAUGES: [(&str, &str); 11] = [
+const GAUGES: [(&str, &str); 12] = [
     ("janua_build_info", "Version of the program"),
     ("janua_disk_bytes", "Size of the log and of the state on disk"),
     ("janua_http_connections", "Connections of clients"),
@@ -68,6 +68,7 @@ const GAUGES: [(&str, &str); 11] = [
         "janua_shard_lag_entries",
         "Log entries that the slowest replica lacks, as known by the leader",
     ),
+    ("janua_session_actors", "Running actors of sessions"),
     ("janua_shard_leader", "1 if the node leads the shard"),
     ("janua_tls_certificate_expiry_seconds", "End of the certificate's validity, in Unix time"),
     ("process_open_fds", "Open file descriptors"),
@@ -120,13 +121,14 @@ fn describe() {
         describe_gauge!(name, text);
     }
     gauge!("janua_mail_failing").set(0.0);
+    gauge!("janua_session_actors").set(0.0);
     for (name, text) in HISTOGRAMS {
         describe_histogram!(name, text);
     }
 }
 
 fn register_labelled() {
-    for actor in ["outbox_sender", "tenant", "webhook", "webhooks"] {
+    for actor in ["outbox_sender", "session", "tenant", "webhook", "webhooks"] {
         counter!("janua_actor_failures_total", "actor" => actor).absolute(0);
     }
     for reason in ["address", "total"] {

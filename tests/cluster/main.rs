@@ -14,4 +14,5 @@ mod replicas;
 mod routing;
 mod scaling;
 mod signing_keys;
+mod watchers;
 mod webhooks;

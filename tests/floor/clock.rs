@@ -18,14 +18,14 @@ const DAY: u64 = 24 * 3_600_000;
 
 /// Simulated clocks of a machine.
 #[derive(Clone, Default)]
-struct Machine {
+pub struct Machine {
     uptime_ms: Arc<AtomicU64>,
     /// Offset of the system clock.
     ahead_ms: Arc<AtomicU64>,
 }
 
 impl Machine {
-    async fn server(&self) -> TestServer {
+    pub async fn server(&self) -> TestServer {
         let (system, uptime) = (self.clone(), self.clone());
         let system =
             move || Timestamp(START + system.uptime() + system.ahead_ms.load(Ordering::Relaxed));
@@ -38,7 +38,7 @@ impl Machine {
         self.uptime_ms.load(Ordering::Relaxed)
     }
 
-    fn pass(&self, ms: u64) {
+    pub fn pass(&self, ms: u64) {
         self.uptime_ms.fetch_add(ms, Ordering::Relaxed);
     }
 }

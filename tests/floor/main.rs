@@ -22,6 +22,7 @@ mod pipeline;
 mod protocols;
 mod schemas;
 mod server;
+mod sessions;
 mod support;
 mod test_server;
 mod tolerance;

@@ -15,7 +15,7 @@ use janua_state::event::Event;
 use janua_state::pagination::{Page, PageRequest};
 
 pub use self::events::{EventStream, StreamRequest};
-pub(crate) use self::open_streams::OpenStreams;
+pub(crate) use self::open_streams::{OpenStreams, StreamPermit};
 use crate::error::RequestError;
 use crate::tenant::{LimitKey, TenantInner, TenantRef};
 

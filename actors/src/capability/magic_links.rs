@@ -83,7 +83,7 @@ impl TenantRef {
         token: &Secret,
     ) -> Result<LoginResult, RequestError> {
         let redeemed = self.propose_with(context, self.log_in_by_link(context, token));
-        match self.magic_link_result(redeemed.await?).await? {
+        match self.magic_link_result(context, redeemed.await?).await? {
             MagicLinkResult::LoggedIn(login_result) => Ok(*login_result),
             MagicLinkResult::Redirect(_) => {
                 Err(RequestError::unavailable("a login has an unexpected outcome"))
@@ -130,7 +130,7 @@ impl TenantRef {
                 None => self.log_in_by_link(context, token).await,
             }
         });
-        self.magic_link_result(redeemed.await?).await
+        self.magic_link_result(context, redeemed.await?).await
     }
 
     async fn log_in_by_link(
@@ -172,13 +172,14 @@ impl TenantRef {
 
     async fn magic_link_result(
         &self,
+        context: &Context,
         redeemed: AcceptedCommand<FlowOutcome>,
     ) -> Result<MagicLinkResult, RequestError> {
         let (outcome, secrets) = redeemed.with_secrets()?;
         match outcome {
-            FlowOutcome::LoggedIn { login, .. } => {
-                Ok(MagicLinkResult::LoggedIn(Box::new(self.login_result(login, &secrets).await?)))
-            }
+            FlowOutcome::LoggedIn { login, .. } => Ok(MagicLinkResult::LoggedIn(Box::new(
+                self.login_result(context, login, &secrets).await?,
+            ))),
             _ => Ok(MagicLinkResult::Redirect(secrets.expose().to_owned())),
         }
     }

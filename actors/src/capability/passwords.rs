@@ -66,7 +66,7 @@ impl TenantRef {
             Ok(PreparedCommand::new(&log_in)?.with_secrets(secrets).with_permit(permit))
         });
         let (outcome, secrets) = logged_in.await?.with_secrets()?;
-        self.login_result(outcome, &secrets).await
+        self.login_result(context, outcome, &secrets).await
     }
 
     /// Waits for a permit for an attempt that is counted under `name`. The number of concurrent

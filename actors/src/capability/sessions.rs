@@ -1,16 +1,16 @@
-//! Sessions: tokens, refresh and logout.
+//! Sessions: tokens, lists and logout.
 
 use std::ops::ControlFlow;
 
-use janua_base::encryption::{self, Key};
 use janua_base::ids::{DeviceId, SessionId, UserId};
 use janua_base::pkce::Challenge;
+use janua_base::refresh_token::{RefreshToken, TokenSecrets};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
 use janua_state::capability::sessions::{
-    AccessGrant, Claims, LogOut, NewSession, Refresh, RefreshToken, Revoke, RevokeOthers, Session,
-    StartedSession, Transfer,
+    AccessGrant, Claims, LogOut, NewSession, Revoke, RevokeOthers, Session, StartedSession,
+    Transfer,
 };
 use janua_state::capability::users::Profile;
 use janua_state::command::Rejection;
@@ -19,7 +19,6 @@ use sha2::{Digest, Sha256};
 
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
-use crate::proposal::{PreparedCommand, text};
 use crate::runtime::{Runtime, SessionCaller};
 use crate::tenant::TenantRef;
 use crate::tokens::{OrganizationClaims, TokenDigest};
@@ -48,41 +47,10 @@ pub struct LoggedIn {
     pub password_removed: bool,
 }
 
-/// Context under which a refresh token is encrypted with a key of its predecessor.
-const SUCCESSOR: &[u8] = b"successor";
-
 impl TenantRef {
-    /// Exchanges a refresh token for the next one (RFC 6749 §6, RFC 9700 §4.14.2).
-    pub async fn refresh(&self, context: &Context, token: &Secret) -> Result<Tokens, RequestError> {
-        let refresh = self.propose_with(context, async {
-            let node = &self.0.node;
-            let records = self.0.shard.read().await?;
-            let known = self.0.view(&records).get::<RefreshToken>(token.hash())?;
-            known.ok_or(Rejection::InvalidToken)?;
-            let tokens = &self.settings().await?.tokens;
-            let random = node.clock.random();
-            let successor = Secret::new(Purpose::RefreshToken, self.number(), &random);
-            let (nonce, text) = (node.clock.random(), successor.expose().as_bytes());
-            let refresh = Refresh {
-                presented: token.hash(),
-                successor: successor.hash(),
-                encrypted: successor_key(token).encrypt(nonce, SUCCESSOR, text)?,
-                access: self.access_grant(tokens.access_ttl),
-                sliding_ttl_ms: tokens.sliding_session.then_some(tokens.session_ttl * 1000),
-            };
-            Ok(PreparedCommand::new(&refresh)?.with_secrets(successor))
-        });
-        let (refreshed, successor) = refresh.await?.with_secrets()?;
-        let refresh_token = match &refreshed.earlier_successor {
-            Some(encrypted) => text(successor_key(token).decrypt(SUCCESSOR, encrypted)?)?,
-            None => successor,
-        };
-        self.tokens(&refreshed.claims, refresh_token, context.idempotency.is_some()).await
-    }
-
     /// Ends the session of a refresh token.
     pub async fn log_out(&self, context: &Context, token: &Secret) -> Result<(), RequestError> {
-        self.propose(context, LogOut { token: Some(token.hash()) }).await
+        self.propose(context, LogOut { token: Some(self.refresh_token(token)?.presented()) }).await
     }
 
     /// Ends the session of the caller.
@@ -140,7 +108,7 @@ impl TenantRef {
         self.propose(&context.by(caller), RevokeOthers).await
     }
 
-    /// Creates a session for `apply`, and its refresh token for the client.
+    /// Creates a session for `apply`, and the seed of its first refresh token.
     pub(crate) async fn new_session(
         &self,
         context: &Context,
@@ -148,7 +116,7 @@ impl TenantRef {
     ) -> Result<(NewSession, Secret), RequestError> {
         let node = &self.0.node;
         let settings = self.settings().await?;
-        let refresh_token = Secret::new(Purpose::RefreshToken, self.number(), &node.clock.random());
+        let seed = Secret::new(Purpose::RefreshToken, self.number(), &node.clock.random());
         let (ms, random) = node.clock.id_bits();
         let (_, device_random) = node.clock.id_bits();
         let origin = context.on_device(device).origin();
@@ -157,38 +125,35 @@ impl TenantRef {
             device: DeviceId::new(ms, device_random),
             fingerprint: fingerprint(device, origin.user_agent.as_deref()),
             origin,
-            token: refresh_token.hash(),
+            token: TokenSecrets::first(&seed).hashes(),
             connection: None,
             access: self.access_grant(settings.tokens.access_ttl),
             ttl_ms: settings.tokens.session_ttl * 1000,
             max: node.sessions_per_user,
         };
-        Ok((session, refresh_token))
+        Ok((session, seed))
     }
 
-    /// Creates the response to a login.
+    /// Creates the response to a login. `seed` is that of `new_session`.
     pub(crate) async fn login_response(
         &self,
+        context: &Context,
         started: StartedSession,
-        refresh_token: Secret,
+        seed: Secret,
     ) -> Result<LoggedIn, RequestError> {
-        Ok(LoggedIn {
-            tokens: self.tokens(&started.claims, refresh_token, true).await?,
-            profile: started.profile,
-            session: started.claims.session,
-            device: started.device,
-            password_removed: started.password_removed,
-        })
+        let StartedSession { profile, device, claims, password_removed } = started;
+        let Claims { user, session, expires, .. } = claims;
+        let secrets = TokenSecrets::first(&seed);
+        let refresh_token = RefreshToken { tenant: self.number(), user, session, secrets }.text();
+        let access_token = self.access_token(&claims, context.idempotency.is_some()).await?;
+        let tokens = Tokens { access_token, refresh_token, expires };
+        Ok(LoggedIn { profile, session, device, tokens, password_removed })
     }
 
-    async fn tokens(
-        &self,
-        claims: &Claims,
-        refresh_token: Secret,
-        repeatable: bool,
-    ) -> Result<Tokens, RequestError> {
-        let access_token = self.access_token(claims, repeatable).await?;
-        Ok(Tokens { access_token, refresh_token, expires: claims.expires })
+    /// Parses a refresh token of this tenant.
+    pub(crate) fn refresh_token(&self, text: &Secret) -> Result<RefreshToken, Rejection> {
+        let token = RefreshToken::parse(text).filter(|token| token.tenant == self.number());
+        token.ok_or(Rejection::InvalidToken)
     }
 
     /// Signs an access token. It describes the organization in which the session acts, if there is one. `repeatable` is
@@ -210,12 +175,6 @@ impl TenantRef {
     pub(crate) fn access_grant(&self, ttl_seconds: u64) -> AccessGrant {
         AccessGrant { token_id: self.0.node.clock.random(), ttl_ms: ttl_seconds * 1000 }
     }
-}
-
-/// Derives a key that only the holder of `token` can derive. The stored hash of the token is not
-/// sufficient.
-fn successor_key(token: &Secret) -> Key {
-    Key::new(encryption::mac(token.expose().as_bytes(), b"janua successor"))
 }
 
 /// Computes sixteen bytes that distinguish a user's devices.

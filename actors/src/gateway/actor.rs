@@ -133,6 +133,7 @@ impl State {
                     | Kind::Position
                     | Kind::BackUp
                     | Kind::Outbox
+                    | Kind::Watch
                     | Kind::Unknown,
                     _,
                 ) => inbound.start_call(&self.gateway, part),

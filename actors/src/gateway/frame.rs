@@ -55,6 +55,8 @@ pub enum Kind {
     BackUp = 16,
     /// Requests the list of mails in a shard that the receiver leads.
     Outbox = 17,
+    /// Waits for the end of a session in a shard that the receiver leads.
+    Watch = 18,
     /// A call type of a newer version. It is never sent.
     Unknown = 127,
 }
@@ -63,7 +65,7 @@ pub enum Kind {
 const ASIDES: u8 = 128;
 
 impl Kind {
-    const ALL: [Self; 18] = [
+    const ALL: [Self; 19] = [
         Self::Request,
         Self::Hash,
         Self::Write,
@@ -82,6 +84,7 @@ impl Kind {
         Self::Position,
         Self::BackUp,
         Self::Outbox,
+        Self::Watch,
     ];
 }
 

@@ -49,8 +49,8 @@ use self::link::PeerLink;
 use self::receiving_node::ReceivingNode;
 use crate::context::Operation;
 use crate::error::RequestError;
-use crate::mail;
 use crate::runtime::LocalNode;
+use crate::{mail, session};
 
 /// Time for the last replies to be transmitted.
 const DRAIN_DELAY: Duration = Duration::from_millis(20);
@@ -286,7 +286,7 @@ impl Gateway {
         link.call_in_chunks(self.next_call(), head, source, within).await
     }
 
-    async fn call(
+    pub(crate) async fn call(
         &self,
         peer: u64,
         kind: Kind,
@@ -339,6 +339,7 @@ impl Gateway {
                     whole(mail::stored::answer(&self.0.local.upgrade()?, &part.bytes).await)
                 }
                 Kind::BackUp => backup::part(&self.0.local.upgrade()?, &part.bytes).await,
+                Kind::Watch => session::serve_watcher(&self.0.local.upgrade()?, &part.bytes),
                 _ => None,
             }
         };

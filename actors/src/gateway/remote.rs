@@ -123,7 +123,7 @@ impl LocalNode {
         }
     }
 
-    pub(super) async fn find_leader_before(
+    pub(crate) async fn find_leader_before(
         &self,
         deadline: Instant,
         shard: &ShardHandle,

@@ -1,4 +1,4 @@
-//! Last activity of a tenant's sessions. The activity of one second is written together.
+//! Last activity of a tenant's sessions. The activity of half a second is written together.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use janua_state::capability::users::{Activity, RecordActivity};
 use super::{TenantInner, TenantMessage, TenantRef};
 
 /// Time between the first buffered activity and the write.
-pub(super) const DELAY: Duration = Duration::from_secs(1);
+pub(super) const DELAY: Duration = Duration::from_millis(500);
 
 /// Maximum time for which the write delays a stop of the node.
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(3);

@@ -1,10 +1,10 @@
-//! One tenant's actor. It limits the concurrency of requests that would conflict, and buffers the last activity of
-//! sessions.
+//! One tenant's actor. It limits the concurrency of requests that would conflict, supervises the actors of sessions, and
+//! writes their activity.
 
 use std::sync::Arc;
 
 use janua_state::capability::users::Activity;
-use ractor::{Actor, ActorProcessingErr, ActorRef};
+use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
@@ -99,6 +99,20 @@ impl Actor for TenantActor {
                     }
                 }));
             }
+        }
+        Ok(())
+    }
+
+    /// A session actor starts again on demand.
+    async fn handle_supervisor_evt(
+        &self,
+        _: ActorRef<TenantMessage>,
+        event: SupervisionEvent,
+        state: &mut State,
+    ) -> Result<(), ActorProcessingErr> {
+        if let SupervisionEvent::ActorFailed(_, error) = event {
+            metrics::counter!("janua_actor_failures_total", "actor" => "session").increment(1);
+            tracing::error!(tenant = %state.tenant.id, %error, "a session's actor failed");
         }
         Ok(())
     }

@@ -5,12 +5,13 @@ use janua_state::command::Rejection;
 use super::{TokenDigest, VerifiedToken, key_of};
 use crate::error::{RequestError, VerifiedCredentials};
 use crate::runtime::{Runtime, SessionCaller};
+use crate::session::Usage;
 
 impl Runtime {
     /// Authenticates the holder of an access token. Signature, expiry and session must be valid.
     pub async fn authenticate(&self, token: &str) -> Result<SessionCaller, RequestError> {
         let verified = self.verify(token).await?;
-        self.caller_of_verified_token(verified).await
+        self.caller_of_verified_token(verified, Usage::Activity).await
     }
 
     /// Authenticates the holder of a token whose signature this node or another one verified.
@@ -19,6 +20,7 @@ impl Runtime {
     pub async fn caller_of_verified_token(
         &self,
         verified: VerifiedToken,
+        usage: Usage,
     ) -> Result<SessionCaller, RequestError> {
         let credentials = VerifiedCredentials { token: Some(verified), operator: false };
         let tenant =
@@ -36,13 +38,13 @@ impl Runtime {
         if verified.expires <= now {
             return Err(Rejection::SessionExpired.into());
         }
-        let active = tenant.check(verified.user, verified.session).await;
+        let active = tenant.check(verified.user, verified.session, usage).await;
         Ok(SessionCaller { active: active.map_err(|no| no.with_credentials(credentials))?, tenant })
     }
 
     /// Verifies the signature of a token and returns its content. The keys of a follower may be
     /// outdated, so the leader decides about a token that they do not verify.
-    async fn verify(&self, token: &str) -> Result<VerifiedToken, RequestError> {
+    pub async fn verify(&self, token: &str) -> Result<VerifiedToken, RequestError> {
         let kid = key_of(token).ok_or(Rejection::InvalidToken)?;
         let (number, digest) = (kid.tenant, TokenDigest::of(token));
         if self.node().tokens.contains(digest)

@@ -1,6 +1,7 @@
-//! Sessions: refresh, list and revoke.
+//! Sessions: refresh, list, watch and revoke.
 
 use garde::Validate;
+use http::StatusCode;
 use janua_actors::capability::sessions::Tokens;
 use janua_actors::error::RequestError;
 use janua_base::secret::{Purpose, Secret};
@@ -10,17 +11,19 @@ use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Detail, Error, RESTRICTED_SESSION};
 use janua_http::fields::{FieldValue, Token};
-use janua_http::input::{Empty, Json, OptionalJson};
+use janua_http::input::{Empty, Json, OptionalJson, Schemas};
 use janua_http::openapi::Tag;
-use janua_http::output::{Data, Done};
+use janua_http::output::{Data, Done, Raw};
 use janua_http::pagination::{ListId, PageInfo};
 use janua_http::resources::Session;
-use janua_http::serialize;
+use janua_http::{event_stream, serialize, session_stream};
 use janua_state::capability::sessions;
 use janua_state::command::Rejection;
 use janua_state::pagination::{Page, PageRequest};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+use utoipa::openapi::schema::Type;
+use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
 
 /// OpenAPI tag of these endpoints.
 const TAG: Tag =
@@ -54,6 +57,10 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::SessionRevoked, Code::SessionExpired, Code::AccountSuspended]),
         get("/sessions", Access::Session, Limit::Api, list)
             .describes("List the sessions of the current user"),
+        get("/sessions/current/stream", Access::Session, Limit::Api, stream)
+            .describes("Receive an event when the current session ends (server-sent events)")
+            .without_activity()
+            .sends(StatusCode::OK, event_stream::MEDIA_TYPE, messages),
         delete("/sessions", Access::Session, Limit::Api, revoke_others)
             .describes("Revoke all other sessions of the current user"),
         delete("/sessions/{sessionId}", Access::Session, Limit::Api, revoke)
@@ -125,6 +132,16 @@ async fn list(call: Call, _: Empty) -> Result<Data<OwnSessions>, Error> {
     let current = Some(caller.session());
     let page = page.try_filter_map(|session| Session::of(&call, session, current).map(Some))?;
     Ok(Data(OwnSessions { sessions: page.items }))
+}
+
+async fn stream(call: Call, _: Empty) -> Result<Raw, Error> {
+    session_stream::accept(call.session()?).map(Raw)
+}
+
+fn messages(_: &mut Schemas) -> RefOr<Schema> {
+    let description = "One event `session.ended` with the data `{\"reason\": …}`: a reason of `session.revoked`, or \
+                       `expired`. The stream then closes.";
+    ObjectBuilder::new().schema_type(Type::String).description(Some(description)).build().into()
 }
 
 async fn revoke_others(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {

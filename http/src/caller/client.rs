@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use http::HeaderMap;
 use janua_actors::error::VerifiedCredentials;
+use janua_actors::session::Usage;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::OrganizationId;
 use janua_state::authorization::Principal;
@@ -59,7 +60,10 @@ impl ClientRequest<'_> {
     /// Authenticates the request by its access token or API key, if it has one.
     pub async fn authenticate_without_client(self) -> Result<Caller, Error> {
         match self.claims.bearer {
-            Some(token) => super::session(self.app, &self.claims, token, self.credentials).await,
+            Some(token) => {
+                super::session(self.app, &self.claims, token, self.credentials, Usage::Activity)
+                    .await
+            }
             None => super::anonymous(self.app, &self.claims, self.admitted).await,
         }
     }

@@ -125,6 +125,8 @@ sections! {
         per_user: Number<1, 500>,
         fresh: Span,
         streams: Number<1, 10_000>,
+        actors: Number<0, 10_000_000>,
+        watched: Number<0, 10_000_000>,
     }
     /// Parameters of Argon2id, and the breach check.
     passwords: Passwords {

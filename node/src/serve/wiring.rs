@@ -111,6 +111,8 @@ pub fn actor_options(config: &Config) -> Result<Actors, Failure> {
         providers: providers(config)?,
         sessions_per_user: saturate(config.sessions.per_user),
         streams_per_session: saturate(config.sessions.streams),
+        session_actors: saturate(config.sessions.actors),
+        watched_sessions: saturate(config.sessions.watched),
         fresh_for: config.sessions.fresh.0,
         allow_private_addresses: config.webhooks.allow_private_addresses,
         phone_rate: config.limits.phone_verification,

@@ -12,6 +12,7 @@ pub mod password;
 pub mod pkce;
 pub mod rate;
 pub mod records;
+pub mod refresh_token;
 pub mod secret;
 pub mod timestamp;
 pub mod transaction;

@@ -37,7 +37,7 @@ impl fmt::Debug for SecretHash {
 /// Purpose of a secret, which determines the prefix of its text form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
-    /// Refresh token (RFC 6749 §1.5).
+    /// Refresh token, which has [more content](crate::refresh_token).
     RefreshToken,
     /// API key that is safe in a browser.
     PublishableKey,
@@ -93,8 +93,12 @@ pub struct Secret(Zeroizing<String>);
 impl Secret {
     /// Creates a secret of `tenant` from 32 random bytes.
     pub fn new(purpose: Purpose, tenant: TenantNumber, random: &[u8; 32]) -> Self {
-        let random = URL_SAFE_NO_PAD.encode(random);
-        Self(Zeroizing::new(format!("{}_{tenant}_{random}", purpose.prefix())))
+        Self::with_content(purpose, tenant, random)
+    }
+
+    pub(crate) fn with_content(purpose: Purpose, tenant: TenantNumber, content: &[u8]) -> Self {
+        let content = Zeroizing::new(URL_SAFE_NO_PAD.encode(content));
+        Self(Zeroizing::new(format!("{}_{tenant}_{}", purpose.prefix(), *content)))
     }
 
     /// Wraps a secret from a client or the configuration.
@@ -114,9 +118,14 @@ impl Secret {
 
     /// The tenant that the secret contains, if it has the form of an issued secret of this purpose.
     pub fn tenant(&self, purpose: Purpose) -> Option<TenantNumber> {
+        self.split(purpose).filter(|(_, random)| random.len() == 43).map(|(tenant, _)| tenant)
+    }
+
+    /// Splits a secret of this purpose into its tenant and its encoded content.
+    pub(crate) fn split(&self, purpose: Purpose) -> Option<(TenantNumber, &str)> {
         let rest = self.0.strip_prefix(purpose.prefix())?.strip_prefix('_')?;
-        let (code, random) = rest.split_once('_')?;
-        (random.len() == 43).then(|| code.parse().ok()).flatten()
+        let (code, content) = rest.split_once('_')?;
+        Some((code.parse().ok()?, content))
     }
 }
 
@@ -132,11 +141,11 @@ mod tests {
 
     #[test]
     fn a_secret_contains_its_tenant_and_is_redacted() {
-        let secret = Secret::new(Purpose::RefreshToken, TenantNumber(33), &[0xff; 32]);
-        assert!(secret.expose().starts_with("rt_11__"), "{}", secret.expose());
-        assert_eq!(secret.tenant(Purpose::RefreshToken), Some(TenantNumber(33)));
+        let secret = Secret::new(Purpose::TempToken, TenantNumber(33), &[0xff; 32]);
+        assert!(secret.expose().starts_with("tmp_11__"), "{}", secret.expose());
+        assert_eq!(secret.tenant(Purpose::TempToken), Some(TenantNumber(33)));
         assert_eq!(secret.tenant(Purpose::SecretKey), None);
-        assert_eq!(Secret::given("rt_1_short").tenant(Purpose::RefreshToken), None);
+        assert_eq!(Secret::given("tmp_1_short").tenant(Purpose::TempToken), None);
         assert!(!format!("{secret:?}").contains("__"));
     }
 }

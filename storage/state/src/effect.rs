@@ -1,7 +1,7 @@
 //! Effects: actions of actors that follow from a written batch. The shard reports them after the
 //! batch is written and before any caller receives the reply.
 
-use janua_base::ids::{OrganizationId, TenantNumber, UserId};
+use janua_base::ids::{OrganizationId, SessionId, TenantNumber, UserId};
 
 use crate::outbox::MessageAddress;
 
@@ -14,6 +14,8 @@ pub enum Effect {
     Message(MessageAddress),
     /// Events of a topic were written.
     Events(TenantNumber, Topic),
+    /// A session has ended.
+    SessionEnded(SessionId),
     /// Records of one type have changed. They belong to an organization, or to the tenant itself.
     Records { tenant: TenantNumber, kind: u8, organization: Option<OrganizationId> },
     /// All records of the shard: a snapshot of the leader has replaced them.

@@ -19,7 +19,7 @@ pub(crate) struct OpenStreams {
 }
 
 /// Permit for one stream, released on drop.
-pub(super) struct StreamPermit {
+pub(crate) struct StreamPermit {
     streams: Arc<OpenStreams>,
     session: SessionId,
 }
@@ -31,7 +31,7 @@ impl OpenStreams {
     }
 
     /// Counts a new stream, or rejects it.
-    pub(super) fn admit(
+    pub(crate) fn admit(
         self: &Arc<Self>,
         session: SessionId,
     ) -> Result<StreamPermit, RequestError> {

@@ -38,17 +38,17 @@ impl TenantRef {
             let token = temp_token.hash();
             let first = self.first_factor(&token).await?;
             let proof = self.proof(context, &token, first.user, factor).await?;
-            let (mut new, refresh_token) = self.new_session(context, device).await?;
+            let (mut new, seed) = self.new_session(context, device).await?;
             let user = first.user;
             if *device == DeviceInfo::default() {
                 new = new.on_device_of(first);
             }
             let policy = self.settings().await?.second_factor_policy();
             let answer = VerifySecondFactor { temp_token: token, user, proof, policy, new };
-            Ok(PreparedCommand::new(&answer)?.with_secrets(refresh_token))
+            Ok(PreparedCommand::new(&answer)?.with_secrets(seed))
         });
-        let (started, refresh_token) = started.await?.with_secrets()?;
-        self.login_response(started, refresh_token).await
+        let (started, seed) = started.await?.with_secrets()?;
+        self.login_response(context, started, seed).await
     }
 
     /// Completes a login by removing an authenticator app that another person has set up. The app
@@ -60,13 +60,12 @@ impl TenantRef {
     ) -> Result<LoggedIn, RequestError> {
         let started = self.propose_with(context, async {
             let token = temp_token.hash();
-            let (new, refresh_token) = self.new_session(context, &DeviceInfo::default()).await?;
+            let (new, seed) = self.new_session(context, &DeviceInfo::default()).await?;
             let new = new.on_device_of(self.first_factor(&token).await?);
-            Ok(PreparedCommand::new(&Disown { temp_token: token, new })?
-                .with_secrets(refresh_token))
+            Ok(PreparedCommand::new(&Disown { temp_token: token, new })?.with_secrets(seed))
         });
-        let (started, refresh_token) = started.await?.with_secrets()?;
-        self.login_response(started, refresh_token).await
+        let (started, seed) = started.await?.with_secrets()?;
+        self.login_response(context, started, seed).await
     }
 
     /// True if `disown_second_factor` can remove the authenticator app that a login requires.

@@ -51,11 +51,11 @@ impl TenantRef {
         context: &Context,
         device: &DeviceInfo,
     ) -> Result<(NewLogin, Secret), RequestError> {
-        let (session, refresh_token) = self.new_session(context, device).await?;
+        let (session, seed) = self.new_session(context, device).await?;
         let random = self.0.node.clock.random();
         let temp_token = Secret::new(Purpose::TempToken, self.number(), &random);
         // No secret contains a space.
-        let secrets = format!("{} {}", refresh_token.expose(), temp_token.expose());
+        let secrets = format!("{} {}", seed.expose(), temp_token.expose());
         let (temp_token, temp_ttl_ms) = (temp_token.hash(), TEMP_TOKEN_TTL_MS);
         let secrets = Secret::given(&Zeroizing::new(secrets));
         Ok((NewLogin { session, temp_token, temp_ttl_ms }, secrets))
@@ -64,15 +64,16 @@ impl TenantRef {
     /// Creates the response to a first factor. `secrets` are those of `new_login`.
     pub(crate) async fn login_result(
         &self,
+        context: &Context,
         outcome: LoginOutcome,
         secrets: &Secret,
     ) -> Result<LoginResult, RequestError> {
         let not_two = || RequestError::unavailable("the recorded secrets of a login are malformed");
-        let (refresh_token, temp_token) = secrets.expose().split_once(' ').ok_or_else(not_two)?;
+        let (seed, temp_token) = secrets.expose().split_once(' ').ok_or_else(not_two)?;
         match outcome {
             LoginOutcome::Started(started) => {
                 let login_response =
-                    self.login_response(*started, Secret::given(refresh_token)).await?;
+                    self.login_response(context, *started, Secret::given(seed)).await?;
                 Ok(LoginResult::LoggedIn(login_response))
             }
             LoginOutcome::MfaRequired(required) => Ok(LoginResult::MfaRequired(MfaChallenge {

@@ -219,10 +219,10 @@ impl TenantRef {
         new: NewMember,
     ) -> Result<AcceptedInvitation, RequestError> {
         let registering = self.propose_with(context, self.new_member(context, token.hash(), new));
-        let (accepted, refresh_token) = registering.await?.with_secrets()?;
+        let (accepted, seed) = registering.await?.with_secrets()?;
         let storage::AcceptedInvitation { organization, member, profile, session } = accepted;
         let session = match session {
-            Some(session) => Some(self.login_response(session, refresh_token).await?),
+            Some(session) => Some(self.login_response(context, session, seed).await?),
             None => None,
         };
         Ok(AcceptedInvitation { organization, role: member.role, profile, session })
@@ -250,7 +250,7 @@ impl TenantRef {
         }
         let rules = Rules::of(&settings.passwords, &email, [&first_name, &last_name]);
         let password = self.hash_new_password(self.party(None), password, rules).await?;
-        let (session, refresh_token) = self.new_session(context, &DeviceInfo::default()).await?;
+        let (session, seed) = self.new_session(context, &DeviceInfo::default()).await?;
         let (ms, random) = self.0.node.clock.id_bits();
         let user = NewUser {
             first_name,
@@ -259,7 +259,7 @@ impl TenantRef {
             ..NewUser::with_email(UserId::new(ms, random), email)
         };
         let register = RegisterByInvitation { token, user, session };
-        Ok(PreparedCommand::new(&register)?.with_secrets(refresh_token).with_permit(Some(permit)))
+        Ok(PreparedCommand::new(&register)?.with_secrets(seed).with_permit(Some(permit)))
     }
 
     /// Creates the mail that invites an address, with the names of organization and user.

@@ -133,7 +133,7 @@ impl TenantRef {
             Ok(PreparedCommand::new(&LogIn { assertion, new })?.with_secrets(secrets))
         });
         let (outcome, secrets) = logged_in.await?.with_secrets()?;
-        self.login_result(outcome, &secrets).await
+        self.login_result(context, outcome, &secrets).await
     }
 
     /// Verifies an assertion. `accepts` checks the purpose of its challenge. An invalid

@@ -134,7 +134,7 @@ impl TenantRef {
                 Purpose::Test => Err(Rejection::InvalidToken.into()),
             }
         });
-        self.provider_login_result(ended.await?).await
+        self.provider_login_result(context, ended.await?).await
     }
 
     /// Completes a flow for a browser that the provider redirected to this server. Returns the

@@ -61,7 +61,7 @@ impl TenantRef {
             let redeem = RedeemCode { code: code.hash(), proof, new };
             Ok(PreparedCommand::new(&redeem)?.with_secrets(secrets))
         });
-        self.provider_login_result(redeemed.await?).await
+        self.provider_login_result(context, redeemed.await?).await
     }
 
     /// Prepares a login with an account at a provider.
@@ -92,6 +92,7 @@ impl TenantRef {
 
     pub(super) async fn provider_login_result(
         &self,
+        context: &Context,
         accepted: AcceptedCommand<FlowOutcome>,
     ) -> Result<ProviderLogin, RequestError> {
         if let FlowOutcome::Linked(linked) = accepted.reply {
@@ -101,7 +102,7 @@ impl TenantRef {
         match accepted.with_secrets()? {
             (FlowOutcome::LoggedIn { login, is_new_user }, secrets) => {
                 Ok(ProviderLogin::LoggedIn {
-                    login_result: self.login_result(login, &secrets).await?,
+                    login_result: self.login_result(context, login, &secrets).await?,
                     is_new_user,
                 })
             }

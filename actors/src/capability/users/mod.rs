@@ -87,8 +87,7 @@ impl TenantRef {
             let rules = passwords::Rules::new(&settings.passwords, &registration);
             let password =
                 self.hash_new_password(self.party(None), registration.password, rules).await?;
-            let (session, refresh_token) =
-                self.new_session(context, &DeviceInfo::default()).await?;
+            let (session, seed) = self.new_session(context, &DeviceInfo::default()).await?;
             let (ms, random) = self.0.node.clock.id_bits();
             let (name, post_login_redirect) =
                 (registration.first_name.as_deref(), &registration.post_login_redirect);
@@ -107,17 +106,15 @@ impl TenantRef {
                 },
                 limit: self.0.node.mail_limits.registration,
             };
-            Ok(PreparedCommand::new(&register)?
-                .with_secrets(refresh_token)
-                .with_permit(Some(permit)))
+            Ok(PreparedCommand::new(&register)?.with_secrets(seed).with_permit(Some(permit)))
         });
-        let (registered, refresh_token) = registered.await?.with_secrets()?;
+        let (registered, seed) = registered.await?.with_secrets()?;
         let RegisteredUser { profile, session, .. } = registered;
         let Some(session) = session else {
             return Ok(Registered { profile, session: None, tokens: None });
         };
         let LoggedIn { profile, session, tokens, .. } =
-            self.login_response(session, refresh_token).await?;
+            self.login_response(context, session, seed).await?;
         Ok(Registered { profile, session: Some(session), tokens: Some(tokens) })
     }
 

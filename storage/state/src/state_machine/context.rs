@@ -208,6 +208,11 @@ impl<'c, 't> ApplyContext<'c, 't> {
         self.transaction.effect(Effect::Tenant(self.tenant));
     }
 
+    /// Notifies the actor of a session.
+    pub(crate) fn session_ended(&mut self, session: SessionId) {
+        self.transaction.effect(Effect::SessionEnded(session));
+    }
+
     /// Notifies the sender of the outbox.
     pub(crate) fn message_added(&mut self, message: MessageAddress) {
         self.transaction.effect(Effect::Message(message));

@@ -17,6 +17,7 @@ use std::time::Duration;
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::{DeviceId, SessionId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
+use janua_base::refresh_token::{PresentedToken, TokenHashes};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::{Changes, Transaction};
@@ -26,7 +27,7 @@ use crate::capability::audit;
 use crate::capability::mfa::{LoginOutcome, NewLogin};
 use crate::capability::passwords::{self, LockoutPolicy, RecordFailedLogin};
 use crate::capability::sessions::{
-    AccessGrant, NewSession, Refresh, RefreshedSession, StartedSession,
+    AccessGrant, NewSession, Refresh, RefreshedSession, Session, StartedSession,
 };
 use crate::capability::users::{NewUser, Registration, User};
 use crate::capability::{self, Capability};
@@ -65,6 +66,8 @@ pub struct World {
     pub idempotency_keys: Vec<IdempotencyKey>,
     /// The kinds of records of an extension whose changes need no event.
     pub bookkeeping: &'static [u8],
+    /// The number of the session of each refresh token that is not the first one.
+    pub successors: BTreeMap<u8, u8>,
 }
 
 impl Default for World {
@@ -81,6 +84,7 @@ impl World {
             origin: Origin::default(),
             idempotency_keys: Vec::new(),
             bookkeeping: &[],
+            successors: BTreeMap::new(),
         }
     }
 
@@ -212,22 +216,39 @@ impl World {
         self.propose(RecordFailedLogin { email: email(number), user: None, policy: POLICY })
     }
 
-    pub fn refresh(&mut self, presented: u8, successor: u8) -> Result<RefreshedSession, Rejection> {
-        self.rotate(token(presented), token(successor))
+    /// The refresh token with this number, as its client presents it.
+    pub fn presented(&self, number: u8) -> PresentedToken {
+        let first = self.successors.get(&number).copied().unwrap_or(number);
+        let active = self.list::<Session>(()).into_iter().find(|one| one.id == session(first));
+        PresentedToken {
+            user: active.map_or(user(first), |session| session.user),
+            session: session(first),
+            hashes: TokenHashes { family: token(first), secret: token(number) },
+        }
     }
 
-    pub fn rotate(
-        &mut self,
-        presented: SecretHash,
-        successor: SecretHash,
-    ) -> Result<RefreshedSession, Rejection> {
-        self.propose(Refresh {
+    /// The command that exchanges one refresh token for another one.
+    pub fn refresh_command(&mut self, presented: u8, successor: u8) -> Refresh {
+        let presented = self.presented(presented);
+        self.successors.insert(successor, presented.hashes.family.0[0]);
+        Refresh {
             presented,
-            successor,
-            encrypted: encrypted(&successor.0[..1]),
+            salt: [successor; 32],
+            successor: token(successor),
+            idempotency_key: None,
             access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
             sliding_ttl_ms: None,
-        })
+        }
+    }
+
+    pub fn refresh(&mut self, presented: u8, successor: u8) -> Result<RefreshedSession, Rejection> {
+        let (known, refresh) =
+            (self.successors.clone(), self.refresh_command(presented, successor));
+        let refreshed = self.propose(refresh);
+        if !refreshed.as_ref().is_ok_and(|refreshed| refreshed.salt == [successor; 32]) {
+            self.successors = known;
+        }
+        refreshed
     }
 
     pub fn all_events(&self) -> Vec<Event> {

@@ -34,7 +34,7 @@ pub fn email(number: u8) -> String {
     format!("user{number}@example.com")
 }
 
-/// A refresh token.
+/// A secret of a refresh token. The first token of a session has the number of the session.
 pub fn token(number: u8) -> SecretHash {
     SecretHash([number; 32])
 }
@@ -56,7 +56,7 @@ pub fn new_session(number: u8) -> NewSession {
         device: DeviceId::new(1, number.into()),
         fingerprint: [9; 16],
         origin: Origin::default(),
-        token: token(number),
+        token: TokenHashes { family: token(number), secret: token(number) },
         connection: None,
         access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
         ttl_ms: WEEK_MS,

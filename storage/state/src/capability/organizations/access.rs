@@ -19,7 +19,6 @@ use crate::capability::sessions::{Method, Session};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
 use crate::permission::Permission;
-use crate::state_machine::ApplyContext;
 use crate::view::View;
 
 /// The part of a login that the rules of organizations concern.
@@ -151,12 +150,12 @@ fn require_rules(
 /// Invariant: a token grants what the server would grant. It names no organization that would reject the request. A
 /// restricted session receives no token instead: an application would take it for an ordinary one.
 pub(crate) fn membership_of_token(
-    context: &ApplyContext<'_, '_>,
-    session: &Session,
+    view: &View<'_>,
+    request: SessionRequest<'_>,
 ) -> Result<Option<Member>, ApplyError> {
-    let (view, request) = (context.view(), context.request_of(session));
-    if let Some(only) = restriction(&view, session.user, session.connection)? {
-        return match authorize(&view, only, request, None) {
+    let session = request.session;
+    if let Some(only) = restriction(view, session.user, session.connection)? {
+        return match authorize(view, only, request, None) {
             Err(ApplyError::Rejected(Rejection::OrganizationNotFound)) => {
                 Err(Rejection::RestrictedSession.into())
             }
@@ -164,7 +163,7 @@ pub(crate) fn membership_of_token(
         };
     }
     match select(&view.organizations_of(session.user)?, session.organization) {
-        Some((organization, member)) if meets_rules(&view, organization, member, request)? => {
+        Some((organization, member)) if meets_rules(view, organization, member, request)? => {
             Ok(Some(member.clone()))
         }
         _ => Ok(None),

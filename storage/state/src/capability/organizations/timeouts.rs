@@ -46,12 +46,16 @@ impl Timeout {
         MAX_RESOLUTION.min(self.duration_ms / 10)
     }
 
-    /// True if the session has had no activity for too long. The recorded activity may be older than the last one, so
-    /// the timeout elapses somewhat late, and never early.
-    fn has_elapsed(&self, session: &Session, now: Timestamp) -> bool {
+    /// The time at which the timeout elapses without further activity. The recorded activity may be older than the last
+    /// one, so the timeout elapses somewhat late, and never early.
+    fn deadline(&self, session: &Session) -> Timestamp {
         let recorded = session.last_active.0;
         let latest = self.since.0.clamp(recorded, recorded.saturating_add(MAX_RESOLUTION));
-        latest.saturating_add(self.duration_ms + self.resolution() + RECORDING_DELAY) <= now.0
+        Timestamp(latest.saturating_add(self.duration_ms + self.resolution() + RECORDING_DELAY))
+    }
+
+    fn has_elapsed(&self, session: &Session, now: Timestamp) -> bool {
+        self.deadline(session) <= now
     }
 
     /// Rejects a request in the organization after the timeout.
@@ -90,10 +94,16 @@ impl Timeouts {
         self.0.iter().map(Timeout::resolution).min().unwrap_or(MAX_RESOLUTION)
     }
 
-    /// True if the session has expired, or the timeout of the organization that manages the user has elapsed.
+    /// The time at which the session ends without further activity: by its expiry, or by the timeout of the organization
+    /// that manages the user.
+    pub fn end(&self, session: &Session) -> Timestamp {
+        let managed = self.0.iter().filter(|timeout| timeout.is_managed);
+        managed.map(|timeout| timeout.deadline(session)).fold(session.expires, Timestamp::min)
+    }
+
+    /// True if the session has reached its end.
     pub fn has_ended(&self, session: &Session, now: Timestamp) -> bool {
-        let ends = |timeout: &Timeout| timeout.is_managed && timeout.has_elapsed(session, now);
-        session.expires <= now || self.0.iter().any(ends)
+        self.end(session) <= now
     }
 
     /// The organizations whose timeout has elapsed, and which the session does not list yet.

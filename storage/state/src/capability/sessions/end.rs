@@ -3,11 +3,11 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
+use janua_base::refresh_token::PresentedToken;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::refresh::RefreshToken;
 use super::{LOGGED_OUT, REVOKED, Session};
 use crate::capability;
 use crate::capability::organizations::{Timeouts, access};
@@ -18,9 +18,6 @@ use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 use crate::view::View;
-
-/// The number of refresh tokens that are removed at once, so that other commands do not wait long.
-const REMOVED_AT_ONCE: usize = 500;
 
 /// The reason for which a session has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,14 +60,22 @@ impl EndReason {
             Self::Restored => "restored",
         }
     }
+
+    /// The rejection of the session's tokens.
+    pub(super) const fn rejection(self) -> Rejection {
+        match self {
+            Self::Expired => Rejection::SessionExpired,
+            _ => Rejection::SessionRevoked,
+        }
+    }
 }
 
 /// Marker of a session that has ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndedSession {
     pub reason: EndReason,
-    /// The newest of its refresh tokens that still exist.
-    pub token: SecretHash,
+    /// Hash of the family secret of its refresh tokens.
+    pub family: SecretHash,
     pub expires: Timestamp,
 }
 
@@ -81,30 +86,13 @@ impl Record for EndedSession {
     fn expires(&self) -> Option<Timestamp> {
         Some(self.expires)
     }
-
-    /// Removes the refresh tokens of the session, newest first, and with the last of them the marker.
-    fn remove(mut self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
-        let Some(session) = record::rest_of(key).first_chunk::<16>() else { return Ok(()) };
-        for _ in 0..REMOVED_AT_ONCE {
-            let token = context.get::<RefreshToken>(self.token)?;
-            context.delete::<RefreshToken>(self.token);
-            match token.and_then(|token| token.predecessor) {
-                Some(predecessor) => self.token = predecessor,
-                None => {
-                    context.delete_key(key.to_vec());
-                    return Ok(());
-                }
-            }
-        }
-        Ok(context.put::<Self>(SessionId::from_bytes(*session), &self)?)
-    }
 }
 
 /// Ends a session because its user logs out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogOut {
-    /// Hash of the session's refresh token; `None` for the session of the current user.
-    pub token: Option<SecretHash>,
+    /// A refresh token of the session; `None` for the session of the current user.
+    pub token: Option<PresentedToken>,
 }
 
 /// Ends one session of the current user.
@@ -168,17 +156,11 @@ impl Command for LogOut {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (user, session) = match self.token {
-            Some(token) => {
-                let token = context.get::<RefreshToken>(token)?.ok_or(Rejection::InvalidToken)?;
-                (token.user, token.session)
-            }
-            None => context.user_session()?,
+        let session = match &self.token {
+            Some(token) => context.view().session_of_token(token)?,
+            None => context.session()?,
         };
-        let Some(session) = context.get::<Session>((user, session))? else {
-            return Err(context.view().rejection_of_ended(session)?.into());
-        };
-        let mut user = context.get::<User>(user)?.ok_or(Rejection::InvalidToken)?;
+        let mut user = context.get::<User>(session.user)?.ok_or(Rejection::InvalidToken)?;
         let logged_out = PendingEvent::new(LOGGED_OUT, user.profile.id);
         context.record(logged_out.with("sessionId", session.id.to_string().as_str()));
         end(context, &mut user, &session, EndReason::LoggedOut)?;
@@ -240,8 +222,9 @@ pub(super) fn end(
     reason: EndReason,
 ) -> Result<(), StorageError> {
     context.delete::<Session>((session.user, session.id));
-    let marker = EndedSession { reason, token: session.token, expires: session.expires };
+    let marker = EndedSession { reason, family: session.token.family, expires: session.expires };
     context.put::<EndedSession>(session.id, &marker)?;
+    context.session_ended(session.id);
     user.sessions = user.sessions.saturating_sub(1);
     if reason != EndReason::Expired {
         context.record(
@@ -331,10 +314,7 @@ pub(super) fn make_room(
 impl View<'_> {
     /// The rejection of a token whose session has ended or never existed.
     pub fn rejection_of_ended(&self, session: SessionId) -> Result<Rejection, StorageError> {
-        Ok(match self.get::<EndedSession>(session)?.map(|marker| marker.reason) {
-            Some(EndReason::Expired) => Rejection::SessionExpired,
-            Some(_) => Rejection::SessionRevoked,
-            None => Rejection::InvalidToken,
-        })
+        let ended = self.get::<EndedSession>(session)?;
+        Ok(ended.map_or(Rejection::InvalidToken, |ended| ended.reason.rejection()))
     }
 }

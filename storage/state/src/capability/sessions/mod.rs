@@ -9,19 +9,18 @@ use serde::{Deserialize, Serialize};
 
 pub use end::{EndAll, EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
 pub(crate) use end::{end_all, end_restricted};
-pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshToken, RefreshedSession};
+pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshedSession, Rotation};
 pub use selection::SelectOrganization;
 pub use transfer::{SessionTransfer, Transfer};
 
-use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, DeviceId, OrganizationId, SessionId, UserId};
-use janua_base::secret::SecretHash;
+use janua_base::refresh_token::TokenHashes;
 use janua_base::timestamp::Timestamp;
 
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::Timeouts;
-use crate::capability::organizations::access::{self, Authentication};
+use crate::capability::organizations::access::{self, Authentication, SessionRequest};
 use crate::capability::roles::Grants;
 use crate::capability::users::{Profile, Status, User};
 use crate::command::{ApplyError, Rejection, Reply};
@@ -29,6 +28,7 @@ use crate::event::{EventType, Origin, PendingEvent};
 use crate::event_type::details::{EMAIL, METHOD, PROVIDER, REASON, SESSION_ID, SUCCESS};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
+use crate::view::View;
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -42,11 +42,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Transfer>(),
         CommandType::of::<SelectOrganization>(),
     ],
-    records: &[
-        RecordType::of::<Session>(),
-        RecordType::of::<RefreshToken>(),
-        RecordType::of::<EndedSession>(),
-    ],
+    records: &[RecordType::of::<Session>(), RecordType::of::<EndedSession>()],
     tokens: &[TokenType::of::<SessionTransfer>()],
     events: &[LOGGED_IN, LOGIN_FAILED, LOGGED_OUT, CREATED, REVOKED, REUSE_DETECTED],
     hooks: Hooks { revoke_access: Some(end::revoke_access), ..Hooks::NONE },
@@ -149,10 +145,8 @@ pub struct Session {
     pub last_active: Timestamp,
     /// Time of expiry.
     pub expires: Timestamp,
-    /// Hash of the current refresh token.
-    pub token: SecretHash,
-    /// Number of earlier refresh tokens.
-    pub generation: u32,
+    /// Hashes of the current refresh token.
+    pub token: TokenHashes,
     /// The last rotation, for clients that did not receive its response.
     pub rotation: Option<Rotation>,
 }
@@ -175,18 +169,6 @@ impl Record for Session {
         }
         Ok(())
     }
-}
-
-/// The rotation that created the current refresh token.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Rotation {
-    /// Hash of the previous token.
-    pub predecessor: SecretHash,
-    /// Time of the rotation.
-    pub at: Timestamp,
-    /// The current token, encrypted with a key that only the holder of the previous token can
-    /// derive.
-    pub successor: Encrypted,
 }
 
 /// Claims of an access token, except those that are the same for the whole tenant (RFC 7519 §4.1).
@@ -237,8 +219,8 @@ pub struct NewSession {
     pub fingerprint: [u8; 16],
     /// Address and user agent of the client.
     pub origin: Origin,
-    /// Hash of its first refresh token.
-    pub token: SecretHash,
+    /// Hashes of its first refresh token.
+    pub token: TokenHashes,
     /// First access token of the session.
     pub access: AccessGrant,
     /// The connection of an organization, if the login is a single sign-on.
@@ -303,11 +285,8 @@ pub(crate) fn start(
         last_active: context.now,
         expires,
         token: new.token,
-        generation: 0,
         rotation: None,
     };
-    let token = RefreshToken { user: id, session: session.id, predecessor: None };
-    context.put::<RefreshToken>(new.token, &token)?;
     let claims = session.claims(context, &new.access)?;
     session.save(context)?;
     user.sessions += 1;
@@ -374,18 +353,28 @@ impl Session {
         context: &ApplyContext<'_, '_>,
         grant: &AccessGrant,
     ) -> Result<Claims, ApplyError> {
-        let now = context.now;
-        let member = access::membership_of_token(context, self)?;
-        let grants = member.as_ref().map(|member| context.view().grants(member)).transpose()?;
-        Ok(Claims {
-            user: self.user,
-            session: self.id,
+        Claims::new(&context.view(), context.request_of(self), grant)
+    }
+}
+
+impl Claims {
+    fn new(
+        view: &View<'_>,
+        request: SessionRequest<'_>,
+        grant: &AccessGrant,
+    ) -> Result<Self, ApplyError> {
+        let SessionRequest { session, now, .. } = request;
+        let member = access::membership_of_token(view, request)?;
+        let grants = member.as_ref().map(|member| view.grants(member)).transpose()?;
+        Ok(Self {
+            user: session.user,
+            session: session.id,
             organization: member.map(|member| member.organization),
             grants: grants.unwrap_or_default(),
-            methods: self.methods.clone(),
-            authenticated: self.created,
+            methods: session.methods.clone(),
+            authenticated: session.created,
             issued: now,
-            expires: Timestamp(now.0.saturating_add(grant.ttl_ms)).min(self.expires),
+            expires: Timestamp(now.0.saturating_add(grant.ttl_ms)).min(session.expires),
             token_id: grant.token_id,
         })
     }

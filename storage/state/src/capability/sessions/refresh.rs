@@ -1,56 +1,49 @@
 //! Rotation of refresh tokens (RFC 9700 §4.14). A repeated request receives the same successor; a
 //! later reuse of the token revokes its session.
 
+use std::net::IpAddr;
 use std::time::Duration;
 
-use janua_base::encryption::Encrypted;
-use janua_base::error::StorageError;
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::UserId;
+use janua_base::refresh_token::PresentedToken;
 use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::end::{self, EndReason};
-use super::{AccessGrant, Claims, REUSE_DETECTED, Rotation, Session};
+use super::end::{self, EndReason, EndedSession};
+use super::{AccessGrant, Claims, REUSE_DETECTED, Session};
 use crate::capability::organizations::Timeouts;
-use crate::capability::organizations::access::{self, Authentication};
+use crate::capability::organizations::access::{self, Authentication, SessionRequest};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::PendingEvent;
-use crate::record::Record;
 use crate::state_machine::ApplyContext;
+use crate::view::View;
 
 /// Time for which the previous token still returns the current one, for two concurrent tabs or a
 /// lost response.
 pub const PREDECESSOR_GRACE: Duration = Duration::from_secs(10);
 
-/// The number of refresh tokens that a session may use. All of them are stored, so that the reuse
-/// of any is detected. Then the session expires.
-const MAX_GENERATION: u32 = 100_000;
-
-/// The session of a refresh token.
+/// The rotation that created the current refresh token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RefreshToken {
-    /// User of the session.
-    pub user: UserId,
-    pub session: SessionId,
-    /// The token before it. The tokens of a session form a list, so that all of them can be removed.
-    pub predecessor: Option<SecretHash>,
-}
-
-impl Record for RefreshToken {
-    const KIND: u8 = 21;
-    type Key<'a> = SecretHash;
+pub struct Rotation {
+    /// Hash of the previous token's secret.
+    predecessor: SecretHash,
+    at: Timestamp,
+    salt: [u8; 32],
+    idempotency_key: Option<[u8; 32]>,
 }
 
 /// Exchanges a refresh token for the next one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refresh {
-    /// Hash of the token.
-    pub presented: SecretHash,
-    /// Hash of the next token.
+    pub presented: PresentedToken,
+    /// Random bytes from which the holder of the token derives its successor.
+    pub salt: [u8; 32],
+    /// Hash of the successor's secret.
     pub successor: SecretHash,
-    /// The next token, encrypted with a key that is derived from the current one.
-    pub encrypted: Encrypted,
+    /// Digest of the request's `Idempotency-Key`.
+    pub idempotency_key: Option<[u8; 32]>,
     /// The accompanying access token.
     pub access: AccessGrant,
     /// Lifetime of the session from its last use, in milliseconds, if its expiry moves with its use.
@@ -62,9 +55,8 @@ pub struct Refresh {
 pub struct RefreshedSession {
     /// Claims of the new access token.
     pub claims: Claims,
-    /// The encrypted successor that an earlier request with the same token has received; `None` if this request
-    /// was the first one.
-    pub earlier_successor: Option<Encrypted>,
+    /// The salt of the first request with this token.
+    pub salt: [u8; 32],
 }
 
 impl Reply for RefreshedSession {
@@ -78,50 +70,69 @@ impl Command for Refresh {
     type Reply = RefreshedSession;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<RefreshedSession, ApplyError> {
-        let token = context.get::<RefreshToken>(self.presented)?.ok_or(Rejection::InvalidToken)?;
-        let Some(mut session) = context.get::<Session>((token.user, token.session))? else {
-            return Err(context.view().rejection_of_ended(token.session)?.into());
-        };
-        session.require_renewable(context)?;
-        let earlier_successor = if session.token == self.presented {
-            self.rotate(context, &mut session)?;
-            None
-        } else {
-            match session.rotation.take() {
-                Some(rotation)
-                    if rotation.predecessor == self.presented
-                        && context.now.distance(rotation.at) <= PREDECESSOR_GRACE =>
-                {
-                    Some(rotation.successor)
-                }
-                _ => {
-                    revoke_reused(context, &session)?;
-                    return Err(ApplyError::FailedAttempt(Rejection::TokenUsed));
-                }
-            }
-        };
-        let claims = session.claims(context, &self.access)?;
-        Ok(RefreshedSession { claims, earlier_successor })
+        let (view, now) = (context.view(), context.now);
+        let mut session = view.session_of_token(&self.presented)?;
+        if let Some(repeated) = self.repeat(&view, &session, context.address, now)? {
+            return Ok(repeated);
+        }
+        session.require_renewable(&view, now)?;
+        if session.token != self.presented.hashes {
+            revoke_reused(context, &session)?;
+            return Err(ApplyError::FailedAttempt(Rejection::TokenUsed));
+        }
+        if session.rotation.as_ref().is_some_and(|rotation| self.has_key_of(rotation)) {
+            return Err(Rejection::IdempotencyConflict.into());
+        }
+        let Self { salt, idempotency_key, .. } = self;
+        let predecessor = std::mem::replace(&mut session.token.secret, self.successor);
+        session.rotation = Some(Rotation { predecessor, at: now, salt, idempotency_key });
+        session.set_last_active(context, now)?;
+        if let Some(ttl) = self.sliding_ttl_ms {
+            session.expires = session.expires.max(Timestamp(now.0.saturating_add(ttl)));
+        }
+        session.save(context)?;
+        Ok(RefreshedSession { claims: session.claims(context, &self.access)?, salt })
     }
 }
 
 impl Refresh {
-    fn rotate(
+    /// Returns the reply if this request repeats the session's last rotation: within the grace period, or with the same
+    /// `Idempotency-Key`. A repetition changes nothing, so a linearizable read can answer it.
+    pub fn repeat(
         &self,
-        context: &mut ApplyContext<'_, '_>,
-        session: &mut Session,
-    ) -> Result<(), StorageError> {
-        session.replace_token(context, self.successor)?;
-        session.rotation = Some(Rotation {
-            predecessor: self.presented,
-            at: context.now,
-            successor: self.encrypted.clone(),
-        });
-        if let Some(ttl) = self.sliding_ttl_ms {
-            session.expires =
-                session.expires.max(janua_base::timestamp::Timestamp(context.now.0 + ttl));
+        view: &View<'_>,
+        session: &Session,
+        address: Option<IpAddr>,
+        now: Timestamp,
+    ) -> Result<Option<RefreshedSession>, ApplyError> {
+        let is_repeated = |rotation: &&Rotation| {
+            rotation.predecessor == self.presented.hashes.secret
+                && (now.distance(rotation.at) <= PREDECESSOR_GRACE || self.has_key_of(rotation))
+        };
+        let Some(rotation) = session.rotation.as_ref().filter(is_repeated) else { return Ok(None) };
+        session.require_renewable(view, now)?;
+        let claims = Claims::new(view, SessionRequest { session, address, now }, &self.access)?;
+        Ok(Some(RefreshedSession { claims, salt: rotation.salt }))
+    }
+
+    fn has_key_of(&self, rotation: &Rotation) -> bool {
+        self.idempotency_key.is_some() && self.idempotency_key == rotation.idempotency_key
+    }
+}
+
+impl View<'_> {
+    /// The session that has issued a refresh token, which may be an earlier one.
+    ///
+    /// Invariant: a forged token is invalid, and neither changes nor reveals the session that it names.
+    pub fn session_of_token(&self, token: &PresentedToken) -> Result<Session, ApplyError> {
+        let family = token.hashes.family;
+        if let Some(session) = self.get::<Session>((token.user, token.session))?
+            && session.token.family == family
+        {
+            return Ok(session);
         }
-        session.save(context)
+        let ended = self.get::<EndedSession>(token.session)?.filter(|ended| ended.family == family);
+        Err(ended.map_or(Rejection::InvalidToken, |ended| ended.reason.rejection()).into())
     }
 }
 
@@ -129,26 +140,13 @@ impl Session {
     /// Checks that the session may receive another refresh token. A suspended user has no session.
     pub(super) fn require_renewable(
         &self,
-        context: &ApplyContext<'_, '_>,
+        view: &View<'_>,
+        now: Timestamp,
     ) -> Result<(), ApplyError> {
-        let timeouts = Timeouts::of(&context.view(), self.user)?;
-        if timeouts.has_ended(self, context.now) || self.generation >= MAX_GENERATION {
+        if Timeouts::of(view, self.user)?.has_ended(self, now) {
             return Err(Rejection::SessionExpired.into());
         }
-        access::accept_login(&context.view(), Authentication::from(self))
-    }
-
-    /// Replaces the refresh token. The current one counts as used. The caller saves the session.
-    pub(super) fn replace_token(
-        &mut self,
-        context: &mut ApplyContext<'_, '_>,
-        successor: SecretHash,
-    ) -> Result<(), StorageError> {
-        let predecessor = Some(std::mem::replace(&mut self.token, successor));
-        self.generation += 1;
-        self.set_last_active(context, context.now)?;
-        let token = RefreshToken { user: self.user, session: self.id, predecessor };
-        context.put::<RefreshToken>(successor, &token)
+        access::accept_login(view, Authentication::from(self))
     }
 }
 

@@ -53,7 +53,7 @@ impl Command for Transfer {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let (user, session) = context.user_session()?;
         let present = context.get::<Session>((user, session))?.ok_or(Rejection::InvalidToken)?;
-        if present.generation > 0 {
+        if present.rotation.is_some() {
             return Err(Rejection::InvalidToken.into());
         }
         let payload = SessionTransfer { user, session };
@@ -86,10 +86,10 @@ impl SessionTransfer {
             return Err(context.view().rejection_of_ended(self.session)?.into());
         };
         let user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidToken)?;
-        session.require_renewable(context)?;
+        session.require_renewable(&context.view(), context.now)?;
         subject_index::revoke_transfers(context, self.user, self.session)?;
-        session.replace_token(context, new.token)?;
-        session.rotation = None;
+        session.token = new.token;
+        session.set_last_active(context, context.now)?;
         session.save(context)?;
         let claims = session.claims(context, &new.access)?;
         let device = session.device;

@@ -1,7 +1,7 @@
 //! Accounts and their sessions.
 
 use super::*;
-use crate::capability::sessions::{EndedSession, LogOut, RefreshToken, Session};
+use crate::capability::sessions::{EndedSession, LogOut, Session};
 use crate::capability::users::{Changes, DeleteOwnAccount, Update};
 
 #[test]
@@ -18,8 +18,9 @@ fn an_address_is_registered_once() {
 fn a_session_that_has_ended_is_distinguished_from_an_unknown_one() {
     let mut world = World::new();
     world.register(1).expect("a session");
-    assert_eq!(world.propose(LogOut { token: Some(token(1)) }), Ok(()));
-    assert_eq!(world.propose(LogOut { token: Some(token(1)) }), Err(Rejection::SessionRevoked));
+    let log_out = LogOut { token: Some(world.presented(1)) };
+    assert_eq!(world.propose(log_out.clone()), Ok(()));
+    assert_eq!(world.propose(log_out), Err(Rejection::SessionRevoked));
     assert_eq!(world.refresh(1, 2), Err(Rejection::SessionRevoked));
     assert_eq!(world.refresh(7, 8), Err(Rejection::InvalidToken));
 }
@@ -32,7 +33,7 @@ fn the_oldest_session_ends_where_there_are_too_many() {
         started(world.log_in(1, session, 3));
     }
     let live: Vec<_> = world.list::<Session>(user(1));
-    let live: Vec<_> = live.iter().map(|session| session.token).collect();
+    let live: Vec<_> = live.iter().map(|session| session.token.secret).collect();
     assert_eq!(live, [token(2), token(3), token(4)]);
     assert_eq!(world.refresh(1, 9), Err(Rejection::SessionRevoked));
 }
@@ -83,7 +84,6 @@ fn expired_records_are_removed_and_no_others() {
     assert_eq!(world.refresh(5, 6), Err(Rejection::SessionExpired));
     assert_eq!(world.remove_expired(), 2, "the records of both ends");
     assert_eq!(world.refresh(5, 6), Err(Rejection::InvalidToken));
-    assert_eq!(world.count::<RefreshToken>(), 0);
     assert_eq!(world.count::<EndedSession>() + world.count::<Session>(), 0);
     assert_eq!(world.count_under(&record::range::<expiry::Entry>(TenantNumber::CLUSTER, ())), 0);
 }
@@ -93,13 +93,7 @@ fn an_expiry_that_moves_to_a_later_time_is_found_again() {
     let mut world = World::new();
     world.register(1).expect("a session");
     world.pass(DAY);
-    let sliding = Refresh {
-        presented: token(1),
-        successor: token(2),
-        encrypted: encrypted(b"2"),
-        access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
-        sliding_ttl_ms: Some(WEEK_MS),
-    };
+    let sliding = Refresh { sliding_ttl_ms: Some(WEEK_MS), ..world.refresh_command(1, 2) };
     assert!(world.propose(sliding).is_ok());
     world.pass(Duration::from_millis(WEEK_MS) - DAY);
     assert_eq!(world.remove_expired(), 0);

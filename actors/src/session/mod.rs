@@ -1,4 +1,12 @@
-//! Validity of sessions. Each request reads the records of the session and its user.
+//! Sessions in use. Each request reads the records of the session and its user. The actor of a session owns its
+//! rotation, timers, unwritten activity and watchers.
+
+mod actor;
+mod registry;
+mod rotation;
+#[cfg(test)]
+mod tests;
+mod watch;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,9 +18,20 @@ use janua_state::capability::sessions::{Expire, Session};
 use janua_state::capability::users::{Activity, RecordActivity, Status, User};
 use janua_state::command::Rejection;
 
+pub(crate) use self::registry::SessionActors;
+pub(crate) use self::watch::serve_watcher;
+pub use self::watch::{SessionKey, SessionWatch};
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::tenant::{TenantMessage, TenantRef};
+use crate::tenant::TenantRef;
+
+/// The effect of a request on the activity of its session.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Usage {
+    Activity,
+    /// The request delays no idle timeout.
+    Passive,
+}
 
 /// A session and its user, as of the current request.
 #[derive(Debug, Clone)]
@@ -41,6 +60,7 @@ impl TenantRef {
         &self,
         user: UserId,
         session: SessionId,
+        usage: Usage,
     ) -> Result<Arc<ActiveSession>, RequestError> {
         let now = self.0.node.clock.now();
         let records = self.0.shard.read().await?;
@@ -48,6 +68,9 @@ impl TenantRef {
         if active.timeouts.has_ended(&active.session, now) {
             // Boxed to keep the future small, because this is rare.
             return Box::pin(self.expire_session(user, session)).await.map(Arc::new);
+        }
+        if usage == Usage::Passive {
+            return Ok(Arc::new(active));
         }
         let activity = Activity { user, session, seen: now };
         if !active.timeouts.newly_elapsed(&active.session, now).is_empty() {
@@ -85,12 +108,6 @@ impl TenantRef {
         let Activity { user, session, .. } = activity;
         self.propose(&Context::system(), RecordActivity { activity: vec![activity] }).await?;
         self.load_session(&self.0.shard.read().await?, user, session)
-    }
-
-    /// Sends the activity to the tenant's actor, which writes it in the background.
-    fn record_activity(&self, activity: Activity) -> bool {
-        let actor = self.0.actor.read().clone();
-        actor.is_some_and(|actor| actor.cast(TenantMessage::RecordActivity(activity)).is_ok())
     }
 
     /// Ends a session that has expired.

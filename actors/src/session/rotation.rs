@@ -1,0 +1,106 @@
+//! Rotation of refresh tokens.
+
+use janua_base::refresh_token::RefreshToken;
+use janua_base::secret::Secret;
+use janua_state::capability::sessions::{Claims, Refresh};
+
+use super::registry::Demand;
+use crate::capability::sessions::Tokens;
+use crate::context::{ClientIdempotencyKey, Context};
+use crate::error::RequestError;
+use crate::tenant::TenantRef;
+use crate::tokens::key_of;
+
+/// A request with a refresh token that its session has issued.
+pub(super) struct RefreshRequest {
+    /// The request without its idempotency keys: the session records the outcome.
+    context: Context,
+    token: RefreshToken,
+    /// Digest of the `Idempotency-Key`.
+    idempotency_key: Option<[u8; 32]>,
+}
+
+/// The last response to a refresh with an `Idempotency-Key`.
+///
+/// Decision: only the actor remembers the access token. Without the actor, a repetition receives the same refresh token
+/// and a new access token. A deterministic signature would make every refresh slower.
+pub(super) struct LastResponse {
+    idempotency_key: [u8; 32],
+    tokens: Tokens,
+}
+
+impl TenantRef {
+    /// Exchanges a refresh token for the next one (RFC 6749 §6, RFC 9700 §4.14.2).
+    pub async fn refresh(&self, context: &Context, token: &Secret) -> Result<Tokens, RequestError> {
+        let token = self.refresh_token(token)?;
+        // A forged token starts no actor.
+        self.view(&self.0.shard.read().await?).session_of_token(&token.presented())?;
+        let request = || RefreshRequest {
+            context: context.for_step(),
+            token: token.clone(),
+            idempotency_key: context.idempotency.as_ref().map(ClientIdempotencyKey::digest),
+        };
+        if let Some(actor) = self.session_actor(token.user, token.session, Demand::Refresh)
+            && let Some(result) = actor.refresh(request()).await
+        {
+            return result;
+        }
+        // If a stopped actor has rotated the token, this is a repetition.
+        Box::pin(self.serve_refresh(request(), &mut None)).await
+    }
+
+    pub(super) async fn serve_refresh(
+        &self,
+        request: RefreshRequest,
+        last: &mut Option<LastResponse>,
+    ) -> Result<Tokens, RequestError> {
+        let (claims, refresh_token) = self.rotate(&request).await?;
+        if let Some(LastResponse { idempotency_key, tokens }) = last
+            && request.idempotency_key == Some(*idempotency_key)
+            && tokens.refresh_token.hash() == refresh_token.hash()
+            && self.is_usable(tokens).await?
+        {
+            return Ok(tokens.clone());
+        }
+        let access_token = self.access_token(&claims, false).await?;
+        let tokens = Tokens { access_token, refresh_token, expires: claims.expires };
+        if let Some(idempotency_key) = request.idempotency_key {
+            *last = Some(LastResponse { idempotency_key, tokens: tokens.clone() });
+        }
+        Ok(tokens)
+    }
+
+    /// Returns the claims of the next access token, and the next refresh token. A repetition proposes nothing.
+    async fn rotate(&self, request: &RefreshRequest) -> Result<(Claims, Secret), RequestError> {
+        let RefreshRequest { context, token, idempotency_key } = request;
+        let (clock, settings) = (&self.0.node.clock, &self.settings().await?.tokens);
+        let salt = clock.random();
+        let refresh = Refresh {
+            presented: token.presented(),
+            salt,
+            successor: token.secrets.successor(&salt).hashes().secret,
+            idempotency_key: *idempotency_key,
+            access: self.access_grant(settings.access_ttl),
+            sliding_ttl_ms: settings.sliding_session.then_some(settings.session_ttl * 1000),
+        };
+        let repeated = {
+            let records = self.0.shard.read().await?;
+            let view = self.view(&records);
+            let session = view.session_of_token(&refresh.presented)?;
+            // `apply` decides about a rejection.
+            refresh.repeat(&view, &session, context.ip, clock.now()).ok().flatten()
+        };
+        let refreshed = match repeated {
+            Some(repeated) => repeated,
+            None => self.propose(context, refresh).await?,
+        };
+        Ok((refreshed.claims, token.successor(&refreshed.salt).text()))
+    }
+
+    /// True if an access token has not expired, and its signing key is valid.
+    async fn is_usable(&self, tokens: &Tokens) -> Result<bool, RequestError> {
+        let (cached, now) = (self.cached().await?, self.0.node.clock.now());
+        let key = key_of(&tokens.access_token);
+        Ok(now < tokens.expires && key.is_some_and(|key| cached.keys.is_valid(key.number, now)))
+    }
+}
