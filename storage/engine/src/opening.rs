@@ -73,7 +73,8 @@ impl Opening {
         components.disk.sync_dir(&dir).map_err(unusable(dir.clone()))?;
         directory.begin_state().map_err(unusable(dir.clone()))?;
         let state = dir.join("state");
-        let store = Store::open(&state, options.cache_bytes).map_err(unusable(state.clone()))?;
+        let store = Store::open(&state, options.cache_bytes, options.shards)
+            .map_err(unusable(state.clone()))?;
         let (store, changed) = (Arc::new(store), Arc::new(Notify::new()));
         let data_versions = Arc::new(DataVersions::new(options.supported));
         data_versions.record_agreed(options.agreed);

@@ -75,7 +75,8 @@ impl RecoveryTarget {
         let snapshots = Snapshots::open(&disk, dir.join("snapshots"));
         let snapshots = Arc::new(snapshots.map_err(unusable(dir.join("snapshots")))?);
         let state = dir.join("state");
-        let store = Store::open(&state, options.cache_bytes).map_err(unusable(state.clone()))?;
+        let store = Store::open(&state, options.cache_bytes, options.shards)
+            .map_err(unusable(state.clone()))?;
         let (logic, store) = (Arc::new(logic), Arc::new(store));
         Ok(Self { node: options.node, logic, disk, directory, log, store, snapshots })
     }

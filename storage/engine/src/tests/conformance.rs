@@ -108,7 +108,7 @@ impl StoreBuilder<Types, ShardLog, Filled, ()> for Builder {
             clean: false,
         };
         let log = Arc::new(Log::open(options, &disk, &fatal_state).expect("a log"));
-        let store = Store::open(&dir.join("state"), 1024 * 1024).expect("a state");
+        let store = Store::open(&dir.join("state"), 1024 * 1024, 1).expect("a state");
         let core = Core {
             node: 1,
             shard: ShardId(0),

@@ -25,6 +25,7 @@ mod data_directory;
 mod durability;
 mod faults;
 mod hostile;
+mod journal;
 mod peer_writes;
 mod power_cuts;
 mod rebuild;

@@ -122,7 +122,7 @@ async fn a_snapshot_under_writes_is_the_state_at_its_log_id() {
         let index = meta.last_log_id.expect("a position").index;
         assert!(index + 1 >= next);
         let loaded = dir.path().join("loaded");
-        let store = Store::open(&loaded, 1024 * 1024).expect("a state");
+        let store = Store::open(&loaded, 1024 * 1024, 1).expect("a state");
         let tree = store.fresh(churned.id()).expect("a tree");
         snapshot.load(churned.id(), &tree).expect("a sound snapshot");
         let mut found = BTreeMap::new();

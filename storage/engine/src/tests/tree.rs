@@ -12,13 +12,13 @@ use crate::tree::{Tree, Writes};
 
 const CACHE: u64 = 1024 * 1024;
 
-fn at(index: u64) -> LogId {
+pub(super) fn at(index: u64) -> LogId {
     LogId::new(1.into(), index)
 }
 
 fn store() -> (tempfile::TempDir, Store) {
     let dir = tempfile::tempdir().expect("a directory");
-    let store = Store::open(&dir.path().join("state"), CACHE).expect("a database");
+    let store = Store::open(&dir.path().join("state"), CACHE, 1).expect("a database");
     (dir, store)
 }
 
@@ -160,6 +160,10 @@ impl Course {
             let value = vec![self.dice.roll(256) as u8; bytes as usize];
             writes.insert(self.key(), (self.dice.roll(3) > 0).then_some(value));
         }
+        // Only cached records enter the journal.
+        for key in writes.keys().step_by(2) {
+            assert_eq!(tree.get(key).expect("a read").as_ref(), self.now.get(key));
+        }
         tree.commit(&writes, Some(at(self.runs.len() as u64)), None).expect("a commit");
         put(&mut self.now, &writes);
         self.runs.push(writes);
@@ -202,7 +206,7 @@ fn put(records: &mut BTreeMap<Vec<u8>, Vec<u8>>, writes: &Writes) {
     }
 }
 
-fn everything(tree: &Tree) -> BTreeMap<Vec<u8>, Vec<u8>> {
+pub(super) fn everything(tree: &Tree) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let mut found = BTreeMap::new();
     let scanned = tree.scan(b"", None, &mut |key, value| {
         found.insert(key.to_vec(), value.to_vec());

@@ -32,6 +32,13 @@ impl Block {
         (*found == checksum(&last_key, content)).then_some(Self { last_key, stored })
     }
 
+    /// Returns the key of the first record.
+    pub fn first_key(&self) -> &[u8] {
+        let mut rest = &*self.stored;
+        let [_, length, _] = [(); 3].map(|()| read_length(&mut rest));
+        length.and_then(|length| rest.get(..length)).unwrap_or(&self.last_key)
+    }
+
     /// Returns the key of the last record.
     pub fn last_key(&self) -> &IVec {
         &self.last_key
@@ -61,6 +68,14 @@ impl Block {
             visit(key, value);
             ControlFlow::Continue(())
         });
+    }
+
+    /// Returns a copy with the values that `newer` returns for some keys.
+    pub fn with_values<'a>(&'a self, mut newer: impl FnMut(&[u8]) -> Option<&'a [u8]>) -> Self {
+        let mut records = Vec::new();
+        self.for_each(|key, value| records.push((key.to_vec(), newer(key).unwrap_or(value))));
+        let (last_key, stored) = encode(&records);
+        Self { last_key, stored }
     }
 
     /// Returns the value of a record.
@@ -166,6 +181,7 @@ mod tests {
             block.for_each(|key, value| found.push((key.to_vec(), value.to_vec())));
             let (key, value) = found.last().expect("a record");
             assert_eq!(block.last_key(), key);
+            assert!(block.get(block.first_key()).is_some());
             assert_eq!(block.get(key), Some(value.as_slice()));
             assert_eq!(block.get(b"index/"), None);
         }

@@ -13,51 +13,17 @@ use quick_cache::Weighter;
 use quick_cache::sync::{Cache, GuardResult};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+use super::entry::Entry;
+
 /// Memory that a record takes besides its key and value, in bytes.
-const OVERHEAD: usize = 80;
-
-/// Byte between the key and the value of a record that exists.
-const PRESENT: u8 = 1;
-
-/// Cached record, or its absence. Its hash identifies it in the cache, and its key excludes collisions.
-#[derive(Clone)]
-struct Entry {
-    tree: u32,
-    key_length: u32,
-    /// The key alone, or followed by `PRESENT` and the value.
-    key_and_value: Box<[u8]>,
-}
-
-impl Entry {
-    fn new(tree: u32, key: &[u8], value: Option<&[u8]>) -> Self {
-        let bytes = value.map_or_else(|| key.to_vec(), |value| [key, &[PRESENT], value].concat());
-        Self { tree, key_length: key.len() as u32, key_and_value: bytes.into() }
-    }
-
-    /// False for another record with the same hash.
-    fn has_key(&self, tree: u32, key: &[u8]) -> bool {
-        self.tree == tree && self.key_and_value[..self.key_length as usize] == *key
-    }
-
-    fn is_present(&self) -> bool {
-        self.key_and_value.len() > self.key_length as usize
-    }
-
-    fn into_value(self) -> Option<Vec<u8>> {
-        self.is_present().then(|| {
-            let mut bytes = self.key_and_value.into_vec();
-            bytes.drain(..=self.key_length as usize);
-            bytes
-        })
-    }
-}
+const OVERHEAD: usize = 96;
 
 #[derive(Clone)]
 struct Size;
 
 impl Weighter<u64, Entry> for Size {
     fn weight(&self, _: &u64, entry: &Entry) -> u64 {
-        (entry.key_and_value.len() + OVERHEAD) as u64
+        (entry.bytes() + OVERHEAD) as u64
     }
 }
 
@@ -71,7 +37,7 @@ pub struct RecordCache {
 }
 
 impl RecordCache {
-    /// Creates a cache that uses at most this many bytes.
+    /// Creates a cache that uses at most this many bytes. It allocates them as records are read.
     pub fn new(bytes: u64) -> Arc<Self> {
         let records = Cache::with_weighter((bytes / ESTIMATE) as usize, bytes, Size);
         Arc::new(Self { records, trees: AtomicU32::new(0) })
@@ -100,15 +66,33 @@ impl TreeCache {
     ) -> Result<Option<Vec<u8>>, StorageError> {
         // Without a time limit, this thread would wait for another reader of the record.
         match self.shared.records.get_value_or_guard(&self.hash(key), Some(Duration::ZERO)) {
-            GuardResult::Value(entry) if entry.has_key(self.tree, key) => Ok(entry.into_value()),
+            GuardResult::Value(entry) if self.is_of_key(&entry, key) => {
+                Ok(entry.value().map(<[u8]>::to_vec))
+            }
             GuardResult::Value(_) | GuardResult::Timeout => load(),
             GuardResult::Guard(guard) => {
                 let loaded = load()?;
                 // This fails if the record has changed meanwhile, and the cache stays without it.
-                drop(guard.insert(Entry::new(self.tree, key, loaded.as_deref())));
+                drop(guard.insert(self.entry(key, loaded.as_deref())));
                 Ok(loaded)
             }
         }
+    }
+
+    /// Returns a record that exists, if it is cached.
+    pub fn peek(&self, key: &[u8]) -> Option<Entry> {
+        let cached = self.shared.records.peek(&self.hash(key));
+        cached.filter(|entry| self.is_of_key(entry, key) && entry.value().is_some())
+    }
+
+    /// Creates an entry of this tree.
+    pub fn entry(&self, key: &[u8], value: Option<&[u8]>) -> Entry {
+        Entry::new(self.tree, key, value)
+    }
+
+    /// Adds a record of a tree that has no readers yet.
+    pub fn insert(&self, entry: Entry) {
+        self.shared.records.insert(self.hash(entry.key()), entry);
     }
 
     /// Replaces a record that the database has received, if it is cached.
@@ -116,14 +100,25 @@ impl TreeCache {
     /// Decision: a new record does not take the place of its absence. Most are never read, such as
     /// the outcomes of requests.
     pub fn update(&self, key: &[u8], value: Option<&[u8]>) {
-        let (hash, records) = (self.hash(key), &self.shared.records);
-        let is_replaced = value.is_some()
-            && records.peek(&hash).is_some_and(|cached| cached.is_present())
-            && records.replace(hash, Entry::new(self.tree, key, value), true).is_ok();
-        // This also makes the guard of a concurrent reader fail.
-        if !is_replaced {
-            records.remove(&hash);
+        if value.is_some() && self.peek(key).is_some() {
+            self.replace(self.entry(key, value));
+        } else {
+            // This also makes the guard of a concurrent reader fail.
+            self.shared.records.remove(&self.hash(key));
         }
+    }
+
+    /// Replaces a record that was cached a moment ago.
+    pub fn replace(&self, entry: Entry) {
+        let hash = self.hash(entry.key());
+        if self.shared.records.replace(hash, entry, true).is_err() {
+            self.shared.records.remove(&hash);
+        }
+    }
+
+    /// False for another record with the same hash.
+    fn is_of_key(&self, entry: &Entry, key: &[u8]) -> bool {
+        entry.tree == self.tree && entry.key() == key
     }
 
     /// Returns the cache that the trees share.
@@ -204,6 +199,13 @@ mod tests {
             cache.shared.records.insert(cache.hash(b"a"), other);
             assert_eq!(read(&cache, None), None);
         }
+    }
+
+    #[test]
+    fn a_large_cache_takes_memory_only_for_its_records() {
+        let cache = TreeCache::new(&RecordCache::new(1 << 40));
+        assert_eq!(read(&cache, Some("x")).as_deref(), Some(b"x".as_slice()));
+        assert!(cache.shared.records.memory_used().total() < 10_000);
     }
 
     #[test]

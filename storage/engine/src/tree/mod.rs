@@ -13,7 +13,10 @@ mod block;
 mod cache;
 mod cleaner;
 pub mod digest;
+mod entry;
+mod journal;
 mod kinds;
+mod meta;
 mod online_verification;
 mod pending;
 pub mod store;
@@ -26,52 +29,25 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
+use parking_lot::{Mutex, RwLock};
 use sled::IVec;
 use tokio::sync::Notify;
 
-use self::block::Block;
 use self::cache::{RecordCache, TreeCache};
 use self::cleaner::Cleaner;
 use self::digest::Digest;
+use self::journal::{Deferred, Destinations, JOURNAL, Journal};
+pub use self::meta::Meta;
+use self::meta::{META, read_meta, write_meta};
 use self::online_verification::OnlineVerification;
 use self::pending::Pending;
 use self::store::guarded;
 use self::stored::ChangedBlocks;
 pub use self::walk::Walk;
-use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 
 use super::raft::{LogId, Membership, SnapshotMeta};
-
-/// Key of the tree's metadata; the key of each record is greater.
-const META: &[u8] = b"\0";
-
-/// Metadata of a tree.
-#[derive(Debug, Clone, Default)]
-pub struct Meta {
-    /// Last entry that is applied in the records.
-    pub last_applied: Option<LogId>,
-    /// Members of the group at that entry.
-    pub membership: Membership,
-    /// Sum over all records.
-    pub digest: Digest,
-}
-
-impl Meta {
-    fn next_index(&self) -> u64 {
-        self.last_applied.map_or(0, |id| id.index + 1)
-    }
-}
-
-#[derive(Serialize, Deserialize)]
-struct StoredMeta {
-    last_applied: Option<LogId>,
-    membership: Membership,
-    digest: u128,
-}
 
 /// Key and value.
 pub type Record = (Vec<u8>, Vec<u8>);
@@ -85,6 +61,7 @@ struct Progress {
     /// The metadata in sled is older.
     ahead: bool,
     blocks: ChangedBlocks,
+    journal: Journal,
     walk: Option<Walk>,
     verification: Option<OnlineVerification>,
 }
@@ -98,6 +75,7 @@ pub struct Tree {
     kinds: TreeCache,
     cleaner: Arc<Cleaner>,
     pending: Pending,
+    deferred: RwLock<Deferred>,
     progress: Mutex<Progress>,
     /// Copy from `progress`, for readers that must not wait for a commit.
     next_index: AtomicU64,
@@ -112,19 +90,21 @@ impl Tree {
         records: sled::Tree,
         cache: &Arc<RecordCache>,
         cleaner: Arc<Cleaner>,
+        journal_bytes: usize,
     ) -> Result<Self, StorageError> {
         let stored = guarded(|| records.get(META))?;
-        let meta = match stored {
+        let (meta, blocks) = match stored {
             Some(stored) => read_meta(shard, stored)?,
-            None if guarded(|| Ok(records.is_empty()))? => Meta::default(),
+            None if guarded(|| Ok(records.is_empty()))? => Default::default(),
             None => {
                 return Err(StorageError::Damaged(format!("no head in tree of shard {shard}")));
             }
         };
         let next_index = AtomicU64::new(meta.next_index());
-        let progress = Mutex::new(Progress { meta, ..Progress::default() });
         let (pending, damage, damaged) = Default::default();
         let (cache, kinds) = (TreeCache::new(cache), TreeCache::new(cache));
+        let (journal, deferred) = Journal::open(&records, blocks, journal_bytes, &cache)?;
+        let progress = Mutex::new(Progress { meta, journal, ..Progress::default() });
         Ok(Self {
             shard,
             records,
@@ -132,6 +112,7 @@ impl Tree {
             kinds,
             cleaner,
             pending,
+            deferred: RwLock::new(deferred),
             progress,
             next_index,
             damage,
@@ -211,14 +192,17 @@ impl Tree {
             .map_or_else(Digest::default, |verification| verification.sum);
         let mut run = Vec::with_capacity(writes.len());
         for (key, value) in writes {
-            if key.as_slice() <= META {
+            if key.as_slice() <= META || key.as_slice() >= JOURNAL {
                 return Err(StorageError::Damaged("a record under the tree's own key".into()));
             }
             let (shared_key, pending) = (IVec::from(key.as_slice()), self.pending.get(key));
+            // A new value for a cached record goes to the journal, and needs no block.
+            let cached = value.as_ref().and_then(|_| self.cache.peek(key));
             let block;
-            let before = match &pending {
-                Some(write) => write.as_deref(),
-                None => {
+            let before = match (&pending, &cached) {
+                (Some(write), _) => write.as_deref(),
+                (None, Some(record)) => record.value(),
+                (None, None) => {
                     block = progress.blocks.find(self, &shared_key)?;
                     block.as_ref().and_then(|block| block.get(key))
                 }
@@ -264,12 +248,19 @@ impl Tree {
         if !progress.ahead {
             return Ok(());
         }
-        let (mut batch, blocks) =
-            self.merge(&self.pending.writes(), std::mem::take(&mut progress.blocks))?;
-        batch.insert(META, write_meta(&progress.meta)?);
+        let mut journal = progress.journal.clone();
+        let Destinations { direct, changes } = self.divide_pending(&mut journal);
+        let (mut batch, blocks) = self.merge(&direct, std::mem::take(&mut progress.blocks))?;
+        journal.append(&changes, &mut batch);
+        batch.insert(META, write_meta(&progress.meta, journal.blocks.clone())?);
         self.guard(|| self.records.apply_batch(batch))?;
-        // Readers look in `pending` first, then in the cache, and then in sled.
-        for (key, value) in self.pending.writes().iter() {
+        progress.journal = journal;
+        // Readers look in `pending` first, then in the cache, and then in sled and `deferred`.
+        self.deferred.write().extend(&changes);
+        for record in changes.into_iter().filter(|change| change.value().is_some()) {
+            self.cache.replace(record);
+        }
+        for (key, value) in &direct {
             self.cache.update(key, value.as_deref());
         }
         self.add_kinds();
@@ -301,7 +292,7 @@ impl Tree {
         }
         let (last_applied, membership) = (meta.last_log_id, meta.last_membership.clone());
         let meta = Meta { last_applied, membership, digest };
-        let stored = write_meta(&meta)?;
+        let stored = write_meta(&meta, 0..0)?;
         self.guard(|| self.records.insert(META, stored))?;
         self.next_index.store(meta.next_index(), Ordering::Release);
         self.progress.lock().meta = meta;
@@ -311,8 +302,22 @@ impl Tree {
     /// Opens the tree as sled has it.
     #[cfg(test)]
     pub fn reopen(&self) -> Self {
-        Self::open(self.shard, self.records.clone(), self.cache.shared(), self.cleaner.clone())
-            .expect("a whole tree")
+        let (records, cleaner) = (self.records.clone(), self.cleaner.clone());
+        Self::open(
+            self.shard,
+            records,
+            self.cache.shared(),
+            cleaner,
+            self.progress.lock().journal.max_bytes,
+        )
+        .expect("a whole tree")
+    }
+
+    /// Returns the values of sled: the blocks of the records, and those of the journal.
+    #[cfg(test)]
+    pub fn stored_blocks(&self) -> (Vec<IVec>, Vec<IVec>) {
+        let values = |range: sled::Iter| range.values().flatten().collect();
+        (values(self.records.range(&[0, 0][..]..JOURNAL)), values(self.records.range(JOURNAL..)))
     }
 
     /// Stores a value with a wrong checksum.
@@ -340,22 +345,4 @@ impl Tree {
         self.damaged.notify_waiters();
         StorageError::Damaged(text)
     }
-}
-
-fn write_meta(meta: &Meta) -> Result<IVec, StorageError> {
-    let content = codec::encode(&StoredMeta {
-        last_applied: meta.last_applied,
-        membership: meta.membership.clone(),
-        digest: meta.digest.0,
-    })?;
-    let (_, stored) = block::encode(&[(META, content)]);
-    Ok(stored)
-}
-
-fn read_meta(shard: ShardId, stored: IVec) -> Result<Meta, StorageError> {
-    let damaged = || StorageError::Damaged(format!("head of the tree of shard {shard}"));
-    let block = Block::open(META.into(), stored).ok_or_else(damaged)?;
-    let content = block.get(META).ok_or_else(damaged)?;
-    let StoredMeta { last_applied, membership, digest } = codec::decode(content)?;
-    Ok(Meta { last_applied, membership, digest: Digest(digest) })
 }

@@ -34,11 +34,15 @@ const PAGE_CACHE: u64 = 8 * 1024 * 1024;
 /// Size of sled's file in bytes above which it is cleaned.
 const CLEANED_ABOVE: u64 = 256 * 1024 * 1024;
 
+/// Size of a tree's journal in bytes at which its sweep starts at the latest. A start reads the journal.
+const MAX_JOURNAL: u64 = 64 * 1024 * 1024;
+
 /// sled database of a node.
 pub struct Store {
     dir: PathBuf,
     cache: Arc<RecordCache>,
     cleaner: Arc<Cleaner>,
+    journal_bytes: usize,
     db: Mutex<Option<sled::Db>>,
     /// Next generation. None is used twice, not even across databases, since a replaced tree is
     /// dropped by name.
@@ -47,7 +51,7 @@ pub struct Store {
 
 impl Store {
     /// Opens the database in a directory; a database that does not open is replaced.
-    pub fn open(dir: &Path, cache_bytes: u64) -> io::Result<Self> {
+    pub fn open(dir: &Path, cache_bytes: u64, shards: u16) -> io::Result<Self> {
         sweep(dir);
         private_dir(dir)?;
         let db = match open_guarded(dir) {
@@ -62,7 +66,16 @@ impl Store {
         let cleaner = Cleaner::new(CLEANED_ABOVE);
         cleaner.start(&db);
         let (db, cache) = (Mutex::new(Some(db)), RecordCache::new(cache_bytes));
-        Ok(Self { dir: dir.into(), cache, cleaner, db, next_generation: AtomicU64::new(0) })
+        // Records of the journals stay in memory, also if the cache drops them.
+        let journal_bytes = (cache_bytes / 4 / u64::from(shards.max(1))).min(MAX_JOURNAL) as usize;
+        Ok(Self {
+            dir: dir.into(),
+            cache,
+            cleaner,
+            journal_bytes,
+            db,
+            next_generation: AtomicU64::new(0),
+        })
     }
 
     /// Opens the newest readable tree of a shard, or a new one. Other trees of the shard are
@@ -138,7 +151,8 @@ impl Store {
 
     fn open_tree(&self, shard: ShardId, generation: u64) -> Result<Arc<Tree>, StorageError> {
         let records = self.with(|db| db.open_tree(name(shard, generation)))?;
-        Tree::open(shard, records, &self.cache, self.cleaner.clone()).map(Arc::new)
+        Tree::open(shard, records, &self.cache, self.cleaner.clone(), self.journal_bytes)
+            .map(Arc::new)
     }
 
     fn drop_all(&self, shard: ShardId, generations: &[u64]) {

@@ -10,6 +10,7 @@ use janua_base::error::StorageError;
 use sled::{Batch, IVec};
 
 use super::block::{self, Block};
+use super::journal::JOURNAL;
 use super::{META, Tree};
 
 /// Number of further accesses to a page when a single record is read.
@@ -21,30 +22,34 @@ const FURTHER_ACCESSES: usize = 3;
 impl Tree {
     /// Returns the block with the first record from `start` on.
     pub(super) fn first_block(&self, start: Bound<&[u8]>) -> Result<Option<Block>, StorageError> {
-        let includes_meta = includes(start, META);
-        let range = (if includes_meta { Bound::Excluded(META) } else { start }, Bound::Unbounded);
-        let found = self.guard(|| self.records.range::<&[u8], _>(range).next().transpose())?;
-        found.map(|found| self.open_block(found, range)).transpose()
+        let start = if includes(start, META) { Bound::Excluded(META) } else { start };
+        self.find_block((start, Bound::Excluded(JOURNAL)), sled::Iter::next)
     }
 
     /// Returns the last block whose records are all before `end`.
     pub(super) fn last_block(&self, end: Bound<&[u8]>) -> Result<Option<Block>, StorageError> {
-        let range = (Bound::Excluded(META), end);
-        let found = self.guard(|| self.records.range::<&[u8], _>(range).next_back().transpose())?;
-        found.map(|found| self.open_block(found, range)).transpose()
+        let end = if end == Bound::Unbounded { Bound::Excluded(JOURNAL) } else { end };
+        self.find_block((Bound::Excluded(META), end), sled::Iter::next_back)
     }
 
-    fn open_block(
+    /// Returns the block at one end of a range, with the values of its deferred records.
+    ///
+    /// Invariant: the lock covers the search, so that no record leaves `deferred` after its old block was read.
+    fn find_block(
         &self,
-        (key, stored): (IVec, IVec),
         range: (Bound<&[u8]>, Bound<&[u8]>),
-    ) -> Result<Block, StorageError> {
+        take: fn(&mut sled::Iter) -> Option<sled::Result<(IVec, IVec)>>,
+    ) -> Result<Option<Block>, StorageError> {
+        let deferred = self.deferred.read();
+        let found = self.guard(|| take(&mut self.records.range::<&[u8], _>(range)).transpose())?;
+        let Some((key, stored)) = found else { return Ok(None) };
         // A scan would not terminate.
         if !RangeBounds::<[u8]>::contains(&range, &*key) {
             return Err(self.report_damage("its records are out of order"));
         }
-        Block::open(key, stored)
-            .ok_or_else(|| self.report_damage("a record does not match its checksum"))
+        let block = Block::open(key, stored)
+            .ok_or_else(|| self.report_damage("a record does not match its checksum"))?;
+        Ok(Some(deferred.update(block)))
     }
 
     /// Reads a record from the database.

@@ -1,0 +1,63 @@
+//! Metadata of a tree, which sled receives in each batch.
+
+use std::ops::Range;
+
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::ids::ShardId;
+use serde::{Deserialize, Serialize};
+use sled::IVec;
+
+use super::block::{self, Block};
+use super::digest::Digest;
+use crate::raft::{LogId, Membership};
+
+/// Key of the tree's metadata; the key of each record is greater.
+pub const META: &[u8] = b"\0";
+
+/// Metadata of a tree.
+#[derive(Debug, Clone, Default)]
+pub struct Meta {
+    /// Last entry that is applied in the records.
+    pub last_applied: Option<LogId>,
+    /// Members of the group at that entry.
+    pub membership: Membership,
+    /// Sum over all records.
+    pub digest: Digest,
+}
+
+impl Meta {
+    pub(super) fn next_index(&self) -> u64 {
+        self.last_applied.map_or(0, |id| id.index + 1)
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct StoredMeta {
+    last_applied: Option<LogId>,
+    membership: Membership,
+    digest: u128,
+    /// Numbers of the blocks of the journal.
+    journal: Range<u64>,
+}
+
+/// Encodes the metadata with the numbers of the journal's blocks.
+pub fn write_meta(meta: &Meta, journal: Range<u64>) -> Result<IVec, StorageError> {
+    let content = codec::encode(&StoredMeta {
+        last_applied: meta.last_applied,
+        membership: meta.membership.clone(),
+        digest: meta.digest.0,
+        journal,
+    })?;
+    let (_, stored) = block::encode(&[(META, content)]);
+    Ok(stored)
+}
+
+/// Decodes the result of `write_meta`.
+pub fn read_meta(shard: ShardId, stored: IVec) -> Result<(Meta, Range<u64>), StorageError> {
+    let damaged = || StorageError::Damaged(format!("head of the tree of shard {shard}"));
+    let block = Block::open(META.into(), stored).ok_or_else(damaged)?;
+    let content = block.get(META).ok_or_else(damaged)?;
+    let StoredMeta { last_applied, membership, digest, journal } = codec::decode(content)?;
+    Ok((Meta { last_applied, membership, digest: Digest(digest) }, journal))
+}
