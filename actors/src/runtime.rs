@@ -63,6 +63,8 @@ pub struct Options {
     pub session_actors: u32,
     /// Maximum number of session actors with watchers.
     pub watched_sessions: u32,
+    /// Maximum size of the cache of verified access tokens.
+    pub token_cache_bytes: usize,
     /// Age at which a signing key is replaced by a new one.
     pub signing_key_ttl: Duration,
     /// Maximum age of a login that permits changes of login methods without a password.
@@ -96,6 +98,7 @@ impl Default for Options {
             streams_per_session: 10,
             session_actors: 10_000,
             watched_sessions: 100_000,
+            token_cache_bytes: 8 * 1024 * 1024,
             signing_key_ttl: Duration::from_secs(90 * 24 * 3600),
             fresh_for: Duration::from_secs(600),
             breaches: "https://api.pwnedpasswords.com/range".into(),
@@ -227,7 +230,7 @@ impl Runtime {
             hashing,
             cache_versions,
             key_uses: KeyUses::default(),
-            tokens: TokenCache::default(),
+            tokens: TokenCache::new(options.token_cache_bytes),
             remote_tenants: RemoteTenants::default(),
             upstream,
             defaults: options.defaults,

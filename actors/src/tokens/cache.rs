@@ -10,8 +10,8 @@ use sha2::{Digest as _, Sha256};
 /// Number of parts, each with its own lock.
 const PARTS: usize = 64;
 
-/// Maximum number of tokens that remain in a full part. A third more still fit into 32,768 slots of 21 bytes.
-const MAX_KEPT: usize = 21_000;
+/// Memory for each token of a full part, in bytes: a slot of 21 bytes, and free slots.
+const BYTES_PER_TOKEN: usize = 64;
 
 /// The first 128 bits of the SHA-256 of a token. A forged token with the digest of another token takes more than 2¹⁰⁰ attempts,
 /// even if the cache is full.
@@ -32,15 +32,19 @@ type Part = HashMap<TokenDigest, u32>;
 
 /// Bounded set of tokens with a verified signature. The expiry of a token and the validity of its key and its
 /// session are checked for every request.
-pub struct TokenCache([RwLock<Part>; PARTS]);
-
-impl Default for TokenCache {
-    fn default() -> Self {
-        Self(std::array::from_fn(|_| RwLock::default()))
-    }
+pub struct TokenCache {
+    parts: [RwLock<Part>; PARTS],
+    /// Maximum number of tokens that remain in a full part.
+    max_kept: usize,
 }
 
 impl TokenCache {
+    /// Creates a cache that grows to at most this many bytes.
+    pub fn new(bytes: usize) -> Self {
+        let parts = std::array::from_fn(|_| RwLock::default());
+        Self { parts, max_kept: bytes / PARTS / BYTES_PER_TOKEN }
+    }
+
     /// True if the signature of the token was verified.
     pub fn contains(&self, token: TokenDigest) -> bool {
         self.part(token).read().contains_key(&token)
@@ -50,22 +54,22 @@ impl TokenCache {
     pub fn add(&self, token: TokenDigest, expires: Timestamp, now: Timestamp) {
         let mut part = self.part(token).write();
         if part.len() == part.capacity() {
-            *part = with_free_space(&part, now);
+            *part = with_free_space(&part, self.max_kept, now);
         }
         part.insert(token, minutes(expires));
     }
 
     fn part(&self, token: TokenDigest) -> &RwLock<Part> {
-        &self.0[token.0[0] as usize % PARTS]
+        &self.parts[token.0[0] as usize % PARTS]
     }
 }
 
-/// Copies the tokens that have not expired, or half of them if they are too many.
-fn with_free_space(part: &Part, now: Timestamp) -> Part {
+/// Copies the tokens that have not expired, or an even share of them if they are too many.
+fn with_free_space(part: &Part, max_kept: usize, now: Timestamp) -> Part {
     let valid = || part.iter().filter(|(_, expires)| **expires >= minutes(now));
     let count = valid().count();
-    let step = if count > MAX_KEPT { 2 } else { 1 };
-    let mut kept = Part::with_capacity(count / step * 4 / 3 + 1);
+    let step = count.div_ceil(max_kept.max(1)).max(1);
+    let mut kept = Part::with_capacity(count.div_ceil(step) * 4 / 3 + 1);
     kept.extend(valid().step_by(step));
     kept
 }
@@ -79,6 +83,8 @@ mod tests {
     use super::*;
 
     const HOUR: u64 = 3_600_000;
+    const MAX_KEPT: usize = 21_000;
+    const BYTES: usize = MAX_KEPT * PARTS * BYTES_PER_TOKEN;
 
     /// Returns a token of the first part.
     fn token(number: u32) -> TokenDigest {
@@ -87,25 +93,32 @@ mod tests {
 
     #[test]
     fn the_cache_is_bounded_and_keeps_new_tokens() {
-        let cache = TokenCache::default();
+        let cache = TokenCache::new(BYTES);
         for number in 0..100_000 {
             cache.add(token(number), Timestamp(HOUR), Timestamp(0));
             assert!(cache.contains(token(number)));
-            assert!(cache.0[0].read().capacity() < 32_768);
+            assert!(cache.parts[0].read().capacity() < 32_768);
         }
-        assert!(cache.0[0].read().len() > MAX_KEPT / 2);
+        assert!(cache.parts[0].read().len() > MAX_KEPT / 2);
         assert!(!cache.contains(TokenDigest::of("another token")));
     }
 
     #[test]
+    fn a_larger_cache_keeps_more_tokens() {
+        let cache = TokenCache::new(5 * BYTES);
+        (0..100_000).for_each(|number| cache.add(token(number), Timestamp(HOUR), Timestamp(0)));
+        assert!((0..100_000).all(|number| cache.contains(token(number))));
+    }
+
+    #[test]
     fn expired_tokens_make_space_for_new_ones() {
-        let cache = TokenCache::default();
+        let cache = TokenCache::new(BYTES);
         // A thousand tokens are valid at any time.
         for number in 0..20_000 {
             let now = u64::from(number) * HOUR / 1000;
             cache.add(token(number), Timestamp(now + HOUR), Timestamp(now));
             assert!(cache.contains(token(number.saturating_sub(999))));
         }
-        assert!(cache.0[0].read().capacity() < 2_048);
+        assert!(cache.parts[0].read().capacity() < 2_048);
     }
 }

@@ -6,6 +6,7 @@
 mod check;
 pub mod files;
 mod layers;
+mod memory;
 mod problem;
 mod values;
 
@@ -19,6 +20,7 @@ use serde::Serialize;
 
 pub use self::check::warnings;
 use self::layers::Layers;
+use self::memory::CacheBytes;
 pub use self::problem::Problem;
 pub use self::values::{LogFormat, Number, OrOff, Secret, SigningAlgorithm, Span, WebUrl};
 
@@ -97,7 +99,7 @@ sections! {
     }
     /// Storage and its encryption.
     storage: Storage {
-        cache_bytes: Bytes,
+        cache_bytes: CacheBytes,
         snapshot_log_bytes: Bytes,
         key_file: Option<PathBuf>,
         key_secret: Option<Secret>,

@@ -71,7 +71,6 @@ fn the_defaults_are_the_promised_ones() {
     assert_eq!(config.tokens.signing_algorithm, SigningAlgorithm::Es256);
     let argon2 = &config.passwords;
     assert_eq!((argon2.memory_kib.0, argon2.iterations.0, argon2.parallelism.0), (19456, 2, 1));
-    assert_eq!(config.storage.cache_bytes.0, 64 << 20);
     assert_eq!(config.sessions.per_user.0, 200);
     let limits = serde_json::to_value(&config.limits).unwrap();
     assert_eq!(limits["authentication"], "10/min");

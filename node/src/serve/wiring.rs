@@ -113,6 +113,7 @@ pub fn actor_options(config: &Config) -> Result<Actors, Failure> {
         streams_per_session: saturate(config.sessions.streams),
         session_actors: saturate(config.sessions.actors),
         watched_sessions: saturate(config.sessions.watched),
+        token_cache_bytes: usize::try_from(config.storage.cache_bytes.0 / 8).unwrap_or(usize::MAX),
         fresh_for: config.sessions.fresh.0,
         allow_private_addresses: config.webhooks.allow_private_addresses,
         phone_rate: config.limits.phone_verification,
