@@ -1,5 +1,6 @@
 //! The load generator. Each client has its own keep-alive connection and one request in flight.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -45,8 +46,8 @@ pub struct Measured {
     pub latency: Histogram<u64>,
     /// Latencies of other responses.
     pub bad_latency: Histogram<u64>,
-    /// CPU time of the server.
-    pub cpu: Duration,
+    /// CPU time of each process of the target.
+    pub cpu: Vec<Duration>,
 }
 
 impl Measured {
@@ -55,9 +56,14 @@ impl Measured {
         self.good as f64 / self.elapsed.as_secs_f64()
     }
 
-    /// Returns the server's CPU time per response in microseconds.
+    /// Returns the CPU time of all processes per response in microseconds.
     pub fn cpu_each(&self) -> f64 {
-        self.cpu.as_secs_f64() * 1e6 / (self.good + self.bad).max(1) as f64
+        (0..self.cpu.len()).map(|index| self.cpu_each_of(index)).sum()
+    }
+
+    /// Returns the CPU time of one process per response in microseconds.
+    pub fn cpu_each_of(&self, index: usize) -> f64 {
+        self.cpu[index].as_secs_f64() * 1e6 / (self.good + self.bad).max(1) as f64
     }
 
     /// Returns a quantile of the latencies of successful responses in milliseconds.
@@ -65,10 +71,15 @@ impl Measured {
         self.latency.value_at_quantile(quantile) as f64 / 1000.0
     }
 
-    /// Formats the result for the table.
+    /// Formats the result for the table. The shares of several processes follow their sum, the largest first.
     pub fn summary(&self) -> String {
+        let mut shares: Vec<_> = (0..self.cpu.len()).map(|index| self.cpu_each_of(index)).collect();
+        shares.sort_by(|one, next| next.total_cmp(one));
+        let shares: Vec<_> = shares.iter().map(|share| format!("{share:.1}")).collect();
+        let shares =
+            if shares.len() > 1 { format!(" ({})", shares.join(" + ")) } else { String::new() };
         format!(
-            "{:.0}/s, {:.0} µs CPU each, p50 {:.2} ms, p99 {:.2} ms",
+            "{:.0}/s, {:.0} µs CPU each{shares}, p50 {:.2} ms, p99 {:.2} ms",
             self.rate(),
             self.cpu_each(),
             self.quantile(0.5),
@@ -125,8 +136,8 @@ pub struct Target {
 }
 
 impl Target {
-    fn cpu(&self) -> Duration {
-        self.processes.iter().map(|process| cpu_of(*process)).sum()
+    fn cpu(&self) -> Vec<Duration> {
+        self.processes.iter().map(|process| cpu_of(*process)).collect()
     }
 }
 
@@ -171,7 +182,12 @@ pub async fn run_on<C: Client>(
         elapsed: begun.elapsed(),
         latency: histogram(),
         bad_latency: histogram(),
-        cpu: target.cpu().saturating_sub(before),
+        cpu: target
+            .cpu()
+            .iter()
+            .zip(before)
+            .map(|(after, before)| after.saturating_sub(before))
+            .collect(),
     };
     let mut clients = Vec::new();
     for (counts, client) in results {
@@ -245,6 +261,13 @@ pub fn by_user(request: Request<Full<Bytes>>, token: &str) -> Request<Full<Bytes
 /// Adds the tenant's secret key to a request.
 pub fn by_server(request: Request<Full<Bytes>>, key: &str) -> Request<Full<Bytes>> {
     with_header(request, HeaderName::from_static("x-api-key"), key)
+}
+
+/// Adds an `Idempotency-Key` that no other request has.
+pub fn with_new_key(request: Request<Full<Bytes>>) -> Request<Full<Bytes>> {
+    static KEYS: AtomicU64 = AtomicU64::new(0);
+    let key = format!("{:032x}", KEYS.fetch_add(1, Ordering::Relaxed));
+    with_header(request, HeaderName::from_static("idempotency-key"), &key)
 }
 
 fn with_header(

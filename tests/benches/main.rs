@@ -61,6 +61,10 @@ enum Row {
     Memory,
     /// Memory and cost with many users and sessions stored
     Many,
+    /// Restart with many users, against etcd, and the first use of tokens
+    Restart,
+    /// Search for an address and permission check for a resource, with many entries
+    Lookups,
     /// Permission checks, pages and searches in an organization with many members
     Members,
     /// Verification of an exported audit log, against sha256sum
@@ -83,6 +87,8 @@ enum Row {
     ClusterRefresh,
     /// GET /users/me at a node that does not lead the tenant, against the leader
     ClusterMe,
+    /// Delay until a watcher at another node receives the end of its session
+    ClusterWatchers,
     /// Logins at three nodes, against bare Argon2id verifications
     ClusterLogin,
     /// GET /users/me while another tenant's snapshot is taken, sent and installed
@@ -147,6 +153,8 @@ async fn measure(row: Row, effort: Effort, table: &mut Table) {
         Row::Start => rows::start::measure(effort, table).await,
         Row::Memory => rows::memory::measure(effort, table).await,
         Row::Many => rows::many::measure(effort, table).await,
+        Row::Restart => rows::restart::measure(effort, table).await,
+        Row::Lookups => rows::lookups::measure(effort, table).await,
         Row::Members => rows::members::measure(effort, table).await,
         Row::Audit => rows::audit::measure(effort, table).await,
         Row::AuditQuery => rows::audit_query::measure(effort, table).await,
@@ -158,6 +166,7 @@ async fn measure(row: Row, effort: Effort, table: &mut Table) {
         Row::Tenants => rows::tenants::measure(effort, table).await,
         Row::ClusterRefresh => rows::cluster::rates::refresh(effort, table).await,
         Row::ClusterMe => rows::cluster::rates::me(effort, table).await,
+        Row::ClusterWatchers => rows::cluster::watchers::measure(effort, table).await,
         Row::ClusterLogin => rows::cluster::rates::login(effort, table).await,
         Row::ClusterSnapshot => rows::cluster::snapshot::measure(effort, table).await,
         Row::ClusterIdle => rows::cluster::idle::measure(effort, table).await,

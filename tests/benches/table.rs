@@ -33,6 +33,11 @@ impl Table {
         self.lines.push(line);
     }
 
+    /// Adds a line for work that the measured program does not offer.
+    pub fn add_absent(&mut self, work: &str) {
+        self.add(work, "absent".into(), "–".into(), "–".into(), "–");
+    }
+
     /// Adds a line that compares the CPU time of a request at two sizes. Each round consists of the microseconds at the
     /// large size and at the small one.
     pub fn add_costs(

@@ -5,7 +5,7 @@ use http_body_util::Full;
 use hyper::Request;
 use serde_json::{Value, json};
 
-use crate::load::{Answer, Client, get, post};
+use crate::load::{Answer, Client, get, post, with_new_key};
 
 /// A client that sends the requests of an iterator.
 pub struct Requests<I>(pub I);
@@ -51,7 +51,8 @@ impl Client for Pages {
 /// A client that logs in repeatedly, with one user after the other.
 #[derive(Clone)]
 pub struct Login {
-    users: Vec<(String, String)>,
+    /// Addresses and passwords.
+    pub users: Vec<(String, String)>,
     turn: usize,
     /// Number of rejections without `Retry-After`.
     pub silent_refusals: usize,
@@ -81,7 +82,7 @@ impl Client for Login {
 
 /// A client that requests `/users/me`, with one token after the other.
 pub struct Me {
-    tokens: Vec<String>,
+    pub tokens: Vec<String>,
     turn: usize,
     once: bool,
 }
@@ -113,9 +114,9 @@ impl Client for Me {
     }
 }
 
-/// A client that refreshes sessions in turn, each with its newest token.
+/// A client that refreshes sessions in turn, each with its newest token and a new key, as the SDKs do.
 pub struct Refresh {
-    tokens: Vec<String>,
+    pub tokens: Vec<String>,
     turn: usize,
     /// Received access tokens, if they are collected.
     pub collected: Option<Vec<String>>,
@@ -137,7 +138,7 @@ impl Refresh {
 impl Client for Refresh {
     fn next(&mut self) -> Option<Request<Full<Bytes>>> {
         let token = &self.tokens[self.turn % self.tokens.len()];
-        Some(post("/auth/refresh", json!({ "refreshToken": token }).to_string()))
+        Some(with_new_key(post("/auth/refresh", json!({ "refreshToken": token }).to_string())))
     }
 
     fn answered(&mut self, answer: Answer) -> bool {
@@ -154,6 +155,9 @@ impl Client for Refresh {
         true
     }
 }
+
+/// Password of the registered users. It is short, because the check of a long one slows a registration.
+pub const PASSWORD: &str = "kT9#vq2Lx!zR";
 
 /// A client that registers new users and stores their tokens. It repeats requests that an
 /// overloaded server rejects.
@@ -177,9 +181,8 @@ impl Client for Register {
     fn next(&mut self) -> Option<Request<Full<Bytes>>> {
         self.left = self.left.checked_sub(1)?;
         let email = format!("many-{}-{}@example.com", self.client, self.left);
-        let password = janua_tests::users::PASSWORD;
         let body =
-            json!({ "email": email, "password": password, "firstName": "John", "lastName": "Doe" });
+            json!({ "email": email, "password": PASSWORD, "firstName": "John", "lastName": "Doe" });
         self.emails.push(email);
         Some(post("/auth/register", body.to_string()))
     }

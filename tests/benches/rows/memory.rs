@@ -26,5 +26,5 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     let ours = format!(
         "{started:.0} MB; {after_work:.0} MB after requests (at most {peak:.0} MB during them)"
     );
-    table.add("resident memory when idle", ours, "–".into(), "–".into(), "40 MB (aim 25)");
+    table.add("resident memory when idle", ours, "–".into(), "–".into(), "34 MB");
 }

@@ -5,12 +5,14 @@ pub mod audit_query;
 pub mod cluster;
 pub mod isolation;
 pub mod login;
+pub mod lookups;
 pub mod many;
 pub mod me;
 pub mod members;
 pub mod memory;
 pub mod overload;
 pub mod refresh;
+pub mod restart;
 pub mod scim;
 pub mod start;
 pub mod streams;
@@ -20,6 +22,7 @@ pub mod webhooks;
 pub mod worst_input;
 
 mod clients;
+mod population;
 
 use std::ops::Range;
 use std::time::Duration;

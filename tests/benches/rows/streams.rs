@@ -19,7 +19,9 @@ pub async fn measure(_: Effort, table: &mut Table) {
     let (address, key) = (node.api.address(), node.keys().secret);
     let mut streams = Vec::with_capacity(STREAMS);
     for _ in 0..STREAMS {
-        streams.push(open(&address, &key).await);
+        let mut stream = open(&address, "/events/stream", &format!("X-API-Key: {key}")).await;
+        read_until(&mut stream, "retry: 1000").await;
+        streams.push(stream);
     }
     node.register("bob").await;
     for stream in &mut streams {
@@ -40,20 +42,21 @@ pub async fn measure(_: Effort, table: &mut Table) {
     );
 }
 
-async fn open(address: &str, key: &str) -> TcpStream {
+/// Requests a stream with one further header.
+pub async fn open(address: &str, path: &str, header: &str) -> TcpStream {
     let mut stream = TcpStream::connect(address).await.expect("a connection");
-    let request =
-        format!("GET /events/stream HTTP/1.1\r\nHost: {address}\r\nX-API-Key: {key}\r\n\r\n");
+    let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\n{header}\r\n\r\n");
     stream.write_all(request.as_bytes()).await.expect("a request");
-    read_until(&mut stream, "retry: 1000").await;
     stream
 }
 
-async fn read_until(stream: &mut TcpStream, wanted: &str) {
+/// Reads until a text has arrived. Returns all that was read.
+pub async fn read_until(stream: &mut TcpStream, wanted: &str) -> String {
     let (mut text, mut buffer) = (String::new(), [0; 4096]);
     while !text.contains(wanted) {
         let length = stream.read(&mut buffer).await.expect("an open stream");
         assert!(length > 0, "the stream has ended: {text}");
         text += &String::from_utf8_lossy(&buffer[..length]);
     }
+    text
 }

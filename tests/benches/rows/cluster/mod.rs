@@ -4,6 +4,7 @@ pub mod failover;
 pub mod idle;
 pub mod rates;
 pub mod snapshot;
+pub mod watchers;
 pub mod webhooks;
 
 use janua_tests::cluster::Cluster;

@@ -9,7 +9,7 @@ use super::{everywhere, only, three};
 use crate::Effort;
 use crate::etcd::Etcd;
 use crate::load::{Measured, Pace, Target, run_on};
-use crate::table::{Table, spread};
+use crate::table::{Table, median, spread};
 
 /// Measures refreshes.
 pub async fn refresh(effort: Effort, table: &mut Table) {
@@ -21,7 +21,7 @@ pub async fn refresh(effort: Effort, table: &mut Table) {
     let sessions = sessions(cluster.node(1), CONNECTIONS).await;
     let [ours, theirs, ratio] = beside(&etcd, &everywhere(&cluster), sessions, effort).await;
     let work = "three nodes: `POST /auth/refresh`, 64 connections";
-    table.add(work, ours, theirs, ratio, "2");
+    table.add(work, ours, theirs, ratio, "at least 1.5");
 }
 
 /// Measures `GET /users/me`.
@@ -33,6 +33,7 @@ pub async fn me(effort: Effort, table: &mut Table) {
     let clients =
         || sessions.iter().map(|session| Me::with(vec![session.access_token.clone()])).collect();
     let (mut ratios, mut ours, mut theirs) = (vec![], String::new(), String::new());
+    let (mut for_other, mut for_own) = (vec![], vec![]);
     for _ in 0..effort.rounds {
         let measure =
             async |target: Target| run_on(&target, clients(), effort.time, Pace::Flat).await;
@@ -40,10 +41,20 @@ pub async fn me(effort: Effort, table: &mut Table) {
         let (at_other, _) = measure(only(&cluster, other)).await;
         assert_eq!((at_leader.bad, at_other.bad), (0, 0), "every request is accepted");
         ratios.push(at_other.rate() / at_leader.rate());
+        for_other.push(at_other.cpu_each_of(leader - 1));
+        for_own.push(at_leader.cpu_each_of(leader - 1));
         (ours, theirs) = (at_other.summary(), at_leader.summary());
     }
     let work = "three nodes: `GET /users/me` at a node that does not lead the tenant";
-    table.add(work, ours, format!("at the leader: {theirs}"), spread(&ratios), "0.35");
+    table.add(work, ours, format!("at the leader: {theirs}"), spread(&ratios), "at least 0.7");
+    let ratios: Vec<f64> = for_other.iter().zip(&for_own).map(|(other, own)| other / own).collect();
+    table.add(
+        "three nodes: the leader's CPU for such a request",
+        format!("{:.1} µs", median(for_other)),
+        format!("for a request at the leader: {:.1} µs", median(for_own)),
+        spread(&ratios),
+        "at most 0.2",
+    );
 }
 
 /// Measures logins, with clients at every node, and with all clients at a node that does not lead
