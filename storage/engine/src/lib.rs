@@ -22,6 +22,7 @@ mod opening;
 mod payload;
 mod proposals;
 mod raft;
+mod read_index;
 pub mod recovery;
 mod rejection;
 mod replica_removal;

@@ -21,6 +21,7 @@ use super::link::{Identity, IdentityError, Link};
 use super::log::store::ShardLog;
 use super::log::{Log, LogOptions};
 use super::raft::machine::Core;
+use super::read_index::ApplyProgress;
 use super::replica_removal::ReplicaRemoval;
 use super::shard::{Confirmation, Leadership, Phase, Shard};
 use super::shards::Shards;
@@ -105,6 +106,7 @@ impl Opening {
             fatal_state: self.fatal_state.clone(),
             logic: self.components.logic.clone(),
             tree: RwLock::default(),
+            progress: ApplyProgress::default(),
             observers: RwLock::default(),
             stopped: Mutex::default(),
             snapshotting: Mutex::default(),

@@ -26,6 +26,7 @@ use crate::link::Link;
 use crate::log::store::ShardLog;
 use crate::log::writer::panic_text;
 use crate::payload::payload_of;
+use crate::read_index::ApplyProgress;
 use crate::snapshot::{SnapshotFile, Snapshots};
 use crate::tree::Tree;
 use crate::tree::store::Store;
@@ -52,6 +53,8 @@ pub struct Core {
     pub logic: Arc<dyn Logic>,
     /// Current tree of the shard; `None` once it is closed.
     pub tree: RwLock<Option<Arc<Tree>>>,
+    /// Applied position, for reads at replicas.
+    pub progress: ApplyProgress,
     /// Observers of effects.
     pub observers: RwLock<Vec<Observer>>,
     /// Reason why the shard has stopped, if an entry could not be applied.
@@ -167,10 +170,12 @@ impl Core {
             replies.push((responder, reply));
         }
         let changes = transaction.finish();
+        self.progress.start(tree.next_index() + replies.len() as u64);
         tree.commit(&changes.writes, last, membership)?;
         if !changes.effects.is_empty() {
             self.report(Change::Applied(&changes.effects));
         }
+        self.progress.finish(tree.next_index());
         answer(replies);
         Ok(())
     }
@@ -239,8 +244,9 @@ pub struct Machine {
 impl Machine {
     /// Creates a state machine on the current tree of the shard.
     pub fn new(core: Arc<Core>, link: Option<Arc<Link>>) -> Result<Self, StorageError> {
-        let tree = Arc::new(RwLock::new(core.tree()?));
-        Ok(Self { core, tree, link })
+        let tree = core.tree()?;
+        core.progress.finish(tree.next_index());
+        Ok(Self { core, tree: Arc::new(RwLock::new(tree)), link })
     }
 
     fn tree(&self) -> Arc<Tree> {
@@ -340,6 +346,7 @@ impl RaftStateMachine<Types> for Machine {
         *self.tree.write() = tree;
         core.store.drop_tree(&own);
         core.report(Change::Replaced);
+        core.progress.finish(self.tree().next_index());
         Ok(())
     }
 

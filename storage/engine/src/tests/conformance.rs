@@ -17,6 +17,7 @@ use crate::log::store::ShardLog;
 use crate::log::{Log, LogOptions};
 use crate::raft::machine::{Core, Machine};
 use crate::raft::{Entry, LogId, Membership, SnapshotMeta, Types};
+use crate::read_index::ApplyProgress;
 use crate::snapshot::{SnapshotFile, Snapshots};
 use crate::tree::store::Store;
 
@@ -120,6 +121,7 @@ impl StoreBuilder<Types, ShardLog, Filled, ()> for Builder {
             fatal_state,
             logic: Arc::new(Pairs),
             tree: RwLock::default(),
+            progress: ApplyProgress::default(),
             observers: RwLock::default(),
             stopped: Mutex::default(),
             snapshotting: Mutex::default(),

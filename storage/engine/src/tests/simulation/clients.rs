@@ -1,5 +1,6 @@
 //! Clients of the simulation. They write and read a few registers, and record all
-//! answers. They retry with the same operation id until the outcome of a write is known.
+//! answers. They retry with the same operation id until the outcome of a write is known. They read
+//! at leaders and at replicas.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -13,7 +14,7 @@ use super::history::{Event, History};
 use super::logic::{Write, register};
 use super::machine::{RunningNode, RunningNodes};
 use crate::tests::Dice;
-use crate::{Shard, Unavailable};
+use crate::{Shard, Unavailable, View};
 
 /// Number of registers.
 pub const KEYS: u64 = 3;
@@ -54,6 +55,8 @@ pub struct Shared {
     pub over: Arc<AtomicBool>,
     /// Number of requests so far: the next value to write, or the number of a read.
     pub questions: Arc<AtomicU64>,
+    /// False for a deliberate mistake: replicas do not wait for the commit position.
+    pub waits_for_position: bool,
 }
 
 /// Simulated client.
@@ -144,24 +147,60 @@ impl Client {
         self.shared.history.note(Event::Reads { key, question });
         let resigns = Instant::now() + RESIGNATION;
         while Instant::now() < resigns {
-            // Former leaders that do not know about their successor must also be read.
-            if let Some(node) = self.choose(2) {
-                let result = run_on(node, |shard| async move {
-                    let view = shard.read().await?;
-                    let failed = |fault: StorageError| Unavailable::new(fault.to_string());
-                    let found = register(&view, key).map_err(failed)?;
-                    found.ok_or_else(|| Unavailable::new("the register is empty"))
-                });
-                match result.await {
-                    Some(Ok(value)) => {
-                        return self.shared.history.note(Event::Read { key, question, value });
-                    }
-                    Some(Err(problem)) => self.follow_hint(&problem),
-                    None => self.leader = None,
-                }
+            let value = match self.dice.roll(2) {
+                0 => self.read_at_leader(key).await,
+                _ => self.read_at_replica(key).await,
+            };
+            if let Some(value) = value {
+                return self.shared.history.note(Event::Read { key, question, value });
             }
             self.rest(40).await;
         }
+    }
+
+    async fn read_at_leader(&mut self, key: u64) -> Option<u64> {
+        self.ask_leader(|shard| async move { value_of(&shard.read().await?, key) }).await
+    }
+
+    /// Reads at a random node. The client carries its messages to the leader, so a node that
+    /// receives no entries still receives commit positions.
+    async fn read_at_replica(&mut self, key: u64) -> Option<u64> {
+        let ids: Vec<u64> = self.shared.running_nodes.lock().keys().copied().collect();
+        let id = *ids.get(self.dice.roll(ids.len() as u64) as usize)?;
+        let visible = self.node(id)?.shard().visible_position();
+        let position = self.read_index(visible).await?;
+        let waits = self.shared.waits_for_position;
+        let read = run_on(self.node(id)?, |shard| async move {
+            let view = if waits { shard.read_at(position).await } else { shard.follow() };
+            Some((value_of(&view.ok()?, key).ok()?, shard.visible_position()))
+        });
+        let (value, visible) = read.await??;
+        if visible > position {
+            self.read_index(visible).await?;
+        }
+        Some(value)
+    }
+
+    async fn read_index(&mut self, visible: u64) -> Option<u64> {
+        self.ask_leader(|shard| async move { shard.read_index(visible).await }).await
+    }
+
+    /// Sends a read to the leader. Former leaders that have not learned of their successor receive
+    /// some too.
+    async fn ask_leader<F>(&mut self, read: impl FnOnce(Arc<Shard>) -> F) -> Option<u64>
+    where
+        F: Future<Output = Result<u64, Unavailable>> + Send + 'static,
+    {
+        match run_on(self.choose(2)?, read).await {
+            Some(Ok(answer)) => return Some(answer),
+            Some(Err(problem)) => self.follow_hint(&problem),
+            None => self.leader = None,
+        }
+        None
+    }
+
+    fn node(&self, id: u64) -> Option<RunningNode> {
+        self.shared.running_nodes.lock().get(&id).cloned()
     }
 
     /// Returns the known leader, or a random node in one of `stray` cases.
@@ -182,4 +221,9 @@ impl Client {
     async fn rest(&mut self, max_ms: u64) {
         sleep(Duration::from_millis(1 + self.dice.roll(max_ms))).await;
     }
+}
+
+fn value_of(view: &View, key: u64) -> Result<u64, Unavailable> {
+    let failed = |fault: StorageError| Unavailable::new(fault.to_string());
+    register(view, key).map_err(failed)?.ok_or_else(|| Unavailable::new("the register is empty"))
 }

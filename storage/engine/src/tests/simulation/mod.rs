@@ -65,6 +65,17 @@ fn the_simulation_succeeds_for_further_seeds() {
     come_to_good_ends(1);
 }
 
+#[test]
+fn a_replica_that_does_not_wait_for_the_commit_position_is_detected() {
+    let finds_a_stale_read = |seed| {
+        let run = || World::new(seed).without_wait_for_the_commit_position().run();
+        let failure = catch_unwind(AssertUnwindSafe(run)).err();
+        let message = failure.and_then(|failure| failure.downcast::<String>().ok());
+        message.is_some_and(|message| message.contains("is not linearizable"))
+    };
+    assert!((1..=5).any(finds_a_stale_read));
+}
+
 /// One of a dozen seeds may differ: tokio wakes the waiters of a watch channel in random order.
 #[test]
 fn a_seed_is_reproducible() {

@@ -99,6 +99,7 @@ impl World {
             history: History::default(),
             over: Arc::new(AtomicBool::new(false)),
             questions: Arc::default(),
+            waits_for_position: true,
         };
         let checker = Checker::default();
         let copy = None;
@@ -114,6 +115,12 @@ impl World {
             shared,
             checker,
         }
+    }
+
+    /// Inserts a deliberate mistake: replicas read without the wait for the commit position.
+    pub fn without_wait_for_the_commit_position(mut self) -> Self {
+        self.shared.waits_for_position = false;
+        self
     }
 
     /// Creates the cluster, runs clients during faults and a mistake of the operator, repairs the
