@@ -19,6 +19,7 @@ pub mod phone;
 pub mod pkce;
 pub mod proposal;
 pub mod redirect;
+pub mod replica_reads;
 pub mod routing;
 pub mod runtime;
 pub mod session;

@@ -5,7 +5,7 @@
 //!
 //! Decision: a replica may be stale. A record that it has is sufficient for routing; only the
 //! leader of shard 0 can confirm that a record is missing. Only the leader of the tenant's own
-//! shard validates tenants, sessions and keys.
+//! shard validates tenants, sessions and keys, or a replica at its commit position (`replica_reads`).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,6 +22,7 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::capability::api_keys::tenant_number_of;
 use crate::error::RequestError;
+use crate::replica_reads::scope;
 use crate::runtime::{LocalNode, Runtime};
 use crate::settings::Settings;
 use crate::tenant::{CachedTenant, TenantInner};
@@ -86,6 +87,26 @@ impl LocalNode {
         self.shards.get(shard)?.known_leader().max(reported)
     }
 
+    /// See [`Runtime::wait_for_new_leader`].
+    pub(crate) async fn wait_for_new_leader(&self, shard: ShardId, peer: u64, term: u64) {
+        let (Some(handle), Some(gateway)) = (self.shards.get(shard), self.gateway.get()) else {
+            return std::future::pending().await;
+        };
+        let (mut leadership, mut leaders) = (handle.leadership(), gateway.leader_changes());
+        loop {
+            leadership.mark_unchanged();
+            leaders.mark_unchanged();
+            let known = self.leader_of(shard);
+            if known.is_some_and(|(later, leader)| leader != peer && later > term) {
+                return;
+            }
+            tokio::select! {
+                () = changed(&mut leadership) => {}
+                () = changed(&mut leaders) => {}
+            }
+        }
+    }
+
     /// See [`Runtime::find_leader`].
     pub async fn find_leader(
         &self,
@@ -139,10 +160,11 @@ impl LocalNode {
 
 impl Runtime {
     /// Checks that this node has to serve a tenant; the error names the shard otherwise. A node
-    /// without peers serves all tenants.
+    /// without peers serves all tenants, and so does a replica within the scope of its read.
     pub fn require_leadership(&self, number: TenantNumber) -> Result<(), RequestError> {
         let shard = self.node().shards.of(number);
-        if shard.is_leader() || self.gateway().is_none() { Ok(()) } else { Err(shard.not_leader()) }
+        let serves = shard.is_leader() || self.gateway().is_none() || scope::covers(shard.id());
+        if serves { Ok(()) } else { Err(shard.not_leader()) }
     }
 
     /// The shard of a tenant.
@@ -171,22 +193,7 @@ impl Runtime {
 
     /// Returns when a node other than this peer leads the shard in a later term than this.
     pub async fn wait_for_new_leader(&self, shard: ShardId, peer: u64, term: u64) {
-        let (Some(handle), Some(gateway)) = (self.node().shards.get(shard), self.gateway()) else {
-            return std::future::pending().await;
-        };
-        let (mut leadership, mut leaders) = (handle.leadership(), gateway.leader_changes());
-        loop {
-            leadership.mark_unchanged();
-            leaders.mark_unchanged();
-            let known = self.node().leader_of(shard);
-            if known.is_some_and(|(later, leader)| leader != peer && later > term) {
-                return;
-            }
-            tokio::select! {
-                () = changed(&mut leadership) => {}
-                () = changed(&mut leaders) => {}
-            }
-        }
+        self.node().wait_for_new_leader(shard, peer, term).await;
     }
 
     /// The settings of a tenant, which is identified by its API key or else by its id. They come

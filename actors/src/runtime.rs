@@ -33,6 +33,8 @@ use crate::extension::{Extension, ExtensionFactory};
 use crate::gateway::{Gateway, Links};
 use crate::mail::{self, MailLimits, MailWarning};
 use crate::outbox::OutboxSenderMessage;
+use crate::replica_reads::ReadBatches;
+use crate::replica_reads::scope::{self, ScopedClock};
 use crate::routing::RemoteTenants;
 use crate::session::{ActiveSession, SessionActors};
 use crate::settings::Settings;
@@ -122,6 +124,7 @@ pub struct LocalNode {
     pub(crate) key_uses: KeyUses,
     pub(crate) tokens: TokenCache,
     pub(crate) remote_tenants: RemoteTenants,
+    pub(crate) read_batches: ReadBatches,
     pub(crate) upstream: UpstreamClient,
     pub(crate) defaults: Settings,
     pub(crate) issuer: String,
@@ -224,9 +227,10 @@ impl Runtime {
         let shards = ShardHandles::new(shards);
         let node = Arc::new(LocalNode {
             extensions: OnceLock::new(),
+            read_batches: ReadBatches::new(shards.iter().len()),
             shards,
             gateway: OnceLock::new(),
-            clock,
+            clock: Arc::new(ScopedClock(clock)),
             hashing,
             cache_versions,
             key_uses: KeyUses::default(),
@@ -322,7 +326,7 @@ impl Runtime {
             },
         };
         Supervisor::record_use(&self.0.supervisor, &tenant.0);
-        if tenant.0.actor.read().is_none() {
+        if tenant.0.actor.read().is_none() && !scope::covers(tenant.shard().id()) {
             // Requests that arrive while the actor starts wait for it as well.
             Box::pin(Supervisor::watch(&self.0.supervisor, tenant.0.clone())).await?;
         }

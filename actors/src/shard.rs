@@ -12,6 +12,7 @@ use janua_storage::replication;
 use tokio::sync::watch;
 
 use crate::error::{NotLeader, RequestError};
+use crate::replica_reads::scope;
 
 /// Handle of a shard. Clones refer to the same shard.
 #[derive(Clone)]
@@ -51,9 +52,37 @@ impl ShardHandle {
 
     /// Returns a linearizable view of the records. A node that cannot provide it fails with
     /// `NotLeader`. Reads change nothing, so the request is retried at the leader, which may be
-    /// this node again.
+    /// this node again. A request that this node's replica serves receives the replica's records.
     pub async fn read(&self) -> Result<View, RequestError> {
+        if let Some(records) = scope::records_of(self.id()) {
+            return Ok(records);
+        }
         self.0.read().await.map_err(|unavailable| self.read_error(&unavailable))
+    }
+
+    /// True if this node has a replica that follows another node and keeps up with it.
+    pub(crate) fn can_serve_as_replica(&self) -> bool {
+        !self.is_leader() && !self.0.is_lagging() && self.has_current_replica()
+    }
+
+    /// See [`Shard::applied_position`].
+    pub(crate) fn applied_position(&self) -> u64 {
+        self.0.applied_position()
+    }
+
+    /// See [`Shard::visible_position`].
+    pub(crate) fn visible_position(&self) -> u64 {
+        self.0.visible_position()
+    }
+
+    /// See [`Shard::read_index`].
+    pub(crate) async fn read_index(&self, at_replica: u64) -> Result<u64, RequestError> {
+        self.0.read_index(at_replica).await.map_err(|unavailable| self.read_error(&unavailable))
+    }
+
+    /// See [`Shard::read_at`].
+    pub(crate) async fn read_at(&self, position: u64) -> Result<View, RequestError> {
+        self.0.read_at(position).await.map_err(|unavailable| self.read_error(&unavailable))
     }
 
     fn read_error(&self, unavailable: &Unavailable) -> RequestError {
@@ -71,6 +100,9 @@ impl ShardHandle {
     /// Proposes a command. If the outcome is unknown, the error states that. A queued proposal continues
     /// if the caller is cancelled.
     pub async fn write(&self, proposal: Proposal) -> Result<Outcome, RequestError> {
+        if scope::covers(self.id()) {
+            return Err(self.not_leader());
+        }
         // Boxed to keep the futures of all requests small.
         let written = Box::pin(replication::write(&self.0, proposal)).await;
         written.map_err(|unavailable| self.write_error(&unavailable))

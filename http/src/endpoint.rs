@@ -10,6 +10,7 @@
 //! A handler is `async fn(Call, I) -> Result<O, Error>`. `I` is the type of the body (`Json<T>`,
 //! `Empty`). `O` is the type of the response (`Data<T>`, `Created<T>`, `Done`, …).
 
+mod methods;
 mod policy;
 
 use std::future::Future;
@@ -21,6 +22,7 @@ use janua_actors::session::Usage;
 use utoipa::openapi::schema::Object;
 use utoipa::openapi::{RefOr, Schema};
 
+pub use self::methods::{delete, get, patch, post, put};
 pub use self::policy::{Access, Limit};
 use crate::call::Call;
 use crate::error::{Code, Error, IN_ORGANIZATION};
@@ -82,6 +84,8 @@ pub struct Endpoint {
     pub allows_restricted_session: bool,
     /// The effect of a request on the activity of its session.
     pub usage: Usage,
+    /// True if a replica may answer instead of the leader.
+    pub is_served_by_replicas: bool,
     /// True if the path also matches with a slash at its end.
     pub allows_trailing_slash: bool,
     /// True if a secret in the body identifies the tenant.
@@ -92,61 +96,6 @@ pub struct Endpoint {
     pub takes_lines: bool,
     pub(crate) metrics: RouteMetrics,
     handler: Handler,
-}
-
-/// Declares a `GET`.
-pub fn get<I, O, F, R>(path: &'static str, access: Access, limit: Limit, handler: F) -> Endpoint
-where
-    I: Input,
-    O: Output,
-    F: Fn(Call, I) -> R + Copy + Send + Sync + 'static,
-    R: Future<Output = Result<O, Error>> + Send + 'static,
-{
-    Endpoint::new(Method::GET, path, access, limit, handler)
-}
-
-/// Declares a `POST`.
-pub fn post<I, O, F, R>(path: &'static str, access: Access, limit: Limit, handler: F) -> Endpoint
-where
-    I: Input,
-    O: Output,
-    F: Fn(Call, I) -> R + Copy + Send + Sync + 'static,
-    R: Future<Output = Result<O, Error>> + Send + 'static,
-{
-    Endpoint::new(Method::POST, path, access, limit, handler)
-}
-
-/// Declares a `PUT`.
-pub fn put<I, O, F, R>(path: &'static str, access: Access, limit: Limit, handler: F) -> Endpoint
-where
-    I: Input,
-    O: Output,
-    F: Fn(Call, I) -> R + Copy + Send + Sync + 'static,
-    R: Future<Output = Result<O, Error>> + Send + 'static,
-{
-    Endpoint::new(Method::PUT, path, access, limit, handler)
-}
-
-/// Declares a `PATCH`.
-pub fn patch<I, O, F, R>(path: &'static str, access: Access, limit: Limit, handler: F) -> Endpoint
-where
-    I: Input,
-    O: Output,
-    F: Fn(Call, I) -> R + Copy + Send + Sync + 'static,
-    R: Future<Output = Result<O, Error>> + Send + 'static,
-{
-    Endpoint::new(Method::PATCH, path, access, limit, handler)
-}
-
-/// Declares a `DELETE`.
-pub fn delete<I, O, F, R>(path: &'static str, access: Access, limit: Limit, handler: F) -> Endpoint
-where
-    I: Input,
-    O: Output,
-    F: Fn(Call, I) -> R + Copy + Send + Sync + 'static,
-    R: Future<Output = Result<O, Error>> + Send + 'static,
-{
-    Endpoint::new(Method::DELETE, path, access, limit, handler)
 }
 
 impl Endpoint {
@@ -211,6 +160,7 @@ impl Endpoint {
             idempotent: false,
             allows_restricted_session: false,
             usage: Usage::Activity,
+            is_served_by_replicas: false,
             allows_trailing_slash: false,
             tenant_from_body: false,
             media_types: Empty::MEDIA_TYPES,
@@ -266,6 +216,12 @@ impl Endpoint {
     /// Admits the session of a guest that is restricted to one organization. The handler reveals nothing about others.
     pub fn allows_restricted_session(mut self) -> Self {
         self.allows_restricted_session = true;
+        self
+    }
+
+    /// Lets every replica answer. The handler only reads its tenant's records, and may run twice.
+    pub fn served_by_replicas(mut self) -> Self {
+        self.is_served_by_replicas = true;
         self
     }
 

@@ -27,6 +27,7 @@ pub mod flow_cookie;
 mod forwarding;
 mod head_checks;
 mod idempotency;
+mod identification;
 pub mod input;
 pub mod json;
 pub mod language;

@@ -21,10 +21,11 @@ use tokio::time::Instant;
 use crate::app::{App, Listener};
 use crate::body::{RequestBody, Stream};
 use crate::call::Call;
-use crate::caller::{self, Caller, Credential, CredentialSource};
+use crate::caller::{Caller, Credential};
 use crate::endpoint::{Access, Endpoint, Limit};
 use crate::error::Error;
 use crate::forwarding::{self, LeaderForwarder, RetryReason};
+use crate::identification::identify;
 use crate::limits::counted::nearest;
 use crate::limits::key::Network;
 use crate::limits::{RateLimitStatus, RateLimitSubject};
@@ -209,21 +210,7 @@ async fn handle<'a, B: Stream>(
     let (endpoint, parameters) = app.find(request.listener, &request.method, request.uri.path())?;
     context.endpoint = Some(endpoint);
 
-    let wanted = endpoint.takes_body && endpoint.protocol.has_credentials_in_body();
-    let read = body.read_if(wanted, &request.headers, &app.settings).await.unwrap_or_default();
-    let claimed =
-        CredentialSource { headers: &request.headers, body: &read, listener: request.listener };
-    let resolved =
-        caller::resolve(app, endpoint, claimed, context.credentials, context.admitted).await;
-    let client = match &resolved {
-        Ok(caller) if caller.is_server() => {
-            let wanted = endpoint.takes_body;
-            let read = body.read_if(wanted, &request.headers, &app.settings).await;
-            let (read, trusted) = (read.unwrap_or_default(), &app.settings.trusted_proxies);
-            client_address::user(request.client, &request.headers, &read, trusted)
-        }
-        _ => request.client,
-    };
+    let (resolved, client) = identify(app, endpoint, request, body, context).await;
     count(app, endpoint, client, &resolved, context)?;
     let caller = resolved?;
     context.tenant = caller.tenant.clone();

@@ -17,7 +17,7 @@ const SECONDS: [f64; 12] =
 /// Histogram buckets for batch sizes.
 const AT_ONCE: [f64; 10] = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0];
 
-const COUNTERS: [(&str, &str); 19] = [
+const COUNTERS: [(&str, &str); 20] = [
     ("janua_actor_failures_total", "Actors that failed and were restarted"),
     ("janua_cluster_refused_total", "Connections to the cluster's port that were refused"),
     ("janua_forwarding_retries_total", "Requests that were sent to a leader again"),
@@ -33,6 +33,10 @@ const COUNTERS: [(&str, &str); 19] = [
     ("janua_messages_total", "Attempts to send a mail or a text message"),
     ("janua_raft_elections_total", "Elections that this node has started"),
     ("janua_raft_late_beats_total", "Heartbeats that came late because the machine was too busy"),
+    (
+        "janua_replica_reads_total",
+        "Requests that a replica on this node answered instead of the leader",
+    ),
     ("janua_storage_damage_total", "Damage that was found in the state"),
     (
         "janua_storage_poisoned_total",

@@ -113,7 +113,7 @@ struct Use {
 }
 
 impl KeyUses {
-    fn note(&self, tenant: TenantNumber, key: ApiKeyId, now: Timestamp) {
+    pub fn note(&self, tenant: TenantNumber, key: ApiKeyId, now: Timestamp) {
         let mut uses = self.0.lock();
         let has_room = uses.len() < MAX_USES;
         match uses.get_mut(&(tenant, key)) {
@@ -140,10 +140,14 @@ impl KeyUses {
         waiting
     }
 
-    /// Writes the buffered uses to the records.
+    /// Writes the buffered uses to the records, or sends them to the leader.
     pub async fn flush(node: &Arc<LocalNode>) {
         let now = node.clock.now();
         for (tenant, keys) in node.key_uses.take(now) {
+            if !node.shards.of(tenant).is_leader() {
+                node.send_key_uses(tenant, keys);
+                continue;
+            }
             for some in keys.chunks(KEYS_PER_COMMAND) {
                 if let Err(error) = node.propose(tenant, &RecordUse { keys: some.to_vec() }).await {
                     tracing::debug!(%error, "uses of keys were not recorded");

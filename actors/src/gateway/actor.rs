@@ -134,6 +134,7 @@ impl State {
                     | Kind::BackUp
                     | Kind::Outbox
                     | Kind::Watch
+                    | Kind::ReadIndex
                     | Kind::Unknown,
                     _,
                 ) => inbound.start_call(&self.gateway, part),

@@ -57,6 +57,8 @@ pub enum Kind {
     Outbox = 17,
     /// Waits for the end of a session in a shard that the receiver leads.
     Watch = 18,
+    /// Requests the commit position for a batch of reads at a replica.
+    ReadIndex = 19,
     /// A call type of a newer version. It is never sent.
     Unknown = 127,
 }
@@ -65,7 +67,7 @@ pub enum Kind {
 const ASIDES: u8 = 128;
 
 impl Kind {
-    const ALL: [Self; 19] = [
+    const ALL: [Self; 20] = [
         Self::Request,
         Self::Hash,
         Self::Write,
@@ -85,6 +87,7 @@ impl Kind {
         Self::BackUp,
         Self::Outbox,
         Self::Watch,
+        Self::ReadIndex,
     ];
 }
 

@@ -77,6 +77,7 @@ struct Meters {
     hashes: Counter,
     writes: Counter,
     reads: Counter,
+    read_indexes: Counter,
     shed: Counter,
     lost: Counter,
 }
@@ -89,6 +90,7 @@ impl Meters {
             hashes: calls("hash"),
             writes: calls("write"),
             reads: calls("read"),
+            read_indexes: calls("read_index"),
             shed: metrics::counter!("janua_gateway_shed_total", "peer" => name.to_owned()),
             lost: metrics::counter!("janua_gateway_lost_total", "peer" => name.to_owned()),
         }
@@ -235,6 +237,7 @@ impl Meters {
             Kind::Hash => self.hashes.increment(1),
             Kind::Write => self.writes.increment(1),
             Kind::Read => self.reads.increment(1),
+            Kind::ReadIndex => self.read_indexes.increment(1),
             _ => {}
         }
     }

@@ -68,6 +68,9 @@ pub trait RequestHandler: Send + Sync + 'static {
         chunks: Option<Chunks>,
         within: Duration,
     ) -> BoxFuture<'static, ReplyContent>;
+
+    /// Answers the message of a replica that serves requests itself.
+    fn read_index(&self, message: Bytes) -> BoxFuture<'static, Option<Vec<u8>>>;
 }
 
 /// Reply to another node.
@@ -329,6 +332,7 @@ impl Gateway {
                     let work = worker.work(part.bytes, chunks, left);
                     Some(ReceivingNode::new(self.clone(), peer, left).scope(work).await)
                 }
+                Kind::ReadIndex => whole(self.0.worker.get()?.read_index(part.bytes).await),
                 Kind::Hash => whole(hashing::work(&self.0.local.upgrade()?, &part.bytes).await),
                 Kind::Write => whole(remote::write(&self.0.local.upgrade()?, &part.bytes).await),
                 Kind::Read => whole(remote::read(&self.0.local.upgrade()?, &part.bytes).await),

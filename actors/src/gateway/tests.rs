@@ -101,6 +101,10 @@ impl Drop for Begun {
 struct Echo(Arc<Backwards>);
 
 impl RequestHandler for Echo {
+    fn read_index(&self, _: Bytes) -> BoxFuture<'static, Option<Vec<u8>>> {
+        Box::pin(async { None })
+    }
+
     fn work(
         &self,
         request: Bytes,

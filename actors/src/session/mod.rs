@@ -76,7 +76,7 @@ impl TenantRef {
         if !active.timeouts.newly_elapsed(&active.session, now).is_empty() {
             return Box::pin(self.commit_activity(activity)).await.map(Arc::new);
         }
-        if active.needs_activity(now) && self.record_activity(activity) {
+        if active.needs_activity(now) && self.report_activity(activity) {
             (active.session.last_active, active.user.profile.last_active) = (now, now);
         }
         Ok(Arc::new(active))

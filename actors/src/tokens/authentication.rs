@@ -16,7 +16,7 @@ impl Runtime {
 
     /// Authenticates the holder of a token whose signature this node or another one verified.
     ///
-    /// Invariant: the leader checks the key for each request. A cache or a replica may still verify a revoked key.
+    /// Invariant: each request checks the key in the current records. A cache or a stale replica may still verify a revoked key.
     pub async fn caller_of_verified_token(
         &self,
         verified: VerifiedToken,

@@ -68,3 +68,15 @@ pub enum Limit {
     /// No limit: documents and health checks.
     Free,
 }
+
+impl Limit {
+    /// Name of the limit in messages between nodes.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Authentication => "auth",
+            Self::Api => "api",
+            Self::Clients(bucket) => bucket.name,
+            Self::Free => "free",
+        }
+    }
+}

@@ -2,7 +2,9 @@
 //! another node leads the required shard, the whole request is forwarded to that node. It runs the
 //! same pipeline and returns the response.
 //!
-//! Decision: an endpoint does not declare where it runs. The runtime returns an error for a
+//! A replica answers some reads itself (`replica`).
+//!
+//! Decision: an endpoint does not declare its leader. The runtime returns an error for a
 //! tenant with a leader on another node. The caller's authentication or the handler then stops, and
 //! the whole request runs again on the leader. A handler therefore reads everything that it needs
 //! before it writes, and it writes once.
@@ -15,6 +17,7 @@
 //! identified without any tenant is counted on the node that determined this.
 
 mod codec;
+mod replica;
 mod worker;
 
 use std::collections::BTreeSet;
@@ -142,8 +145,16 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
     }
 
     /// Forwards the request to the leader of the required shard, until a node responds or the
-    /// deadline passes.
+    /// deadline passes. This node's replica has the first attempt.
     pub async fn run(mut self, reason: RetryReason) -> Response {
+        if let RetryReason::NotLeader(NotLeader { shard, credentials }) = reason {
+            self.context.add_credentials(credentials);
+            let deadline = self.deadline;
+            if let Ok(Some(response)) = timeout_at(deadline, self.answer_from_replica(shard)).await
+            {
+                return response;
+            }
+        }
         let mut retry = Retry::local(reason);
         let (mut outcome_unknown, mut pause) = (false, Duration::ZERO);
         let answered = loop {

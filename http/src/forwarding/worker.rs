@@ -49,6 +49,15 @@ impl RequestHandler for ForwardedRequestHandler {
             answer(&app, request, chunks, deadline).await
         })
     }
+
+    fn read_index(&self, message: Bytes) -> BoxFuture<'static, Option<Vec<u8>>> {
+        let app = self.0.upgrade();
+        Box::pin(async move {
+            let app = app?;
+            let runtime = app.runtime().ok()?;
+            runtime.answer_read_index(&message, |count| app.limits.judge(count)).await
+        })
+    }
 }
 
 async fn answer(

@@ -3,9 +3,10 @@
 use std::net::IpAddr;
 
 use janua_base::ids::{ApiKeyId, SessionId};
+use serde::{Deserialize, Serialize};
 
 /// Client network that counts as one client: an IPv4 address or an IPv6 /64.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Network(u64);
 
 impl Network {
@@ -20,7 +21,7 @@ impl Network {
 }
 
 /// Owner of a rate limit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Key {
     /// A client without a credential, by tenant number and network.
     Network(u32, Network),

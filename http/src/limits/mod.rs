@@ -4,6 +4,7 @@
 pub mod counted;
 pub mod key;
 mod meter;
+pub(crate) mod remote;
 pub mod ticks;
 
 use std::collections::BTreeMap;
@@ -12,6 +13,7 @@ use std::sync::Arc;
 use dashmap::DashMap;
 use governor::clock::Clock;
 pub use janua_base::rate;
+use serde::{Deserialize, Serialize};
 
 use crate::endpoint::Limit;
 use crate::error::Error;
@@ -29,7 +31,7 @@ const MAX_KEYS: usize = 500_000;
 const MAX_RATES: usize = 256;
 
 /// Subject of the rate limits: the client that a request is counted for.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RateLimitSubject {
     /// Number of the tenant. Tenants share no limits.
     pub tenant: u32,
@@ -81,6 +83,8 @@ pub struct Limits {
     /// Meters of the buckets that endpoints declare, by name.
     clients: BTreeMap<&'static str, Option<Meter>>,
     bucket_names: Vec<&'static str>,
+    /// The limits of the endpoints, by name.
+    declared: BTreeMap<&'static str, Limit>,
     own_rates: DashMap<Rate, Option<Arc<Meter>>>,
 }
 
@@ -88,7 +92,8 @@ impl Limits {
     /// Creates the limits with these rates, for the limits that the endpoints declare.
     pub fn new(rates: &Rates, declared: impl Iterator<Item = Limit>, ticks: Ticks) -> Self {
         let mut clients = BTreeMap::new();
-        for limit in declared {
+        let declared: BTreeMap<_, _> = declared.map(|limit| (limit.name(), limit)).collect();
+        for limit in declared.values() {
             let Limit::Clients(bucket) = limit else { continue };
             let rate = rates.clients.get(bucket.name).unwrap_or(&bucket.default_rate);
             clients.entry(bucket.name).or_insert_with(|| Meter::new(*rate, ticks.clone()));
@@ -102,6 +107,7 @@ impl Limits {
             api: Meter::new(rates.api, ticks.clone()),
             bucket_names: ["auth", "api"].into_iter().chain(clients.keys().copied()).collect(),
             clients,
+            declared,
             own_rates: DashMap::new(),
             ticks,
         }

@@ -46,6 +46,7 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     let own = vec![
         get("/users/me", Access::Session, Limit::Api, me)
+            .served_by_replicas()
             .allows_restricted_session()
             .describes("Get the current user's profile"),
         put("/users/me", Access::Session, Limit::Api, update)
@@ -66,7 +67,8 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn me(call: Call, _: Empty) -> Result<Data<CurrentUser>, Error> {
-    Ok(Data(CurrentUser(call.session()?.active.clone(), call.app.services.clock.now())))
+    let caller = call.session()?;
+    Ok(Data(CurrentUser(caller.active.clone(), caller.tenant.node().clock.now())))
 }
 
 async fn update(

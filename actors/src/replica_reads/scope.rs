@@ -1,0 +1,71 @@
+//! Scope of a read at a replica. It is stored in the task's context, so that use cases need no
+//! parameter for it. Within it, the shard returns the records of the replica and rejects proposals,
+//! the clock returns the leader's time, and activity is reported to the leader.
+
+use janua_base::ids::ShardId;
+use janua_base::timestamp::Timestamp;
+use janua_engine::View;
+use janua_services::clock::{Clock, SharedClock};
+use janua_state::capability::users::Activity;
+
+use crate::tenant::TenantRef;
+
+tokio::task_local! {
+    static SCOPE: Scope;
+}
+
+/// Records and time of a request that a replica serves.
+#[derive(Clone)]
+pub(super) struct Scope {
+    pub shard: ShardId,
+    pub records: View,
+    /// `None` until the replica has reached the commit position.
+    pub leader_time: Option<Timestamp>,
+}
+
+impl Scope {
+    pub fn enter<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
+        SCOPE.scope(self, work)
+    }
+}
+
+/// True if the replica of this shard serves the current request.
+pub(crate) fn covers(shard: ShardId) -> bool {
+    SCOPE.try_with(|scope| scope.shard == shard).unwrap_or(false)
+}
+
+/// The records of the replica of this shard, if it serves the current request.
+pub(crate) fn records_of(shard: ShardId) -> Option<View> {
+    SCOPE.try_with(|scope| (scope.shard == shard).then(|| scope.records.clone())).ok()?
+}
+
+fn leader_time() -> Option<Timestamp> {
+    SCOPE.try_with(|scope| scope.leader_time).ok()?
+}
+
+/// Clock of the use cases: the leader's time within a scope, otherwise that of this node.
+pub(crate) struct ScopedClock(pub SharedClock);
+
+impl Clock for ScopedClock {
+    fn now(&self) -> Timestamp {
+        leader_time().unwrap_or_else(|| self.0.now())
+    }
+
+    fn fill(&self, bytes: &mut [u8]) {
+        self.0.fill(bytes);
+    }
+}
+
+impl TenantRef {
+    /// Passes the activity of an accepted session to the leader, which may be this node. Returns
+    /// false if it is dropped.
+    ///
+    /// Invariant: a replica reports no activity from records that may be stale. The session was
+    /// therefore valid at the time of its activity.
+    pub(crate) fn report_activity(&self, activity: Activity) -> bool {
+        if !covers(self.shard().id()) {
+            return self.record_activity(activity);
+        }
+        leader_time().is_some() && self.node().send_activity(self.number(), activity)
+    }
+}
