@@ -10,6 +10,7 @@ mod joining;
 mod mistakes;
 mod organizations;
 mod partitions;
+mod replica_reads;
 mod replicas;
 mod routing;
 mod scaling;

@@ -57,6 +57,24 @@ async fn a_disconnected_leader_serves_no_stale_data() {
 }
 
 #[tokio::test]
+async fn a_disconnected_follower_accepts_no_session() {
+    let cluster = three().await;
+    let network = cluster.network().expect("hosts");
+    let leader = cluster.leader_of_the_default_tenant().await;
+    let follower = (1..=3).find(|number| *number != leader).expect("a follower");
+    let alice = cluster.node(leader).register("alice").await;
+    let cut_off = alice.session.at(cluster.node(follower));
+    cut_off.me().await.expect_ok(200);
+    network.isolate(follower);
+    // The follower has not noticed the partition yet.
+    let (me, ()) = tokio::join!(cut_off.me(), log_out(&alice.session));
+    assert_eq!(me.status, 503, "{}", me.text);
+    network.heal();
+    let answered = async || Some(cut_off.me().await).filter(|me| me.status != 503);
+    wait::until("the follower answers", answered).await.expect_error(401, "session_revoked");
+}
+
+#[tokio::test]
 async fn a_reconnected_follower_causes_no_election() {
     let cluster = three().await;
     let network = cluster.network().expect("hosts");

@@ -90,9 +90,10 @@ impl Workload {
         Self { users, tasks, stop }
     }
 
-    /// Revokes the sessions of some users.
+    /// Revokes the sessions of some users. The first one remains, because replicas answer only for
+    /// valid sessions.
     pub async fn revoke_some(&mut self, nodes: &[Api], random: &mut SeededRandom) {
-        for user_state in self.users.clone() {
+        for user_state in self.users.iter().skip(1).cloned() {
             if random.below(2) == 0 {
                 let node = nodes[random.below(nodes.len() as u64) as usize].over_new_connections();
                 self.tasks.spawn(async move {
@@ -232,7 +233,12 @@ impl Worker {
             }
             let node = self.node();
             match self.random.below(3) {
-                0 => self.user_state.write_profile(&node, task * 1_000_000 + turn).await,
+                0 => {
+                    self.user_state.write_profile(&node, task * 1_000_000 + turn).await;
+                    // A stale read is most likely right after a write.
+                    let other = self.node();
+                    self.user_state.read_profile(&other).await;
+                }
                 _ => self.user_state.read_profile(&node).await,
             }
             self.pause().await;

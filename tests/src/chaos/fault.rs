@@ -74,6 +74,12 @@ impl Fault {
         }
     }
 
+    /// Slows down the disk of a follower. It falls behind, but still reaches the leader.
+    pub async fn lagging_follower(cluster: &Cluster) -> Self {
+        let leader = cluster.leader_of_the_default_tenant().await;
+        Self::Slow(leader % 3 + 1, 400)
+    }
+
     /// Injects the fault for a random time; returns when it is over.
     pub async fn inject(&self, cluster: &mut Cluster, random: &mut SeededRandom) {
         match self {

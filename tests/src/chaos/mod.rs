@@ -14,14 +14,16 @@ use crate::node::Api;
 use crate::random::SeededRandom;
 use crate::workload::Workload;
 
-/// Number of faults in a run.
+/// Number of random faults in a run.
 const FAULTS: u64 = 4;
 
 /// Runs the test with random faults; fails on any violated guarantee, and prints a summary.
+/// The first fault is a lagging follower, which exposes stale reads.
 pub async fn run_random_faults(seed: u64) {
     let at_random = async |random: &mut SeededRandom, cluster: &Cluster, step: u64| match step {
-        FAULTS.. => None,
-        _ => Some(Fault::random(random, cluster).await),
+        0 => Some(Fault::lagging_follower(cluster).await),
+        1..=FAULTS => Some(Fault::random(random, cluster).await),
+        _ => None,
     };
     run_faults(seed, at_random).await;
 }
