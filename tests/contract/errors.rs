@@ -143,7 +143,13 @@ async fn of_organizations() -> Vec<(u16, String)> {
     let invites = format!("{path}/invites");
     let leave = alice.session.post(&format!("{path}/leave"), json!({})).await;
     let known = json!({ "id": "users:read", "name": "Users" });
+    let full = json!({ "name": "Full", "ownerId": bob.id, "maxMembers": 1, "externalId": "1" });
+    let create = async || answer(node.server(Method::POST, "/organizations").json(&full)).await;
+    let members = format!("/organizations/{}/members", create().await.text_of("id"));
+    let add = node.server(Method::POST, &members).json(&json!({ "userId": alice.id }));
     let mut found = vec![
+        met(create().await),
+        met(answer(add).await),
         met(bob.session.get(&path).await),
         met(leave),
         met(alice.session.post(&invites, json!({ "email": alice.email })).await),

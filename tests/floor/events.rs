@@ -51,6 +51,9 @@ impl TestServer {
             logo: None,
             plan: "free".into(),
             subscription_status: "active".into(),
+            external_id: None,
+            metadata: "{}".into(),
+            max_members: None,
             settings: Settings::default(),
             created: Timestamp(0),
         };

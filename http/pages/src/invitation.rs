@@ -52,6 +52,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::SsoRequired,
                 Code::EmailAlreadyExists,
                 Code::EmailDomainNotAllowed,
+                Code::MemberLimitReached,
             ]),
     ]
 }

@@ -45,7 +45,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback)
             .describes("Hosted page: come back from a provider")
             .consumes_token()
-            .errors(&[Code::InsufficientPermissions]),
+            .errors(&[Code::InsufficientPermissions, Code::MemberLimitReached]),
         get(LINK, Access::Session, Limit::Api, show)
             .describes("Hosted page: whether to link a provider to the account"),
         post(LINK, Access::Session, Limit::Api, link)
@@ -185,6 +185,9 @@ async fn linked(page: &mut Page, call: &Call) -> Result<Raw, Error> {
 
 /// Shows the page for a failed login through a provider, with the reason.
 fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
+    if error == Code::MemberLimitReached.as_str() {
+        return Err(Code::MemberLimitReached.into());
+    }
     if error != Code::AccountLinkRequired.as_str() {
         page.frame.flow.provider = None;
     }

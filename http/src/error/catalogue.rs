@@ -126,6 +126,15 @@ catalogue! {
         .form(Some("email"),
             "Somebody with this address is a member already.",
             "Alguien con esta dirección ya es miembro.");
+    /// The organization has its maximum number of members.
+    MemberLimitReached(MemberLimitReached) = row(S::CONFLICT, "member_limit_reached",
+        "The organization has its maximum number of members; remove one, or raise maxMembers")
+        .form(None,
+            "The organization has its maximum number of members. Ask its administrator.",
+            "La organización tiene su número máximo de miembros. Pregunta a quien la administra.");
+    /// Another organization has the external id.
+    ExternalIdTaken(ExternalIdTaken) = row(S::CONFLICT, "external_id_taken",
+        "Another organization has this externalId; find it with GET /organizations?externalId=");
     /// The organization would have no owner.
     LastOwner(LastOwner, OwnerNotDeletable) = row(S::CONFLICT, "last_owner",
         "The organization needs an owner; make another member the owner first")

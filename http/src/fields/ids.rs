@@ -5,6 +5,8 @@ use utoipa::openapi::Schema;
 
 use super::{Field, Rule, Violation, not_empty, string};
 
+const MAX_EXTERNAL_ID_BYTES: usize = 255;
+
 /// The id of a user.
 pub type UserId = Field<UserIdRule>;
 
@@ -22,6 +24,29 @@ impl Rule for UserIdRule {
 
     fn schema() -> impl Into<Schema> {
         string("usr_01jhmz5ajs9p9tbgc0n4d5x9xq").pattern(Some("^usr_[0-9a-z]{26}$"))
+    }
+}
+
+/// The id of a user or an organization in another system.
+pub type ExternalId = Field<ExternalIdRule>;
+
+/// Rule of [`ExternalId`].
+pub struct ExternalIdRule;
+
+impl Rule for ExternalIdRule {
+    type Sent = String;
+    type Value = String;
+
+    fn parse(text: &String) -> Result<String, Violation> {
+        not_empty(text)?;
+        if text.len() > MAX_EXTERNAL_ID_BYTES {
+            return Err(Violation::new(format!("must have at most {MAX_EXTERNAL_ID_BYTES} bytes")));
+        }
+        Ok(text.clone())
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("cus_9s6XKzkNRiz8i3").min_length(Some(1)).max_length(Some(MAX_EXTERNAL_ID_BYTES))
     }
 }
 

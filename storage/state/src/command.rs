@@ -223,6 +223,10 @@ pub enum Rejection {
     OrganizationNotFound,
     /// The user is a member already.
     MemberAlreadyExists,
+    /// The organization has its maximum number of members.
+    MemberLimitReached,
+    /// Another organization has the external id.
+    ExternalIdTaken,
     /// The organization would have no owner.
     LastOwner,
     /// Members of an organization of the user must sign in by single sign-on.
@@ -287,6 +291,7 @@ impl Rejection {
                 | Self::CredentialExists
                 | Self::TooMany
                 | Self::SlugTaken
+                | Self::ExternalIdTaken
                 | Self::OrganizationNotFound
                 | Self::MemberAlreadyExists
                 | Self::LastOwner

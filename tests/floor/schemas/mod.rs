@@ -44,6 +44,7 @@ fn the_schema_of_a_field_type_accepts_every_valid_value() {
         mismatches::<fields::Domain>(&values),
         mismatches::<fields::Domains>(&values),
         mismatches::<fields::Email>(&values),
+        mismatches::<fields::ExternalId>(&values),
         mismatches::<fields::HttpsUrl>(&values),
         mismatches::<fields::IpRange>(&values),
         mismatches::<fields::IpRanges>(&values),

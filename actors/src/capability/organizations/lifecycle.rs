@@ -1,15 +1,12 @@
-//! Creation, lists, changes and deletion of organizations.
-
-use std::ops::ControlFlow;
+//! Creation, changes and deletion of organizations.
 
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::organizations::{
-    Changes, Create, Delete, Leave, ListFilter, Organization, Settings, Transfer, Update,
+    Changes, Create, Delete, Leave, Organization, Settings, Transfer, Update,
 };
 use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::command::Rejection;
-use janua_state::pagination::{Page, PageRequest};
 use unicode_normalization::UnicodeNormalization;
 
 use super::{MembershipInfo, OrganizationInfo};
@@ -39,6 +36,14 @@ pub struct NewOrganization {
     pub domain: Option<String>,
     /// URL of its logo.
     pub logo: Option<String>,
+    /// Name of its subscription plan. Only that of a server applies, like the status.
+    pub plan: Option<String>,
+    pub subscription_status: Option<String>,
+    /// Id in the tenant's application.
+    pub external_id: Option<String>,
+    /// A JSON object in text form.
+    pub metadata: Option<String>,
+    pub max_members: Option<u32>,
     /// The rules for its members.
     pub settings: Settings,
     /// First owner of the organization, if a server creates it. A user who creates an organization owns it.
@@ -46,43 +51,6 @@ pub struct NewOrganization {
 }
 
 impl TenantRef {
-    /// Lists the organizations of the caller, or those of the tenant for a server, in the order of their creation.
-    pub async fn organizations(
-        &self,
-        caller: Option<&SessionCaller>,
-        filter: ListFilter,
-        request: PageRequest,
-    ) -> Result<Page<OrganizationInfo>, RequestError> {
-        let records = self.0.shard.read().await?;
-        if let Some(caller) = caller {
-            let view = self.0.view(&records);
-            let known = view.known_permissions()?;
-            let mut memberships = view.organizations_of(caller.user())?;
-            memberships.retain(|(organization, member)| {
-                filter.matches(&[&organization.name, &organization.slug], member.roles())
-            });
-            let page = Page::of(memberships, &request, |(organization, _)| organization.id);
-            return page.try_filter_map(|(organization, member)| {
-                let membership = MembershipInfo::new(&view, &member, &known)?;
-                Ok(Some(OrganizationInfo::new(&view, organization, Some(membership))?))
-            });
-        }
-        let tenant = self.0.clone();
-        self.scan(self.party(None), move || {
-            let view = tenant.view(&records);
-            // A server has no role.
-            let filter = ListFilter { role: None, ..filter };
-            let page = view.page((), &request, |organization: &Organization| {
-                let names = [&*organization.name, &*organization.slug];
-                ControlFlow::Continue(filter.matches(&names, std::iter::empty()))
-            })?;
-            page.try_filter_map(|organization| {
-                Ok(Some(OrganizationInfo::new(&view, organization, None)?))
-            })
-        })
-        .await
-    }
-
     /// Creates an organization.
     pub async fn create_organization(
         &self,
@@ -90,7 +58,8 @@ impl TenantRef {
         new: NewOrganization,
     ) -> Result<OrganizationInfo, RequestError> {
         let creation = self.settings().await?.organizations.creation;
-        if creation == Creation::Servers && !context.authorization.principal.is_server() {
+        let is_server = context.authorization.principal.is_server();
+        if creation == Creation::Servers && !is_server {
             return Err(Rejection::ServerRequired.into());
         }
         let (ms, random) = self.0.node.clock.id_bits();
@@ -101,8 +70,14 @@ impl TenantRef {
             name: new.name,
             domain: new.domain,
             logo: new.logo,
-            plan: PLAN.into(),
-            subscription_status: SUBSCRIPTION_STATUS.into(),
+            plan: new.plan.filter(|_| is_server).unwrap_or_else(|| PLAN.into()),
+            subscription_status: new
+                .subscription_status
+                .filter(|_| is_server)
+                .unwrap_or_else(|| SUBSCRIPTION_STATUS.into()),
+            external_id: new.external_id,
+            metadata: new.metadata.unwrap_or_else(|| "{}".into()),
+            max_members: new.max_members,
             settings: new.settings,
             // The time of the entry replaces it.
             created: Timestamp(ms),

@@ -3,6 +3,7 @@
 mod invitations;
 mod lifecycle;
 mod members;
+mod search;
 mod selection;
 
 use janua_base::error::StorageError;
@@ -14,6 +15,7 @@ use janua_state::view::View;
 pub use invitations::{AcceptedInvitation, NewInvitation, NewMember, ReceivedInvitation};
 pub use lifecycle::NewOrganization;
 pub use members::MemberInfo;
+pub use search::OrganizationFilter;
 pub use selection::{AccessToken, SELECTOR};
 
 /// An organization, as a caller sees it.

@@ -58,6 +58,7 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
                 Code::OrganizationNotFound,
                 Code::EmailAlreadyExists,
                 Code::MemberAlreadyExists,
+                Code::MemberLimitReached,
                 Code::EmailDomainNotAllowed,
             ]),
     ]

@@ -1,8 +1,9 @@
 //! Filters of the lists of organizations, members and invitations.
 
 use garde::Validate;
+use janua_actors::capability::organizations::OrganizationFilter;
 use janua_http::error::Error;
-use janua_http::fields::{FieldValue, Role};
+use janua_http::fields::{ExternalId, FieldValue, Role, UserId};
 use janua_state::capability::organizations::ListFilter;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -11,11 +12,10 @@ use utoipa::ToSchema;
 #[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(default)]
 pub struct ListQuery {
-    /// Role of the member, of the current user or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of
-    /// a custom role.
+    /// Role of the member or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
     #[garde(dive)]
     role: Option<Role>,
-    /// The beginning of a name or email address, regardless of case.
+    /// The beginning of a name or email address, regardless of case, or the id of a member.
     #[garde(length(chars, max = 200))]
     #[schema(max_length = 200, example = "alice")]
     search: Option<String>,
@@ -28,5 +28,34 @@ impl TryFrom<ListQuery> for ListFilter {
     fn try_from(query: ListQuery) -> Result<Self, Error> {
         let role = query.role.value()?;
         Ok(Self { role, search: query.search.map(|text| text.trim().to_owned()) })
+    }
+}
+
+/// Filters of a list of organizations.
+#[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct OrganizationQuery {
+    /// A user whose organizations a server lists.
+    #[garde(dive)]
+    user_id: Option<UserId>,
+    /// Id in the tenant's application.
+    #[garde(dive)]
+    external_id: Option<ExternalId>,
+    /// Role of the current user or of `userId`: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
+    #[garde(dive)]
+    role: Option<Role>,
+    /// The beginning of a name or slug, regardless of case, or the id of an organization.
+    #[garde(length(chars, max = 200))]
+    #[schema(max_length = 200, example = "acme")]
+    search: Option<String>,
+}
+
+impl TryFrom<OrganizationQuery> for OrganizationFilter {
+    type Error = Error;
+
+    fn try_from(query: OrganizationQuery) -> Result<Self, Error> {
+        let OrganizationQuery { user_id, external_id, role, search } = query;
+        let list = ListQuery { role, search }.try_into()?;
+        Ok(Self { user: user_id.value()?, external_id: external_id.value()?, list })
     }
 }

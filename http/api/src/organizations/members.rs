@@ -35,8 +35,11 @@ pub(super) fn member_endpoints() -> Vec<Endpoint> {
             .errors(&[
                 Code::OrganizationNotFound,
                 Code::MemberAlreadyExists,
+                Code::MemberLimitReached,
                 Code::EmailDomainNotAllowed,
             ]),
+        get("/organizations/{orgId}/members/{userId}", Access::Organization(READ), Limit::Api, show)
+            .describes("Get a member of an organization"),
         post(
             "/organizations/{orgId}/members/{userId}/role",
             Access::Organization(WRITE),
@@ -65,6 +68,11 @@ async fn list(
     let found = call.tenant()?.members(organization, &filter, &list.request(page)?).await?;
     let (members, page) = list.split(found);
     Ok(Data(Members { members, page }))
+}
+
+async fn show(call: Call, _: Empty) -> Result<Data<Member>, Error> {
+    let (organization, user) = (call.organization()?, call.parameter("userId")?);
+    Ok(Data(call.tenant()?.member(organization, user).await?.into()))
 }
 
 async fn add(call: Call, Json(body): Json<AddMemberRequest>) -> Result<Created<Member>, Error> {

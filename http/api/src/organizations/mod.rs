@@ -25,7 +25,7 @@ use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use self::lists::ListQuery;
+use self::lists::OrganizationQuery;
 pub use self::members::Member;
 use self::requests::{CreateOrganizationRequest, UpdateOrganizationRequest};
 
@@ -52,18 +52,18 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     let organizations = vec![
         get("/organizations", Access::SessionOr(READ), Limit::Api, list)
-            .describes("List the organizations of the current user, or of the tenant for a server"),
+            .describes("List the organizations of the current user; for a server, all or those of `userId`"),
         post("/organizations", Access::SessionOr(WRITE), Limit::Api, create)
             .describes("Create an organization; the current user becomes its owner")
-            .errors(&[Code::SlugTaken]),
+            .errors(&[Code::SlugTaken, Code::ExternalIdTaken]),
         get("/organizations/{orgId}", Access::Organization(READ), Limit::Api, show)
             .describes("Get an organization"),
         put("/organizations/{orgId}", Access::Organization(WRITE), Limit::Api, update)
             .describes("Change an organization; absent fields and settings stay unchanged")
-            .errors(&[Code::SlugTaken]),
+            .errors(&[Code::SlugTaken, Code::ExternalIdTaken]),
         patch("/organizations/{orgId}", Access::Organization(WRITE), Limit::Api, update)
             .describes("Change an organization; the same as PUT")
-            .errors(&[Code::SlugTaken]),
+            .errors(&[Code::SlugTaken, Code::ExternalIdTaken]),
         delete("/organizations/{orgId}", Access::Organization(DELETE), Limit::Api, remove)
             .describes("Delete an organization; its members keep their accounts"),
         post("/organizations/{orgId}/transfer", Access::Organization(DELETE), Limit::Api, transfer)
@@ -88,7 +88,7 @@ fn endpoints() -> Vec<Endpoint> {
 
 async fn list(
     call: Call,
-    Filtered(query, page): Filtered<ListQuery>,
+    Filtered(query, page): Filtered<OrganizationQuery>,
 ) -> Result<Data<Organizations>, Error> {
     let caller = call.session().ok();
     let list = ListId::new(&call, "organizations", &(caller.map(|caller| caller.user()), &query));
@@ -182,10 +182,10 @@ pub struct OrganizationSummary {
     logo: Option<String>,
     #[schema(example = "free")]
     plan: String,
-    /// Role of the current user: `owner`, `admin`, `member`, `viewer` or the id of a custom role. `null` for a server.
+    /// Role of the current user or of `userId`: a system role, or the id of a custom role. `null` without a user.
     #[schema(example = "owner")]
     user_role: Option<String>,
-    /// Every permission of the current user in the organization. `null` for a server.
+    /// Every permission of that user in the organization. `null` without a user.
     #[schema(value_type = Option<Vec<String>>, example = json!(["members:read", "content:read"]))]
     user_permissions: Option<Vec<Permission>>,
     #[serde(serialize_with = "serialize::as_text")]
@@ -193,6 +193,8 @@ pub struct OrganizationSummary {
     created_at: Timestamp,
     #[schema(example = 25)]
     member_count: u32,
+    #[serde(flatten)]
+    server_fields: ServerFields,
 }
 
 impl From<OrganizationInfo> for OrganizationSummary {
@@ -200,6 +202,7 @@ impl From<OrganizationInfo> for OrganizationSummary {
         let OrganizationInfo { organization, member_count, membership } = info;
         let (role, permissions) = membership.map(|one| (one.role.name(), one.permissions)).unzip();
         Self {
+            server_fields: ServerFields::of(&organization),
             id: organization.id,
             name: organization.name,
             slug: organization.slug,
@@ -232,11 +235,14 @@ pub struct CreatedOrganization {
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
+    #[serde(flatten)]
+    server_fields: ServerFields,
 }
 
 impl CreatedOrganization {
     fn new(organization: storage::Organization, role: Option<RoleId>) -> Self {
         Self {
+            server_fields: ServerFields::of(&organization),
             id: organization.id,
             name: organization.name,
             slug: organization.slug,
@@ -272,6 +278,33 @@ pub struct Organization {
     member_count: u32,
     #[schema(example = "active")]
     subscription_status: String,
+    #[serde(flatten)]
+    server_fields: ServerFields,
+}
+
+/// The fields of an organization that only a server sets.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ServerFields {
+    /// Id in the tenant's application.
+    #[schema(example = "cus_9s6XKzkNRiz8i3")]
+    external_id: Option<String>,
+    #[serde(serialize_with = "serialize::object")]
+    #[schema(value_type = Object, example = json!({ "region": "eu" }))]
+    metadata: String,
+    /// Maximum number of members; `null` for no limit.
+    #[schema(example = 50)]
+    max_members: Option<u32>,
+}
+
+impl ServerFields {
+    fn of(organization: &storage::Organization) -> Self {
+        Self {
+            external_id: organization.external_id.clone(),
+            metadata: organization.metadata.clone(),
+            max_members: organization.max_members,
+        }
+    }
 }
 
 /// The rules for the members of an organization.
@@ -296,8 +329,9 @@ pub struct OrganizationSettings {
 impl From<OrganizationInfo> for Organization {
     fn from(info: OrganizationInfo) -> Self {
         let OrganizationInfo { organization, member_count, .. } = info;
-        let settings = organization.settings;
+        let settings = organization.settings.clone();
         Self {
+            server_fields: ServerFields::of(&organization),
             id: organization.id,
             name: organization.name,
             slug: organization.slug,

@@ -4,7 +4,7 @@ use garde::Validate;
 use janua_actors::capability::organizations::NewOrganization;
 use janua_http::error::Error;
 use janua_http::fields::{
-    self, Domain, Domains, FieldValue, HttpsUrl, IpRanges, Name, RequiredName, Slug,
+    self, Domain, Domains, ExternalId, FieldValue, HttpsUrl, IpRanges, Metadata, Name, RequiredName, Slug,
 };
 use janua_http::json;
 use janua_state::capability::organizations::{Changes, Settings, SettingsChanges};
@@ -34,6 +34,22 @@ pub struct CreateOrganizationRequest {
     /// First owner of an organization that a server creates. It is ignored if a user creates one.
     #[garde(dive)]
     owner_id: Option<fields::UserId>,
+    /// Name of the subscription plan. It is ignored unless a server sends it.
+    #[garde(dive)]
+    plan: Option<Name>,
+    /// Status of the subscription. It is ignored unless a server sends it.
+    #[garde(dive)]
+    subscription_status: Option<Name>,
+    /// Id in the tenant's application, unique in the tenant. Only a server sets it.
+    #[garde(dive)]
+    external_id: Option<ExternalId>,
+    /// Custom data, which members can read. Only a server sets it.
+    #[garde(dive)]
+    metadata: Option<Metadata>,
+    /// Maximum number of members. Only a server sets it.
+    #[garde(inner(range(min = 1)))]
+    #[schema(example = 50, minimum = 1, maximum = 4294967295_u32, format = Int64)]
+    max_members: Option<u32>,
 }
 
 /// Changes to an organization: absent fields stay unchanged, `null` clears a field.
@@ -60,6 +76,19 @@ pub struct UpdateOrganizationRequest {
     /// Status of the subscription. It is ignored unless a server sends it.
     #[garde(dive)]
     subscription_status: Option<Name>,
+    /// Id in the tenant's application, unique in the tenant. Only a server changes it.
+    #[serde(default, deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    external_id: Option<Option<ExternalId>>,
+    /// Custom data, which members can read. It replaces the previous object. Only a server changes it.
+    #[serde(default, deserialize_with = "json::clearable")]
+    #[garde(dive)]
+    metadata: Option<Metadata>,
+    /// Maximum number of members; `null` for no limit. Only a server changes it.
+    #[serde(default, deserialize_with = "json::nullable")]
+    #[garde(inner(inner(range(min = 1))))]
+    #[schema(example = 50, value_type = Option<u32>, minimum = 1, maximum = 4294967295_u32, format = Int64)]
+    max_members: Option<Option<u32>>,
 }
 
 /// Changes to the settings of an organization: absent settings stay unchanged.
@@ -116,6 +145,11 @@ impl TryFrom<CreateOrganizationRequest> for NewOrganization {
             slug: body.slug.value()?,
             domain: body.domain.value()?,
             logo: body.logo.value()?,
+            plan: body.plan.value()?,
+            subscription_status: body.subscription_status.value()?,
+            external_id: body.external_id.value()?,
+            metadata: body.metadata.value()?,
+            max_members: body.max_members,
             settings: settings.merge_into(Settings::default()),
             owner: body.owner_id.value()?,
         })
@@ -133,6 +167,9 @@ impl TryFrom<UpdateOrganizationRequest> for Changes {
             logo: body.logo.value()?,
             plan: body.plan.value()?,
             subscription_status: body.subscription_status.value()?,
+            external_id: body.external_id.value()?,
+            metadata: body.metadata.value()?,
+            max_members: body.max_members,
             settings: body.settings.unwrap_or_default().try_into()?,
         })
     }

@@ -25,10 +25,15 @@ pub fn response(error: Error) -> Response {
 
 /// The body of an error response.
 pub fn body(error: &Error) -> Value {
+    let detail = match error.code() {
+        // SCIM has no type for this conflict. The code distinguishes it from an existing user.
+        code @ Code::MemberLimitReached => format!("{}: {}", code.as_str(), error.in_one_line()),
+        _ => error.in_one_line(),
+    };
     let mut body = json!({
         "schemas": ["urn:ietf:params:scim:api:messages:2.0:Error"],
         "status": status(error).as_str(),
-        "detail": error.in_one_line(),
+        "detail": detail,
     });
     if let Some(scim_type) = scim_type(error) {
         body["scimType"] = scim_type.into();

@@ -54,6 +54,7 @@ const WRITE: Access = Access::ClientOr(&WRITE_PERMISSION);
 const CHANGE: &[Code] = &[
     Code::EmailAlreadyExists,
     Code::MemberAlreadyExists,
+    Code::MemberLimitReached,
     Code::LastOwner,
     Code::PreconditionFailed,
     Code::ResourceNotFound,

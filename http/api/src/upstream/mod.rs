@@ -43,6 +43,7 @@ const LOGIN_ERRORS: &[Code] = &[
     Code::IdentityAlreadyLinked,
     Code::EmailRequired,
     Code::EmailDomainNotAllowed,
+    Code::MemberLimitReached,
 ];
 
 /// The endpoints for identity providers.

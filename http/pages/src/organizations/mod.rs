@@ -11,7 +11,7 @@ mod settings;
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::organizations::{NewOrganization, OrganizationInfo};
+use janua_actors::capability::organizations::{NewOrganization, OrganizationFilter, OrganizationInfo};
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::settings::Creation;
@@ -22,7 +22,7 @@ use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{self, FieldValue, RequiredName};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
-use janua_state::capability::organizations::{ListFilter, Organization};
+use janua_state::capability::organizations::Organization;
 use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::command::Rejection;
 use janua_state::pagination::PageRequest;
@@ -191,7 +191,7 @@ async fn render(
 async fn memberships(call: &Call) -> Result<Vec<OrganizationInfo>, Error> {
     let caller = call.session()?;
     let found =
-        caller.tenant.organizations(Some(caller), ListFilter::default(), PageRequest::all());
+        caller.tenant.organizations(Some(caller), OrganizationFilter::default(), PageRequest::all());
     Ok(found.await?.items)
 }
 

@@ -121,6 +121,9 @@ pub fn new_organization(id: OrganizationId, number: impl std::fmt::Display) -> O
         logo: None,
         plan: "free".into(),
         subscription_status: "active".into(),
+        external_id: None,
+        metadata: "{}".into(),
+        max_members: None,
         settings: Settings::default(),
         created: START,
     }

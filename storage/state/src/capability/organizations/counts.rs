@@ -6,8 +6,9 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::Member;
+use super::{Member, find};
 use crate::capability::roles::RoleId;
+use crate::command::{ApplyError, Rejection};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 
@@ -42,6 +43,16 @@ impl MemberCounts {
     /// The number of members with a role.
     pub fn with_role(&self, role: RoleId) -> u32 {
         self.by_role.get(&role).copied().unwrap_or_default()
+    }
+
+    /// Rejects another member of an organization that has its maximum number.
+    pub(super) fn require_seat(
+        context: &ApplyContext<'_, '_>,
+        id: OrganizationId,
+    ) -> Result<(), ApplyError> {
+        let Some(max) = find(context, id)?.max_members else { return Ok(()) };
+        let has_seat = context.view().member_counts(id)?.total < max;
+        if has_seat { Ok(()) } else { Err(Rejection::MemberLimitReached.into()) }
     }
 }
 

@@ -4,7 +4,7 @@ use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    CREATED, DELETED, Member, MemberCounts, Organization, Removal, Settings, SlugOwner, UPDATED,
+    CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings, SlugOwner, UPDATED,
     event,
 };
 use crate::capability::roles::{RoleId, SystemRole};
@@ -42,6 +42,11 @@ pub struct Changes {
     pub plan: Option<String>,
     /// Status of its subscription. Only a server can change it.
     pub subscription_status: Option<String>,
+    /// Id in the tenant's application. Only a server can change it, and the next two fields.
+    pub external_id: Option<Option<String>>,
+    /// A JSON object in text form, which replaces the old one.
+    pub metadata: Option<String>,
+    pub max_members: Option<Option<u32>>,
     /// Settings of the organization.
     pub settings: SettingsChanges,
 }
@@ -94,6 +99,7 @@ impl Command for Create {
             }
         }
         organization.created = context.now;
+        organization.set_server_fields(context, (None, "{}", None))?;
         context.put::<SlugOwner>(&organization.slug, &SlugOwner(id))?;
         context.put::<Organization>(id, &organization)?;
         context.put::<MemberCounts>(id, &MemberCounts::default())?;
@@ -121,6 +127,7 @@ impl Command for Update {
         if organization.settings.session_timeout != before.settings.session_timeout {
             organization.settings.session_timeout_changed = Some(context.now);
         }
+        organization.set_server_fields(context, before.server_fields())?;
         if organization.slug != before.slug {
             if context.contains::<SlugOwner>(&organization.slug)? {
                 return Err(Rejection::SlugTaken.into());
@@ -138,6 +145,39 @@ impl Command for Update {
     }
 }
 
+/// The fields that only a server sets: external id, metadata and the maximum number of members.
+type ServerFields<'a> = (Option<&'a str>, &'a str, Option<u32>);
+
+impl Organization {
+    fn server_fields(&self) -> ServerFields<'_> {
+        (self.external_id.as_deref(), &self.metadata, self.max_members)
+    }
+
+    /// Rejects a user who changes these fields, and updates the index of external ids.
+    fn set_server_fields(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        before: ServerFields<'_>,
+    ) -> Result<(), ApplyError> {
+        if self.server_fields() == before {
+            return Ok(());
+        }
+        if !context.principal.is_server() {
+            return Err(Rejection::ServerRequired.into());
+        }
+        if let (Some(former), ..) = before {
+            context.delete::<ExternalIdOwner>(former);
+        }
+        if let Some(id) = &self.external_id {
+            if context.contains::<ExternalIdOwner>(id)? {
+                return Err(Rejection::ExternalIdTaken.into());
+            }
+            context.put::<ExternalIdOwner>(id, &ExternalIdOwner(self.id))?;
+        }
+        Ok(())
+    }
+}
+
 impl Changes {
     fn merge_into(self, organization: Organization) -> Organization {
         Organization {
@@ -149,6 +189,9 @@ impl Changes {
             subscription_status: self
                 .subscription_status
                 .unwrap_or(organization.subscription_status),
+            external_id: self.external_id.unwrap_or(organization.external_id),
+            metadata: self.metadata.unwrap_or(organization.metadata),
+            max_members: self.max_members.unwrap_or(organization.max_members),
             settings: self.settings.merge_into(organization.settings),
             ..organization
         }
@@ -179,6 +222,9 @@ fn changed(before: &Organization, after: &Organization) -> Vec<&'static str> {
         ("logo", before.logo != after.logo),
         ("plan", before.plan != after.plan),
         ("subscriptionStatus", before.subscription_status != after.subscription_status),
+        ("externalId", before.external_id != after.external_id),
+        ("metadata", before.metadata != after.metadata),
+        ("maxMembers", before.max_members != after.max_members),
         ("settings.allowedDomains", old.allowed_domains != new.allowed_domains),
         ("settings.ssoRequired", old.sso_required != new.sso_required),
         ("settings.mfaRequired", old.mfa_required != new.mfa_required),
@@ -204,6 +250,9 @@ pub(super) fn delete(
     organization: &Organization,
 ) -> Result<(), ApplyError> {
     context.delete::<SlugOwner>(&organization.slug);
+    if let Some(id) = &organization.external_id {
+        context.delete::<ExternalIdOwner>(id);
+    }
     context.delete::<Organization>(organization.id);
     scim::revoke_tokens(context, organization.id)?;
     context.record(event(DELETED, None, organization.id));

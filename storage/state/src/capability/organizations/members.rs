@@ -125,6 +125,7 @@ impl Member {
         if context.contains::<Self>(key)? {
             return Err(Rejection::MemberAlreadyExists.into());
         }
+        MemberCounts::require_seat(context, self.organization)?;
         let mut ids = context.view().organization_ids(self.user)?;
         require_room(&context.view(), self.user, ids.len())?;
         ids.insert(self.organization);

@@ -73,6 +73,7 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<Organization>(),
         RecordType::of::<SlugOwner>(),
+        RecordType::of::<ExternalIdOwner>(),
         RecordType::of::<Member>(),
         RecordType::of::<Memberships>(),
         RecordType::of::<RoleHolder>(),
@@ -187,6 +188,12 @@ pub struct Organization {
     /// Name of its subscription plan.
     pub plan: String,
     pub subscription_status: String,
+    /// Id in the tenant's application, unique in the tenant.
+    pub external_id: Option<String>,
+    /// A JSON object in text form.
+    pub metadata: String,
+    /// The number of members at which nobody else can join.
+    pub max_members: Option<u32>,
     /// The rules for its members.
     pub settings: Settings,
     /// Time of creation.
@@ -227,6 +234,15 @@ pub struct SlugOwner(pub OrganizationId);
 
 impl Record for SlugOwner {
     const KIND: u8 = 26;
+    type Key<'a> = &'a str;
+}
+
+/// The organization with an external id.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExternalIdOwner(pub OrganizationId);
+
+impl Record for ExternalIdOwner {
+    const KIND: u8 = 131;
     type Key<'a> = &'a str;
 }
 

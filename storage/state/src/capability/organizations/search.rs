@@ -138,6 +138,12 @@ impl View<'_> {
         let search = filter.search.as_deref().map(fold).filter(|text| !text.is_empty());
         let page = PageBuilder::new(request, MAX_RECORDS_READ);
         let users = match (search, filter.role) {
+            (Some(text), role) if let Ok(user) = text.parse::<UserId>() => {
+                let member = self.get::<Member>((organization, user))?;
+                let has_role =
+                    |member: &Member| role.is_none_or(|role| member.roles().any(|held| held == role));
+                Page::of(member.filter(has_role).map(|_| user), request, |user| *user)
+            }
             (Some(text), role) => {
                 let parts = (organization, text.as_bytes());
                 let range = record::range::<SearchEntry>(self.tenant, parts);
