@@ -78,12 +78,12 @@ async fn an_invalid_optional_field_is_reported_and_left_out() {
     let line = json!({
         "email": "a@example.com", "firstName": "Ada", "phoneNumber": "call me", "avatar": 7,
         "createdAt": "yesterday", "passwordHash": "5f4dcc3b5aa765d61d8327deb882cf99",
-        "metadata": { "plan": "pro" },
+        "metadata": { "plan": "pro" }, "last_name": "Lovelace",
     });
     let imported = import(&server, &[line, json!({ "email": "nobody", "avatar": 7 })]).await;
     assert_eq!((&imported["imported"], &imported["failed"]), (&json!(1), &json!(1)));
     let errors = imported["errors"].to_string();
-    for field in ["phoneNumber", "avatar", "createdAt", "passwordHash"] {
+    for field in ["phoneNumber", "avatar", "createdAt", "passwordHash", "last_name"] {
         assert!(errors.contains(field), "{field}: {errors}");
     }
     let found = get(&server, "/users?email=a@example.com").await.json();

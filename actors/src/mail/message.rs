@@ -38,6 +38,8 @@ pub(crate) enum MailKind {
     AttachmentsEnded,
     /// Notice to an owner that a SCIM token has ended with the authority of its author.
     ScimTokenEnded,
+    /// Notice that a server has removed the second factor.
+    MfaReset,
 }
 
 /// Content of a mail in the outbox. It is rendered when it is sent, in the tenant's

@@ -10,17 +10,18 @@ use crate::settings::Mail;
 use crate::tenant::TenantRef;
 
 impl TenantRef {
-    /// Renders a notice. Its link leads to the organizations of the recipient.
+    /// Renders a notice. Its link leads to the page on which the recipient can react.
     pub(super) fn render_notice(
         &self,
         notice: &Notice,
         settings: &Mail,
     ) -> Result<Rendered, RequestError> {
-        let kind = match notice.kind {
-            NoticeKind::AttachmentsEnded => MailKind::AttachmentsEnded,
-            NoticeKind::ScimTokenEnded => MailKind::ScimTokenEnded,
+        let (kind, page) = match notice.kind {
+            NoticeKind::AttachmentsEnded => (MailKind::AttachmentsEnded, "/ui/organizations"),
+            NoticeKind::ScimTokenEnded => (MailKind::ScimTokenEnded, "/ui/organizations"),
+            NoticeKind::MfaReset => (MailKind::MfaReset, "/ui/account"),
         };
-        let link = self.link("/ui/organizations", &[("tenant", self.id().as_str())]);
+        let link = self.link(page, &[("tenant", self.id().as_str())]);
         let to = notice.to.clone();
         let message = MailContent { kind, to, name: None, link, valid_ms: None, invitation: None };
         render_with_list(message, &lines(notice, Language::of(&settings.locale)), settings)

@@ -150,6 +150,12 @@ const fn english(kind: MailKind) -> Texts {
             button: "View your organizations",
             otherwise: "Issue a new token and enter it in your directory.",
         },
+        MailKind::MfaReset => Texts {
+            subject: "Your second factor was removed on ",
+            lead: "An administrator has removed the authenticator app and the backup codes of your account, and signed out all devices. Sign in and set up a new app.",
+            button: "Go to your account",
+            otherwise: "If you did not ask for this, change your password and contact support at once.",
+        },
     }
 }
 
@@ -220,6 +226,12 @@ const fn spanish(kind: MailKind) -> Texts {
             lead: "El miembro que emitió un token de SCIM de tu organización ya no tiene permiso para ello. Un directorio con este token ya no puede añadir ni desactivar usuarios.",
             button: "Ver tus organizaciones",
             otherwise: "Emite un token nuevo e introdúcelo en tu directorio.",
+        },
+        MailKind::MfaReset => Texts {
+            subject: "Se ha eliminado tu segundo factor en ",
+            lead: "Un administrador ha eliminado la aplicación de autenticación y los códigos de respaldo de tu cuenta, y ha cerrado la sesión en todos los dispositivos. Inicia sesión y configura una aplicación nueva.",
+            button: "Ir a tu cuenta",
+            otherwise: "Si no lo has pedido tú, cambia tu contraseña y contacta con el soporte cuanto antes.",
         },
     }
 }

@@ -89,7 +89,7 @@ struct ManagedUserBody<'a> {
     identity_count: u32,
     #[schema(example = 1)]
     passkey_count: u32,
-    /// Id in the system from which the user was imported.
+    /// Id in another system.
     #[schema(example = "auth0|507f1f77bcf86cd799439020")]
     external_id: Option<&'a str>,
 }

@@ -33,6 +33,8 @@ pub enum NoticeKind {
     AttachmentsEnded,
     /// The SCIM token of an organization has ended with the authority of its author.
     ScimTokenEnded,
+    /// A server has removed the second factor of the account.
+    MfaReset,
 }
 
 /// A thing that has ended or was disabled. Append-only.

@@ -3,6 +3,7 @@
 mod attacks;
 mod enrolment;
 mod invalidation;
+mod reset;
 
 use std::collections::BTreeSet;
 

@@ -29,6 +29,10 @@ pub struct NewUser {
     /// Family name.
     pub last_name: Option<String>,
     pub phone_number: Option<PhoneNumber>,
+    /// True if the phone number is verified.
+    pub phone_verified: bool,
+    /// Id in another system.
+    pub external_id: Option<String>,
     /// URL of a picture.
     pub avatar: Option<String>,
     /// Metadata: a JSON object, as text.
@@ -46,6 +50,8 @@ pub struct UserUpdate {
     pub email_verified: Option<bool>,
     /// Verification status of the phone number.
     pub phone_verified: Option<bool>,
+    /// Id in another system; `Some(None)` clears it.
+    pub external_id: Option<Option<String>>,
     /// New password; it ends all sessions.
     pub password: Option<Plaintext>,
 }
@@ -79,7 +85,8 @@ impl TenantRef {
                 first_name: new.first_name,
                 last_name: new.last_name,
                 phone_number: new.phone_number.map(String::from),
-                phone_verified: false,
+                phone_verified: new.phone_verified,
+                external_id: new.external_id,
                 avatar: new.avatar,
                 metadata: new.metadata,
                 password,
@@ -106,7 +113,7 @@ impl TenantRef {
         update: UserUpdate,
     ) -> Result<ManagedUser, RequestError> {
         let amended = self.propose_with(context, async {
-            let UserUpdate { changes, email, email_verified, phone_verified, password } = update;
+            let UserUpdate { changes, email, email_verified, phone_verified, external_id, password } = update;
             let password = match password {
                 Some(password) => {
                     let profile = self.user(user).await?.profile;
@@ -130,13 +137,14 @@ impl TenantRef {
                 email,
                 email_verified,
                 phone_verified,
+                external_id,
                 password,
             })
         });
         Ok(amended.await?.reply)
     }
 
-    /// Suspends, reactivates or unlocks a user.
+    /// Applies an action of an administrator to a user.
     pub async fn manage_user(
         &self,
         context: &Context,

@@ -1,12 +1,16 @@
-//! Search for users. A request reads a limited number of accounts, and its cursor continues the search.
+//! Search for users. An address, an id or an external id is found by an index.
+//!
+//! Every other search is a scan. It reads a limited number of accounts, and its cursor continues the search.
 
 use std::ops::ControlFlow;
 
 use janua_base::email::EmailAddress;
+use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::users::{ManagedUser, Status, User};
-use janua_state::pagination::{Cursor, Page, PageBuilder, PageRequest};
+use janua_state::pagination::{Cursor, Page, PageRequest};
+use janua_state::view::View;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::error::RequestError;
@@ -22,7 +26,7 @@ pub struct Search {
     pub text: Option<String>,
     /// Exact address.
     pub email: Option<EmailAddress>,
-    /// Id in the system from which the user was imported.
+    /// Id in another system.
     pub external_id: Option<String>,
     /// Status of the account.
     pub status: Option<Status>,
@@ -44,16 +48,11 @@ impl TenantRef {
         search.text = search.text.as_deref().map(plain).filter(|text| !text.is_empty());
         let records = self.0.shard.read().await?;
         let (tenant, now) = (self.0.clone(), self.0.node.clock.now());
-        if let Some(email) = &search.email {
+        {
             let view = tenant.view(&records);
-            let mut page = PageBuilder::new(&request, 1);
-            if let Some(user) = view.user_by_email(email.as_str())? {
-                let (id, is_found) = (user.profile.id, search.matches(&user));
-                let _ = page.add(id.as_bytes(), is_found.then_some(user));
+            if let Some(page) = search.by_index(&view, &request)? {
+                return page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)));
             }
-            return page
-                .finish()
-                .try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)));
         }
         self.scan(self.party(None), move || {
             // Ids are in the order of their times.
@@ -73,7 +72,37 @@ impl TenantRef {
 }
 
 impl Search {
+    /// The result of a search that needs no scan. A text that is the address of no user may be a part of one.
+    fn by_index(
+        &self,
+        view: &View<'_>,
+        request: &PageRequest,
+    ) -> Result<Option<Page<User>>, StorageError> {
+        let text = self.text.as_deref().unwrap_or_default();
+        let found = if let Ok(id) = text.parse::<UserId>() {
+            view.get::<User>(id)?
+        } else if let Ok(email) = text.parse::<EmailAddress>()
+            && let Some(user) = view.user_by_email(email.as_str())?
+        {
+            Some(user)
+        } else if let Some(email) = &self.email {
+            view.user_by_email(email.as_str())?.filter(|user| self.matches(user))
+        } else if let Some(id) = &self.external_id {
+            return view.users_by_external_id(id, request, |user| self.matches(user)).map(Some);
+        } else {
+            return Ok(None);
+        };
+        let found = found.filter(|user| self.matches_filters(user));
+        Ok(Some(Page::of(found, request, |user| user.profile.id)))
+    }
+
     fn matches(&self, user: &User) -> bool {
+        self.matches_filters(user)
+            && self.text.as_deref().is_none_or(|text| matches_text(user, text))
+    }
+
+    /// True if a user meets all filters but the text.
+    fn matches_filters(&self, user: &User) -> bool {
         let profile = &user.profile;
         self.status.is_none_or(|status| user.status == status)
             && (self.external_id.is_none() || user.external_id == self.external_id)
@@ -81,11 +110,10 @@ impl Search {
             && self.created_after.is_none_or(|at| profile.created >= at)
             && self.created_before.is_none_or(|at| profile.created < at)
             && self.email.as_ref().is_none_or(|email| profile.email == email.as_str())
-            && self.text.as_deref().is_none_or(|text| matches_text(user, text))
     }
 }
 
-/// True if the address, name or phone number contains a text in the form of `plain`, or if the text is the user's id.
+/// True if the address, name or phone number contains a text in the form of `plain`.
 fn matches_text(user: &User, text: &str) -> bool {
     let profile = &user.profile;
     let names = [profile.first_name.as_deref(), profile.last_name.as_deref()];
@@ -93,7 +121,6 @@ fn matches_text(user: &User, text: &str) -> bool {
     profile.email.contains(text)
         || plain(&names.join(" ")).contains(text)
         || profile.phone_number.as_deref().is_some_and(|number| number.contains(text))
-        || (text.starts_with("usr_") && profile.id.to_string() == text)
 }
 
 fn plain(text: &str) -> String {

@@ -1,5 +1,7 @@
 //! Import of users. The body has one JSON object per line and is processed as a stream.
 
+use std::sync::LazyLock;
+
 use garde::Validate;
 use janua_actors::capability::users::{
     BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport,
@@ -17,11 +19,16 @@ use janua_http::{input, json};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
-use utoipa::ToSchema;
+use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::{Schema, SchemaType, Type};
+use utoipa::{PartialSchema, ToSchema};
 
 /// Maximum number of errors in the response. Further errors are only counted.
 const MAX_ERRORS: usize = 1000;
+
+/// Maximum number of unknown fields that an error names, and the length of each name.
+const MAX_UNKNOWN: usize = 10;
+const MAX_NAME_BYTES: usize = 64;
 
 const MAX_HASH_LENGTH: usize = 1024;
 
@@ -100,7 +107,7 @@ fn read(line: &Line) -> Result<Option<(ImportedUser, Vec<Error>)>, Error> {
     }
     let mut fields: Map<String, Value> = json::decode(line.content()?)?;
     convert_numeric_ids(&mut fields);
-    let mut problems = Vec::new();
+    let mut problems = Vec::from_iter(report_unknown(&fields));
     loop {
         let error = match parse(line.number(), fields.clone()) {
             Ok(user) => return Ok(Some((user, problems))),
@@ -116,6 +123,17 @@ fn read(line: &Line) -> Result<Option<(ImportedUser, Vec<Error>)>, Error> {
         }
         problems.push(error);
     }
+}
+
+/// Returns an error that names the first unknown fields of a line. A misspelled field would lose its data unnoticed.
+fn report_unknown(fields: &Map<String, Value>) -> Option<Error> {
+    static SCHEMA: LazyLock<RefOr<Schema>> = LazyLock::new(ImportLine::schema);
+    let RefOr::T(Schema::Object(line)) = &*SCHEMA else { return None };
+    let unknown = fields.keys().filter(|name| !line.properties.contains_key(*name));
+    let detail =
+        |name: &String| Detail::new(&name[..name.floor_char_boundary(MAX_NAME_BYTES)], "is not known");
+    let details: Vec<_> = unknown.take(MAX_UNKNOWN).map(detail).collect();
+    (!details.is_empty()).then(|| Error::invalid(details))
 }
 
 /// Converts ids that are whole numbers to text. Many systems number their users.

@@ -5,7 +5,7 @@ use janua_actors::capability::users::{NewUser, Search, UserUpdate};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
-use janua_http::fields::{Email, FieldValue, HttpsUrl, Metadata, Name, Password, Phone, Time};
+use janua_http::fields::{Email, ExternalId, FieldValue, HttpsUrl, Metadata, Name, Password, Phone, Time};
 use janua_http::input::{Empty, Json};
 use janua_http::json;
 use janua_http::output::{Created, Data, Done};
@@ -49,6 +49,9 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
             .describes("Reactivate a suspended user"),
         post("/users/{userId}/unlock", WRITE, Limit::Api, unlock)
             .describes("Unlock a user after failed logins"),
+        delete("/users/{userId}/mfa", WRITE, Limit::Api, reset_mfa).describes(
+            "Remove the authenticator app and the backup codes of a user, and end all sessions",
+        ),
         get("/users/{userId}/sessions", READ, Limit::Api, sessions)
             .describes("List the sessions of a user"),
         delete("/users/{userId}/sessions", WRITE, Limit::Api, end_sessions)
@@ -77,6 +80,8 @@ async fn create(
         first_name: body.first_name.value()?,
         last_name: body.last_name.value()?,
         phone_number: body.phone_number.value()?,
+        phone_verified: body.phone_verified,
+        external_id: body.external_id.value()?,
         avatar: body.avatar.value()?,
         metadata: body.metadata.unwrap_or_default().value()?,
     };
@@ -118,6 +123,10 @@ async fn unlock(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
     manage(&call, Action::Unlock).await
 }
 
+async fn reset_mfa(call: Call, _: Empty) -> Result<Data<ManagedUser>, Error> {
+    manage(&call, Action::ResetMfa).await
+}
+
 async fn manage(call: &Call, action: Action) -> Result<Data<ManagedUser>, Error> {
     let user = call.parameter("userId")?;
     let managed = call.tenant()?.manage_user(&call.context(), user, action).await?;
@@ -143,14 +152,14 @@ async fn end_sessions(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
 #[derive(Default, Serialize, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct UserQuery {
-    /// Part of the email address, name or phone number, regardless of case, or the user's id.
+    /// Part of the email address, name or phone number, regardless of case, or the user's id. A user's whole address finds only that user.
     #[garde(length(chars, max = 200))]
     #[schema(max_length = 200, example = "alice")]
     search: Option<String>,
     /// Exact email address.
     #[garde(dive)]
     email: Option<Email>,
-    /// Id in the system from which the user was imported.
+    /// Id in another system.
     #[garde(length(bytes, max = 255))]
     #[schema(max_length = 255, example = "auth0|507f1f77bcf86cd799439020")]
     external_id: Option<String>,
@@ -214,6 +223,14 @@ pub struct CreateUserRequest {
     #[garde(skip)]
     #[schema(nullable)]
     email_verified: bool,
+    /// True if the phone number is already verified.
+    #[serde(default, deserialize_with = "json::or_default")]
+    #[garde(skip)]
+    #[schema(nullable)]
+    phone_verified: bool,
+    /// Id in another system.
+    #[garde(dive)]
+    external_id: Option<ExternalId>,
     #[garde(dive)]
     metadata: Option<Metadata>,
 }
@@ -246,6 +263,10 @@ pub struct UpdateUserRequest {
     email_verified: Option<bool>,
     #[garde(skip)]
     phone_verified: Option<bool>,
+    /// Id in another system.
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    external_id: Option<Option<ExternalId>>,
     /// New password. Setting it revokes all sessions.
     #[garde(dive)]
     password: Option<Password>,
@@ -266,6 +287,7 @@ impl TryFrom<UpdateUserRequest> for UserUpdate {
             email: body.email.value()?,
             email_verified: body.email_verified,
             phone_verified: body.phone_verified,
+            external_id: body.external_id.value()?,
             password: body.password.value()?,
         })
     }

@@ -8,14 +8,16 @@ use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::factors::{Factors, Totp};
-use super::verification::{Guesses, Proof};
+use super::verification::{Guesses, Proof, unlock};
 use super::{DISABLED, ENABLED};
 use crate::capability::passwords::{LockoutPolicy, confirmed_user};
-use crate::capability::sessions::Method;
+use crate::capability::sessions::{self, EndReason, Method};
 use crate::capability::users::{self, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
+use crate::notice::{Notice, NoticeKind};
 use crate::state_machine::ApplyContext;
+use crate::subject_index;
 
 /// Time within which a new app must present its first code.
 const PENDING_FOR: Duration = Duration::from_secs(3600);
@@ -134,6 +136,19 @@ pub(super) fn disable(
     context.put::<Factors>(id, &Factors { generation, ..Factors::default() })?;
     user.profile.mfa_enabled = false;
     context.record(PendingEvent::new(DISABLED, id).with("method", "totp"));
+    Ok(())
+}
+
+/// Removes the second factor of a user who has lost it, and informs the user. Its finder keeps no session and completes
+/// no login. The caller saves the user.
+pub(crate) fn reset(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
+    unlock(context, user.profile.id)?;
+    sessions::end_all(context, user, None, EndReason::Revoked)?;
+    subject_index::revoke_tokens(context, user)?;
+    if user.profile.mfa_enabled {
+        disable(context, user)?;
+        Notice::new(NoticeKind::MfaReset, &user.profile.email).send(context)?;
+    }
     Ok(())
 }
 

@@ -8,6 +8,7 @@ mod verification;
 use serde::{Deserialize, Serialize};
 
 pub use disown::Disown;
+pub(crate) use enrolment::reset;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes};
 pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
 pub(crate) use verification::{FailedCodes, unlock};

@@ -55,6 +55,8 @@ pub struct UpdateAccount {
     pub email_verified: Option<bool>,
     /// True if the phone number is verified.
     pub phone_verified: Option<bool>,
+    /// Id in another system; `Some(None)` clears it.
+    pub external_id: Option<Option<String>>,
     /// PHC string of another password. It ends all sessions.
     pub password: Option<String>,
 }
@@ -65,7 +67,7 @@ impl std::fmt::Debug for UpdateAccount {
     }
 }
 
-/// Suspends, reactivates or unlocks a user.
+/// Applies an action of an administrator to a user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manage {
     pub user: UserId,
@@ -81,6 +83,8 @@ pub enum Action {
     Reactivate,
     /// Removes failed attempts.
     Unlock,
+    /// Removes the authenticator app, the backup codes and the lock of codes, and ends all sessions.
+    ResetMfa,
 }
 
 /// Ends every session of a user.
@@ -212,6 +216,10 @@ impl Command for UpdateAccount {
         let has_number = user.profile.phone_number.is_some();
         let phone_verified = self.phone_verified.map(|verified| verified && has_number);
         set("phoneVerified", &mut user.profile.phone_verified, phone_verified, &mut fields);
+        if let Some(id) = self.external_id.filter(|id| *id != user.external_id) {
+            user.set_external_id(context, id)?;
+            fields.push("externalId");
+        }
         if !fields.is_empty() {
             let updated = PendingEvent::new(UPDATED, self.user);
             context.record(updated.with("fields", fields.join(",").as_str()));
@@ -268,6 +276,7 @@ impl Command for Manage {
             }
             Action::Reactivate => suspensions::lift_all(context, self.user)?,
             Action::Unlock => unlock(context, &user)?,
+            Action::ResetMfa => mfa::reset(context, &mut user)?,
         }
         user.save(context)?;
         Ok(ManagedUser::new(&context.view(), user, context.now)?)

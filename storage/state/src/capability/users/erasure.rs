@@ -167,6 +167,7 @@ pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Resu
     give_up_address(context, &user.profile)?;
     // The first recorded outcomes, which are nearly always all of them.
     idempotency::erase(context, id)?;
+    user.clone().set_external_id(context, None)?;
     context.delete::<User>(id);
     context.record(PendingEvent::new(DELETED, id));
     // Last: it counts the events of this command.

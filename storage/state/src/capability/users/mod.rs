@@ -2,6 +2,7 @@
 
 mod administration;
 mod erasure;
+mod external_ids;
 mod registration;
 mod suspension;
 
@@ -52,6 +53,7 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<User>(),
         RecordType::of::<EmailOwner>(),
+        RecordType::of::<external_ids::ExternalIdHolder>(),
         RecordType::of::<Erasure>(),
         RecordType::of::<FormerAddress>(),
     ],
@@ -165,7 +167,7 @@ pub struct User {
     pub owner_verified: bool,
     /// True from the removal of the password by a proof of the address until a login has reported it.
     pub password_removed: bool,
-    /// Id in the system from which the user was imported.
+    /// Id in another system.
     pub external_id: Option<String>,
 }
 

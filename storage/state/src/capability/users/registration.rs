@@ -105,7 +105,8 @@ impl NewUser {
         );
         let changed = context.now;
         let password = |phc| Password::new(phc, 1, changed);
-        Ok(User {
+        let external_id = self.external_id.take();
+        let mut user = User {
             password: self.password.take().map(password),
             status: Status::Active,
             suspended_by: BTreeSet::new(),
@@ -113,9 +114,11 @@ impl NewUser {
             sessions: 0,
             owner_verified: self.email_verified,
             password_removed: false,
-            external_id: self.external_id.take(),
+            external_id: None,
             profile: self.profile(context.now),
-        })
+        };
+        user.set_external_id(context, external_id)?;
+        Ok(user)
     }
 }
 

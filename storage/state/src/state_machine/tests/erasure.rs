@@ -47,6 +47,7 @@ fn no_mail_is_sent_to_an_address_that_was_changed() {
         email: Some(email(3)),
         email_verified: None,
         phone_verified: None,
+        external_id: None,
         password: None,
     };
     assert!(world.propose(update_account).is_ok());

@@ -125,6 +125,7 @@ pub(super) fn update_account(change: impl FnOnce(&mut UpdateAccount)) -> Request
         email: None,
         email_verified: None,
         phone_verified: None,
+        external_id: None,
         password: None,
     };
     change(&mut update_account);

@@ -1,0 +1,55 @@
+//! Index of users by their id in another system. Several users may have the same one.
+
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use serde::{Deserialize, Serialize};
+
+use super::User;
+use crate::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
+use crate::record::{self, Record};
+use crate::state_machine::ApplyContext;
+use crate::view::View;
+
+/// Entry of the index.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExternalIdHolder(UserId);
+
+impl Record for ExternalIdHolder {
+    const KIND: u8 = 132;
+    /// The external id, a zero byte as its end, and the user.
+    type Key<'a> = ((&'a str, u8), UserId);
+}
+
+impl User {
+    /// Changes the external id and its index. The caller saves the user.
+    pub(super) fn set_external_id(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        id: Option<String>,
+    ) -> Result<(), StorageError> {
+        let user = self.profile.id;
+        if let Some(former) = std::mem::replace(&mut self.external_id, id) {
+            context.delete::<ExternalIdHolder>(((&former, 0), user));
+        }
+        let Some(id) = &self.external_id else { return Ok(()) };
+        context.put::<ExternalIdHolder>(((id, 0), user), &ExternalIdHolder(user))
+    }
+}
+
+impl View<'_> {
+    /// One page of the selected users with an external id.
+    pub fn users_by_external_id(
+        &self,
+        id: &str,
+        request: &PageRequest,
+        is_selected: impl Fn(&User) -> bool,
+    ) -> Result<Page<User>, StorageError> {
+        let range = record::range::<ExternalIdHolder>(self.tenant, (id, 0_u8));
+        self.page_of_range(&range, PageBuilder::new(request, MAX_RECORDS_READ), |value| {
+            let ExternalIdHolder(user) = record::decode(value)?;
+            Ok(ControlFlow::Continue(self.get::<User>(user)?.filter(&is_selected)))
+        })
+    }
+}
