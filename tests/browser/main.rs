@@ -5,6 +5,7 @@ mod account;
 mod forms;
 mod journeys;
 mod mail;
+mod member_limit;
 mod organizations;
 mod other_browser;
 mod ownership;
