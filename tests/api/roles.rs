@@ -107,7 +107,10 @@ async fn nobody_grants_what_they_do_not_hold() {
     bob.post("/permissions", define.clone()).await.expect_error(403, "insufficient_permissions");
     let defines =
         async || answer(team.node.server(Method::POST, "/permissions").json(&define)).await;
-    has_exactly(defines().await.expect_ok(201).data(), &["id", "name", "description", "category"]);
+    has_exactly(
+        defines().await.expect_ok(201).data(),
+        &["id", "name", "description", "category", "roles"],
+    );
     defines().await.expect_error(409, "permission_already_exists");
     bob.post("/roles", unknown).await.expect_ok(201);
     let list = bob.get("/permissions").await.expect_ok(200);

@@ -4,6 +4,7 @@
 
 mod administrators;
 mod applications;
+mod back_end;
 mod bounds;
 mod clock;
 mod cluster;

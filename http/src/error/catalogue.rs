@@ -62,7 +62,7 @@ catalogue! {
         .rejects_token();
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions(InsufficientPermissions, SecretReplaced, ExceedsOwnKey,
-        MissingPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, ServerRequired,
+        MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, ServerRequired,
         RestrictedSession, MembershipRequired) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
     /// The session has no second factor, and the action requires one.
@@ -241,6 +241,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             return Some(format!("{limit}; send the changes in several requests").into());
         }
         Rejection::TooMany => "The maximum number is reached; remove another one first",
+        Rejection::PredefinedPermission => "Every tenant has this permission; it cannot be changed",
         Rejection::RoleNotFound => "The organization has no such role; see GET /roles",
         Rejection::AddressNotManaged => {
             "The identity provider must send a verified address of the organization's domains; verify the domain first"

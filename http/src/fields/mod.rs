@@ -36,6 +36,8 @@ pub use self::field::{Field, FieldValue, check};
 pub use self::ids::{ExternalId, TenantId, UserId};
 pub use self::names::{Name, RequiredName, Slug, is_provider_name};
 pub use self::network::{Domain, Domains, HttpsUrl, IpRange, IpRanges};
-pub use self::permissions::{NonEmptyPermissions, Permissions, Role, SinglePermission};
+pub use self::permissions::{
+    NonEmptyPermissions, Permissions, Role, SinglePermission, SystemRoles,
+};
 pub use self::rule::{Rule, Violation, not_empty, string, string_or_integer};
 pub use self::secrets::{OneTimeCode, Password, Token};

@@ -1,6 +1,6 @@
 //! Roles and permissions.
 
-use janua_state::capability::roles::RoleId;
+use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::permission::{self, Permission};
 use utoipa::openapi::{ArrayBuilder, Schema};
 
@@ -25,6 +25,35 @@ impl Rule for RoleRule {
 
     fn schema() -> impl Into<Schema> {
         string("member").pattern(Some("^((role_)?(owner|admin|member|viewer)|role_[0-9a-z]{26})$"))
+    }
+}
+
+/// A list of system roles, by their names or ids.
+pub type SystemRoles = Field<SystemRolesRule>;
+
+/// Rule of [`SystemRoles`].
+pub struct SystemRolesRule;
+
+impl Rule for SystemRolesRule {
+    type Sent = Vec<String>;
+    type Value = Vec<SystemRole>;
+
+    fn parse(texts: &Vec<String>) -> Result<Vec<SystemRole>, Violation> {
+        let mut roles = Vec::new();
+        for (index, text) in texts.iter().enumerate() {
+            let Ok(RoleId::System(role)) = text.parse() else {
+                return Err(Violation::new("must be owner, admin, member or viewer").at(index));
+            };
+            if !roles.contains(&role) {
+                roles.push(role);
+            }
+        }
+        Ok(roles)
+    }
+
+    fn schema() -> impl Into<Schema> {
+        let pattern = "^(role_)?(owner|admin|member|viewer)$";
+        ArrayBuilder::new().items(string("member").pattern(Some(pattern)))
     }
 }
 

@@ -239,6 +239,8 @@ pub enum Rejection {
     UnknownPermission(Permission),
     /// The permission is defined already.
     PermissionAlreadyExists,
+    /// The permission is in the catalogue, and cannot be changed.
+    PredefinedPermission,
     /// The organization does not accept email addresses of the domain.
     DomainNotAllowed,
     /// The organization has no such role.

@@ -128,17 +128,21 @@ impl fmt::Debug for Permission {
 
 /// The permissions that an API key, a role or a member holds.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Permissions(Vec<Permission>);
+pub struct Permissions {
+    list: Vec<Permission>,
+    /// The revision of the tenant's definitions at which they were granted. See `roles::Definitions`.
+    pub(crate) revision: u32,
+}
 
 impl Permissions {
     /// Every permission.
     pub fn all() -> Self {
-        Self(vec![Permission::ALL])
+        Self::from_iter([Permission::ALL])
     }
 
     /// True if one of them covers the permission.
     pub fn covers(&self, permission: &Permission) -> bool {
-        self.0.iter().any(|held| held.covers(permission))
+        self.list.iter().any(|held| held.covers(permission))
     }
 
     /// True if they cover each of the others.
@@ -148,12 +152,17 @@ impl Permissions {
 
     /// True if there are none.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.list.is_empty()
     }
 
     /// The permissions in the order in which they were granted.
     pub fn iter(&self) -> std::slice::Iter<'_, Permission> {
-        self.0.iter()
+        self.list.iter()
+    }
+
+    /// Removes the permissions that are not selected.
+    pub(crate) fn retain(&mut self, is_kept: impl FnMut(&Permission) -> bool) {
+        self.list.retain(is_kept);
     }
 }
 
@@ -165,7 +174,7 @@ impl FromIterator<Permission> for Permissions {
                 distinct.push(permission);
             }
         }
-        Self(distinct)
+        Self { list: distinct, revision: 0 }
     }
 }
 

@@ -44,10 +44,20 @@ impl<'a> View<'a> {
         parts: impl KeyPart,
         max: usize,
     ) -> Result<Vec<(Vec<u8>, R)>, StorageError> {
+        self.next(parts, None, max)
+    }
+
+    /// Does the same as `first`, behind the complete key `after`.
+    pub fn next<R: Record>(
+        &self,
+        parts: impl KeyPart,
+        after: Option<&[u8]>,
+        max: usize,
+    ) -> Result<Vec<(Vec<u8>, R)>, StorageError> {
         let range = record::range::<R>(self.tenant, parts);
         let mut found = Vec::new();
         if max > 0 {
-            self.records.scan(&range, None, &mut |key, value| {
+            self.records.scan(&range, after, &mut |key, value| {
                 found.push((key.to_vec(), value.to_vec()));
                 if found.len() < max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })?;

@@ -59,6 +59,7 @@ fn the_schema_of_a_field_type_accepts_every_valid_value() {
         mismatches::<fields::Role>(&values),
         mismatches::<fields::SinglePermission>(&values),
         mismatches::<fields::Slug>(&values),
+        mismatches::<fields::SystemRoles>(&values),
         mismatches::<fields::TenantId>(&values),
         mismatches::<fields::Time>(&values),
         mismatches::<fields::Token>(&values),

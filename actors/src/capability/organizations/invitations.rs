@@ -99,7 +99,13 @@ impl TenantRef {
                 let is_match = filter.matches(&[&invitation.email], role);
                 ControlFlow::Continue(is_match && invitation.expires > now)
             };
-            Ok(tenant.view(&records).page(organization, &request, is_listed)?)
+            let view = tenant.view(&records);
+            let (mut page, definitions) =
+                (view.page(organization, &request, is_listed)?, view.definitions()?);
+            for invitation in &mut page.items {
+                definitions.remove_deleted(&mut invitation.permissions);
+            }
+            Ok(page)
         })
         .await
     }

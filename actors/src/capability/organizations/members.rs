@@ -94,7 +94,7 @@ impl TenantRef {
         self.propose(context, RemoveMember { user }).await
     }
 
-    pub(crate) async fn member_info(&self, member: Member) -> Result<MemberInfo, RequestError> {
+    pub(crate) async fn member_info(&self, mut member: Member) -> Result<MemberInfo, RequestError> {
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
         // The reply to a retried request has the earlier membership, which may be hidden or have ended since.
@@ -102,6 +102,7 @@ impl TenantRef {
         let user = view.account_of(&present.ok_or(Rejection::NotFound)?)?;
         let user = user.ok_or(Rejection::NotFound)?;
         let known = view.known_permissions()?;
+        view.definitions()?.remove_deleted(&mut member.permissions);
         let permissions = MembershipInfo::new(&view, &member, &known)?.permissions;
         Ok(MemberInfo { member, user, permissions })
     }

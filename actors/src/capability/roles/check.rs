@@ -1,4 +1,4 @@
-//! Permission checks for applications. A check reads the membership and the custom roles of one user.
+//! Permission checks for applications. A check reads the membership, the custom roles and one resource grant of a user.
 
 use std::net::IpAddr;
 
@@ -23,6 +23,8 @@ pub struct PermissionCheck {
     pub user: UserId,
     /// The organization. A user in exactly one may omit it.
     pub organization: Option<OrganizationId>,
+    /// The resource whose grant counts too.
+    pub resource: Option<String>,
     pub permissions: Vec<Permission>,
 }
 
@@ -65,7 +67,7 @@ impl TenantRef {
         address: IpAddr,
         check: PermissionCheck,
     ) -> Result<Vec<PermissionResult>, RequestError> {
-        let PermissionCheck { user, organization, permissions } = check;
+        let PermissionCheck { user, organization, resource, permissions } = check;
         let is_own = caller.is_some_and(|caller| caller.user() == user);
         let organization = match caller {
             Some(caller) if !is_own => {
@@ -112,19 +114,28 @@ impl TenantRef {
                 None,
             )?;
         }
+        let for_resource = match (&member, &resource) {
+            (Some(member), Some(resource)) => view.resource_grant(member, resource)?,
+            _ => None,
+        };
+        let for_resource = for_resource.map(|grant| grant.permissions).unwrap_or_default();
+        let definitions = view.definitions()?;
         let grants = member.map(|member| view.grants(&member)).transpose()?;
         let check = |permission: Permission| {
             let result = match &grants {
                 _ if is_suspended => Err(DenialReason::AccountSuspended),
                 None => Err(DenialReason::NotAMember),
-                Some(_) if !view.is_known(&permission)? => Err(DenialReason::UnknownPermission),
+                Some(_) if !definitions.is_known(&permission) => {
+                    Err(DenialReason::UnknownPermission)
+                }
+                Some(_) if for_resource.covers(&permission) => Ok(Source::Resource),
                 Some(grants) => {
                     grants.source(&permission).ok_or(DenialReason::InsufficientPrivileges)
                 }
             };
-            Ok((permission, result))
+            (permission, result)
         };
-        permissions.into_iter().map(check).collect()
+        Ok(permissions.into_iter().map(check).collect())
     }
 }
 

@@ -1,15 +1,18 @@
 //! Roles of organizations, and the permissions that they grant.
 
 mod check;
+mod resources;
 
+use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::roles::{
-    AssignRole, CreateRole, CustomRoleId, DefinePermission, DeleteRole, Grants,
-    PermissionDefinition, Role, RoleId, SystemRole, UnassignRole, UpdateRole,
+    AssignRole, CreateRole, CustomRoleId, DefinePermission, DeletePermission, DeleteRole, Grants,
+    PermissionDefinition, Role, RoleId, SystemRole, UnassignRole, UpdatePermission, UpdateRole,
 };
 use janua_state::command::Rejection;
 use janua_state::permission::{self, Permission, Permissions};
+use janua_state::view::View;
 
 pub use check::{DenialReason, PermissionCheck, PermissionResult};
 
@@ -53,14 +56,19 @@ pub struct RoleChanges {
 
 impl RoleInfo {
     /// The permissions of a system role include those that the tenant defines.
-    fn of_system(role: SystemRole, known: &[Permission], member_count: u32) -> Self {
-        Self {
+    fn of_system(
+        view: &View<'_>,
+        role: SystemRole,
+        member_count: u32,
+    ) -> Result<Self, StorageError> {
+        Ok(Self {
             id: RoleId::System(role),
             name: role.title().into(),
             description: role.description().into(),
-            permissions: Grants::of_role(role).expand(known),
+            permissions: Grants::of_role(role, &view.definitions()?)
+                .expand(&view.known_permissions()?),
             member_count,
-        }
+        })
     }
 
     fn of_custom(role: Role, member_count: u32) -> Self {
@@ -91,15 +99,16 @@ impl TenantRef {
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
         let counts = view.member_counts(organization)?;
-        let known = view.known_permissions()?;
-        let system = SystemRole::ALL
-            .into_iter()
-            .map(|role| RoleInfo::of_system(role, &known, counts.with_role(RoleId::System(role))));
-        let custom = view.list::<Role>(organization)?.into_iter().map(|role| {
+        let (mut roles, definitions) = (Vec::new(), view.definitions()?);
+        for role in SystemRole::ALL {
+            roles.push(RoleInfo::of_system(&view, role, counts.with_role(RoleId::System(role)))?);
+        }
+        for mut role in view.list::<Role>(organization)? {
+            definitions.remove_deleted(&mut role.permissions);
             let count = counts.with_role(RoleId::Custom(role.id));
-            RoleInfo::of_custom(role, count)
-        });
-        Ok(system.chain(custom).collect())
+            roles.push(RoleInfo::of_custom(role, count));
+        }
+        Ok(roles)
     }
 
     /// Reads a role of an organization.
@@ -112,9 +121,7 @@ impl TenantRef {
         let view = self.0.view(&records);
         let count = view.member_counts(organization)?.with_role(id);
         match id {
-            RoleId::System(role) => {
-                Ok(RoleInfo::of_system(role, &view.known_permissions()?, count))
-            }
+            RoleId::System(role) => Ok(RoleInfo::of_system(&view, role, count)?),
             RoleId::Custom(_) => {
                 let role = view.role(organization, id)?.ok_or(Rejection::RoleNotFound)?;
                 Ok(RoleInfo::of_custom(role, count))
@@ -192,6 +199,7 @@ impl TenantRef {
             name: entry.name.into(),
             description: entry.description.into(),
             category: entry.category.into(),
+            roles: Vec::new(),
         });
         Ok(known.chain(defined).collect())
     }
@@ -203,5 +211,23 @@ impl TenantRef {
         definition: PermissionDefinition,
     ) -> Result<PermissionDefinition, RequestError> {
         self.propose(context, DefinePermission { definition }).await
+    }
+
+    /// Changes a permission of the tenant's application. Its roles apply in every organization at once.
+    pub async fn update_permission(
+        &self,
+        context: &Context,
+        update: UpdatePermission,
+    ) -> Result<PermissionDefinition, RequestError> {
+        self.propose(context, update).await
+    }
+
+    /// Deletes a permission of the tenant's application, and ends all its grants.
+    pub async fn delete_permission(
+        &self,
+        context: &Context,
+        permission: Permission,
+    ) -> Result<(), RequestError> {
+        self.propose(context, DeletePermission { permission }).await
     }
 }

@@ -113,7 +113,14 @@ impl TenantRef {
         update: UserUpdate,
     ) -> Result<ManagedUser, RequestError> {
         let amended = self.propose_with(context, async {
-            let UserUpdate { changes, email, email_verified, phone_verified, external_id, password } = update;
+            let UserUpdate {
+                changes,
+                email,
+                email_verified,
+                phone_verified,
+                external_id,
+                password,
+            } = update;
             let password = match password {
                 Some(password) => {
                     let profile = self.user(user).await?.profile;

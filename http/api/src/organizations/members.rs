@@ -38,8 +38,13 @@ pub(super) fn member_endpoints() -> Vec<Endpoint> {
                 Code::MemberLimitReached,
                 Code::EmailDomainNotAllowed,
             ]),
-        get("/organizations/{orgId}/members/{userId}", Access::Organization(READ), Limit::Api, show)
-            .describes("Get a member of an organization"),
+        get(
+            "/organizations/{orgId}/members/{userId}",
+            Access::Organization(READ),
+            Limit::Api,
+            show,
+        )
+        .describes("Get a member of an organization"),
         post(
             "/organizations/{orgId}/members/{userId}/role",
             Access::Organization(WRITE),

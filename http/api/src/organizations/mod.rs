@@ -51,8 +51,9 @@ pub fn capability() -> Capability {
 
 fn endpoints() -> Vec<Endpoint> {
     let organizations = vec![
-        get("/organizations", Access::SessionOr(READ), Limit::Api, list)
-            .describes("List the organizations of the current user; for a server, all or those of `userId`"),
+        get("/organizations", Access::SessionOr(READ), Limit::Api, list).describes(
+            "List the organizations of the current user; for a server, all or those of `userId`",
+        ),
         post("/organizations", Access::SessionOr(WRITE), Limit::Api, create)
             .describes("Create an organization; the current user becomes its owner")
             .errors(&[Code::SlugTaken, Code::ExternalIdTaken]),

@@ -4,7 +4,8 @@ use garde::Validate;
 use janua_actors::capability::organizations::NewOrganization;
 use janua_http::error::Error;
 use janua_http::fields::{
-    self, Domain, Domains, ExternalId, FieldValue, HttpsUrl, IpRanges, Metadata, Name, RequiredName, Slug,
+    self, Domain, Domains, ExternalId, FieldValue, HttpsUrl, IpRanges, Metadata, Name,
+    RequiredName, Slug,
 };
 use janua_http::json;
 use janua_state::capability::organizations::{Changes, Settings, SettingsChanges};

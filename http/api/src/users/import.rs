@@ -130,8 +130,9 @@ fn report_unknown(fields: &Map<String, Value>) -> Option<Error> {
     static SCHEMA: LazyLock<RefOr<Schema>> = LazyLock::new(ImportLine::schema);
     let RefOr::T(Schema::Object(line)) = &*SCHEMA else { return None };
     let unknown = fields.keys().filter(|name| !line.properties.contains_key(*name));
-    let detail =
-        |name: &String| Detail::new(&name[..name.floor_char_boundary(MAX_NAME_BYTES)], "is not known");
+    let detail = |name: &String| {
+        Detail::new(&name[..name.floor_char_boundary(MAX_NAME_BYTES)], "is not known")
+    };
     let details: Vec<_> = unknown.take(MAX_UNKNOWN).map(detail).collect();
     (!details.is_empty()).then(|| Error::invalid(details))
 }

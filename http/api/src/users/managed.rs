@@ -5,7 +5,9 @@ use janua_actors::capability::users::{NewUser, Search, UserUpdate};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, NEW_PASSWORD};
-use janua_http::fields::{Email, ExternalId, FieldValue, HttpsUrl, Metadata, Name, Password, Phone, Time};
+use janua_http::fields::{
+    Email, ExternalId, FieldValue, HttpsUrl, Metadata, Name, Password, Phone, Time,
+};
 use janua_http::input::{Empty, Json};
 use janua_http::json;
 use janua_http::output::{Created, Data, Done};

@@ -11,7 +11,9 @@ mod settings;
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::organizations::{NewOrganization, OrganizationFilter, OrganizationInfo};
+use janua_actors::capability::organizations::{
+    NewOrganization, OrganizationFilter, OrganizationInfo,
+};
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::settings::Creation;
@@ -190,8 +192,11 @@ async fn render(
 /// Reads the organizations of the caller.
 async fn memberships(call: &Call) -> Result<Vec<OrganizationInfo>, Error> {
     let caller = call.session()?;
-    let found =
-        caller.tenant.organizations(Some(caller), OrganizationFilter::default(), PageRequest::all());
+    let found = caller.tenant.organizations(
+        Some(caller),
+        OrganizationFilter::default(),
+        PageRequest::all(),
+    );
     Ok(found.await?.items)
 }
 

@@ -85,7 +85,8 @@ impl View<'_> {
         organization: OrganizationId,
         id: InvitationId,
     ) -> Result<Option<Invitation>, StorageError> {
-        let Some(found) = self.get::<Invitation>((organization, id))? else { return Ok(None) };
+        let Some(mut found) = self.get::<Invitation>((organization, id))? else { return Ok(None) };
+        self.definitions()?.remove_deleted(&mut found.permissions);
         Ok(self.is_backed(Credential::Invitation(&found))?.then_some(found))
     }
 

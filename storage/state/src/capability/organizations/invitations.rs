@@ -249,7 +249,7 @@ impl Command for Invite {
         let organization = context.organization()?;
         organization.require_address(&invitation.email)?;
         roles::require_role(context, organization.id, invitation.role)?;
-        roles::require_known(context, &invitation.permissions)?;
+        roles::require_known(context, &mut invitation.permissions)?;
         roles::require_grantable(
             context,
             organization.id,

@@ -4,8 +4,8 @@ use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings, SlugOwner, UPDATED,
-    event,
+    CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings,
+    SlugOwner, UPDATED, event,
 };
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::scim;

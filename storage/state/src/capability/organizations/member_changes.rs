@@ -61,7 +61,7 @@ impl Command for AddMember {
     const NAME: &'static str = "organizations.add_member";
     type Reply = Member;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {
         if context.user_session().is_ok() {
             return Err(Rejection::InsufficientPermissions.into());
         }
@@ -69,7 +69,7 @@ impl Command for AddMember {
         let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
         organization.require_address(&user.profile.email)?;
         roles::require_role(context, organization.id, self.role)?;
-        roles::require_known(context, &self.permissions)?;
+        roles::require_known(context, &mut self.permissions)?;
         roles::require_grantable(context, organization.id, [self.role], &self.permissions)?;
         let mut member = Member::new(organization.id, self.user, self.role, context.now);
         member.permissions = self.permissions;
@@ -89,9 +89,11 @@ impl Command for SetRole {
         let before = member(context, id, self.user)?;
         let mut after =
             self.role.map_or_else(|| before.clone(), |role| before.with_main_role(role));
-        after.permissions = self.permissions.unwrap_or(after.permissions);
         roles::require_role(context, id, after.role)?;
-        roles::require_known(context, &after.permissions)?;
+        if let Some(permissions) = self.permissions {
+            after.permissions = permissions;
+            roles::require_known(context, &mut after.permissions)?;
+        }
         roles::require_grantable(context, id, before.roles(), &before.permissions)?;
         roles::require_grantable(context, id, after.roles(), &after.permissions)?;
         after.require_owner_besides(context, &before)?;

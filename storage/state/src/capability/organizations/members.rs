@@ -224,13 +224,15 @@ fn require_room(view: &View<'_>, user: UserId, present: usize) -> Result<(), App
     if has_room { Ok(()) } else { Err(Rejection::TooMany.into()) }
 }
 
-/// Reads a member who exists.
+/// Reads a member who exists, without the direct permissions that were deleted.
 pub(crate) fn member(
     context: &ApplyContext<'_, '_>,
     organization: OrganizationId,
     user: UserId,
 ) -> Result<Member, ApplyError> {
-    Ok(context.get::<Member>((organization, user))?.ok_or(Rejection::NotFound)?)
+    let mut member = context.get::<Member>((organization, user))?.ok_or(Rejection::NotFound)?;
+    context.view().definitions()?.remove_deleted(&mut member.permissions);
+    Ok(member)
 }
 
 impl Member {
@@ -333,9 +335,9 @@ impl View<'_> {
         organization: OrganizationId,
         id: RoleId,
     ) -> Result<Option<Role>, StorageError> {
-        match id {
-            RoleId::Custom(id) => self.get::<Role>((organization, id)),
-            RoleId::System(_) => Ok(None),
-        }
+        let RoleId::Custom(id) = id else { return Ok(None) };
+        let Some(mut role) = self.get::<Role>((organization, id))? else { return Ok(None) };
+        self.definitions()?.remove_deleted(&mut role.permissions);
+        Ok(Some(role))
     }
 }

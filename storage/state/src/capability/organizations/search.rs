@@ -140,8 +140,9 @@ impl View<'_> {
         let users = match (search, filter.role) {
             (Some(text), role) if let Ok(user) = text.parse::<UserId>() => {
                 let member = self.get::<Member>((organization, user))?;
-                let has_role =
-                    |member: &Member| role.is_none_or(|role| member.roles().any(|held| held == role));
+                let has_role = |member: &Member| {
+                    role.is_none_or(|role| member.roles().any(|held| held == role))
+                };
                 Page::of(member.filter(has_role).map(|_| user), request, |user| *user)
             }
             (Some(text), role) => {

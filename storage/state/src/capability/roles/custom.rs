@@ -4,8 +4,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::definitions::require_known;
-use super::{CREATED, CustomRoleId, DELETED, RoleId, UPDATED, require_grantable};
+use super::{CREATED, CustomRoleId, DELETED, RoleId, UPDATED, require_grantable, require_known};
 use crate::capability::organizations::{self, Member, RoleHolder, SetRole};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
@@ -133,7 +132,8 @@ impl Command for CreateRole {
         if context.list::<Role>(organization)?.len() >= MAX_ROLES {
             return Err(Rejection::TooMany.into());
         }
-        let role = Role { created: context.now, ..self.role };
+        let mut role = Role { created: context.now, ..self.role };
+        require_known(context, &mut role.permissions)?;
         role.save(context, organization)?;
         record(context, CREATED, organization, role.id);
         Ok(role)
@@ -146,7 +146,6 @@ impl Role {
         context: &mut ApplyContext<'_, '_>,
         organization: OrganizationId,
     ) -> Result<(), ApplyError> {
-        require_known(context, &self.permissions)?;
         require_grantable(context, organization, [], &self.permissions)?;
         Ok(context.put::<Self>((organization, self.id), self)?)
     }
@@ -164,7 +163,7 @@ pub(crate) fn require_role(
     }
 }
 
-fn record(
+pub(super) fn record(
     context: &mut ApplyContext<'_, '_>,
     event_type: EventType,
     organization: OrganizationId,
@@ -180,7 +179,7 @@ fn find(
     organization: OrganizationId,
     id: CustomRoleId,
 ) -> Result<Role, ApplyError> {
-    Ok(context.get::<Role>((organization, id))?.ok_or(Rejection::RoleNotFound)?)
+    Ok(context.view().role(organization, RoleId::Custom(id))?.ok_or(Rejection::RoleNotFound)?)
 }
 
 impl Command for UpdateRole {
@@ -188,10 +187,13 @@ impl Command for UpdateRole {
     type Reply = Role;
 
     /// The caller must hold the permissions of the role before and after the change.
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Role, ApplyError> {
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<Role, ApplyError> {
         let organization = context.organization()?.id;
         let before = find(context, organization, self.id)?;
         require_grantable(context, organization, [], &before.permissions)?;
+        if let Some(permissions) = &mut self.permissions {
+            require_known(context, permissions)?;
+        }
         let role = Role {
             name: self.name.unwrap_or(before.name),
             description: self.description.unwrap_or(before.description),

@@ -1,10 +1,12 @@
 //! Permissions of a principal in an organization.
 
+use std::collections::BTreeSet;
+
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
-use super::{Role, RoleId, SystemRole};
+use super::{Definitions, Role, RoleId, SystemRole};
 use crate::authorization::Principal;
 use crate::capability::organizations::Member;
 use crate::capability::scim::ScimToken;
@@ -19,9 +21,12 @@ pub struct Grants(Vec<Grant>);
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 enum Grant {
-    System(SystemRole),
+    /// A system role, and the tenant's permissions for which the opposite of its default applies.
+    System(SystemRole, BTreeSet<Permission>),
     Custom(RoleId, Permissions),
     Direct(Permissions),
+    /// The scopes of a credential without a member.
+    Scopes(Permissions),
 }
 
 /// The source of a permission.
@@ -31,36 +36,45 @@ pub enum Source {
     Role(RoleId),
     /// It was granted directly.
     Direct,
+    /// It was granted for the resource of the check.
+    Resource,
 }
 
 impl Grants {
-    /// The permissions that were granted directly, such as the scopes of an API key.
-    pub fn direct(permissions: Permissions) -> Self {
-        Self(vec![Grant::Direct(permissions)])
+    /// The scopes of a credential without a member, such as an API key.
+    pub fn of_scopes(scopes: Permissions) -> Self {
+        Self(vec![Grant::Scopes(scopes)])
     }
 
     /// The permissions of one role.
-    pub fn of_role(role: SystemRole) -> Self {
-        Self(vec![Grant::System(role)])
+    pub fn of_role(role: SystemRole, definitions: &Definitions) -> Self {
+        Self(vec![Grant::System(role, definitions.exceptions(role))])
     }
 
     /// The roles that grant permissions, the main role first.
     pub fn roles(&self) -> impl Iterator<Item = RoleId> {
         self.0.iter().filter_map(|grant| match grant {
-            Grant::System(role) => Some(RoleId::System(*role)),
+            Grant::System(role, _) => Some(RoleId::System(*role)),
             Grant::Custom(id, _) => Some(*id),
-            Grant::Direct(_) => None,
+            Grant::Direct(_) | Grant::Scopes(_) => None,
         })
     }
 
     /// The source of a permission; `None` if it is not granted.
     pub fn source(&self, permission: &Permission) -> Option<Source> {
         self.0.iter().find_map(|grant| match grant {
-            Grant::System(role) => {
-                role.includes(permission).then_some(Source::Role(RoleId::System(*role)))
+            Grant::System(role, exceptions) => {
+                let is_held = if role.includes(permission) {
+                    !exceptions.iter().any(|withheld| permission.covers(withheld))
+                } else {
+                    exceptions.contains(permission)
+                };
+                is_held.then_some(Source::Role(RoleId::System(*role)))
             }
             Grant::Custom(id, held) => held.covers(permission).then_some(Source::Role(*id)),
-            Grant::Direct(held) => held.covers(permission).then_some(Source::Direct),
+            Grant::Direct(held) | Grant::Scopes(held) => {
+                held.covers(permission).then_some(Source::Direct)
+            }
         })
     }
 
@@ -82,23 +96,30 @@ impl View<'_> {
         if member.is_suspended {
             return Ok(Grants::default());
         }
+        let definitions = self.definitions()?;
         for role in member.roles() {
             match role {
-                RoleId::System(role) => grants.push(Grant::System(role)),
+                RoleId::System(role) => {
+                    grants.push(Grant::System(role, definitions.exceptions(role)))
+                }
                 RoleId::Custom(id) => {
                     if let Some(role) = self.get::<Role>((member.organization, id))? {
-                        grants.push(Grant::Custom(RoleId::Custom(id), role.permissions));
+                        let permissions = definitions.effective(role.permissions);
+                        grants.push(Grant::Custom(RoleId::Custom(id), permissions));
                     }
                 }
             }
         }
         if !member.permissions.is_empty() {
-            grants.push(Grant::Direct(member.permissions.clone()));
+            grants.push(Grant::Direct(definitions.effective(member.permissions.clone())));
         }
         Ok(Grants(grants))
     }
 
     /// The first permission of these roles and permissions that `held` does not include.
+    ///
+    /// Decision: scopes cannot name the permissions of a tenant, and need not cover those of a system role. Otherwise
+    /// a new permission for members would stop each key that adds members.
     pub(crate) fn missing_permission(
         &self,
         held: &Grants,
@@ -106,23 +127,29 @@ impl View<'_> {
         roles: impl IntoIterator<Item = RoleId>,
         permissions: &Permissions,
     ) -> Result<Option<Permission>, StorageError> {
-        let first_of = |all: &Permissions| all.iter().find(|one| !held.include(one)).cloned();
+        let definitions = self.definitions()?;
+        let is_missing = |one: &Permission| !held.include(one);
+        let first_of = |all: Permissions| {
+            definitions.effective(all).iter().find(|one| is_missing(one)).cloned()
+        };
+        let has_scopes = matches!(*held.0, [Grant::Scopes(_)]);
         for role in roles {
             let missing = match role {
                 RoleId::System(role) => {
-                    let mut all = Permission::predefined().chain([Permission::ALL]);
-                    all.find(|permission| role.includes(permission) && !held.include(permission))
+                    let all = Permission::predefined().chain([Permission::ALL]);
+                    let defined = definitions.of_role(role).filter(|_| !has_scopes).cloned();
+                    all.filter(|one| role.includes(one)).chain(defined).find(is_missing)
                 }
                 // A role that was deleted grants nothing.
                 RoleId::Custom(id) => self
                     .get::<Role>((organization, id))?
-                    .and_then(|role| first_of(&role.permissions)),
+                    .and_then(|role| first_of(role.permissions)),
             };
             if missing.is_some() {
                 return Ok(missing);
             }
         }
-        Ok(first_of(permissions))
+        Ok(first_of(permissions.clone()))
     }
 }
 
@@ -148,7 +175,7 @@ fn held(
     let user = match context.principal {
         Principal::User { user, .. } => user,
         Principal::ScimClient { token } => return ScimToken::grants(context, token),
-        principal => return Ok(Grants::direct(principal.permissions(context)?)),
+        principal => return Ok(Grants::of_scopes(principal.permissions(context)?)),
     };
     match context.get::<Member>((organization, user))? {
         Some(member) => context.view().grants(&member),

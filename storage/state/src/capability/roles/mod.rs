@@ -7,18 +7,22 @@ mod catalogue;
 mod custom;
 mod definitions;
 mod grants;
+mod index;
+mod resources;
 mod system;
 
 pub(crate) use custom::require_role;
 pub use custom::{AssignRole, CreateRole, DeleteRole, DeletedRole, Role, UnassignRole, UpdateRole};
-pub(crate) use definitions::require_known;
-pub use definitions::{DefinePermission, PermissionDefinition};
+pub use definitions::{DefinePermission, DeletePermission, PermissionDefinition, UpdatePermission};
 pub(crate) use grants::require_grantable;
 pub use grants::{Grants, Source};
+pub use index::Definitions;
+pub(crate) use index::require_known;
+pub use resources::{GrantResource, ResourceGrant, RevokeResource};
 pub(crate) use system::DELETE_ORGANIZATION;
 pub use system::{CustomRoleId, RoleId, SystemRole};
 
-use super::{Capability, CommandType, RecordType};
+use super::{Capability, CommandType, Hooks, RecordType};
 use crate::event::EventType;
 use crate::event_type::DetailType;
 
@@ -31,22 +35,68 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<AssignRole>(),
         CommandType::of::<UnassignRole>(),
         CommandType::of::<DefinePermission>(),
+        CommandType::of::<UpdatePermission>(),
+        CommandType::of::<DeletePermission>(),
+        CommandType::of::<GrantResource>(),
+        CommandType::of::<RevokeResource>(),
     ],
     records: &[
         RecordType::of::<Role>(),
         RecordType::of::<DeletedRole>(),
         RecordType::of::<PermissionDefinition>(),
+        RecordType::of::<Definitions>(),
+        RecordType::of::<definitions::PermissionRemoval>(),
+        RecordType::of::<resources::ResourceList>(),
+        RecordType::of::<ResourceGrant>(),
+        RecordType::of::<resources::ResourceRemoval>(),
     ],
-    events: &[CREATED, UPDATED, DELETED, PERMISSION_CREATED],
+    events: &[
+        CREATED,
+        UPDATED,
+        DELETED,
+        PERMISSION_CREATED,
+        PERMISSION_UPDATED,
+        PERMISSION_DELETED,
+        RESOURCE_GRANTED,
+        RESOURCE_REVOKED,
+    ],
+    hooks: Hooks { end_membership: Some(resources::end_membership), ..Hooks::NONE },
     permissions: catalogue::PERMISSIONS,
     ..Capability::EMPTY
 };
+
+const PERMISSION: DetailType = DetailType::text("permission", "The permission", "invoices:read");
+const ROLES: DetailType =
+    DetailType::text("roles", "The system roles that it names, separated by commas", "member");
 
 /// A tenant has defined a permission.
 pub const PERMISSION_CREATED: EventType =
     EventType::new("permission.created", "Permission defined")
         .about("permission")
-        .with(&[DetailType::text("permission", "The permission", "invoices:read")]);
+        .with(&[PERMISSION, ROLES]);
+/// A tenant has changed a permission.
+pub const PERMISSION_UPDATED: EventType =
+    EventType::new("permission.updated", "Permission changed")
+        .about("permission")
+        .with(&[PERMISSION, ROLES]);
+/// A tenant has deleted a permission.
+pub const PERMISSION_DELETED: EventType =
+    EventType::new("permission.deleted", "Permission deleted")
+        .about("permission")
+        .with(&[PERMISSION]);
+
+const RESOURCE_ID: DetailType = DetailType::text("resourceId", "Id of the resource", "project-42");
+
+/// The permissions of a member for a resource were set.
+pub const RESOURCE_GRANTED: EventType =
+    EventType::new("organization.resource_granted", "Permissions for a resource granted").with(&[
+        RESOURCE_ID,
+        DetailType::text("permissions", "The permissions, separated by commas", "content:read"),
+    ]);
+/// The permissions of a member for a resource were removed.
+pub const RESOURCE_REVOKED: EventType =
+    EventType::new("organization.resource_revoked", "Permissions for a resource revoked")
+        .with(&[RESOURCE_ID]);
 
 const ROLE_ID: DetailType =
     DetailType::text("roleId", "Id of the role", "role_01jhmvcca0000000000000000r");

@@ -92,7 +92,7 @@ impl SystemRole {
         }
     }
 
-    /// True if the role grants a permission.
+    /// True if the role grants a permission by default. A tenant chooses the roles of its own permissions.
     pub fn includes(self, permission: &Permission) -> bool {
         match self {
             Self::Owner => true,

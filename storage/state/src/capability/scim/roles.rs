@@ -98,7 +98,7 @@ pub(super) fn is_within(
     role: RoleId,
     held: SystemRole,
 ) -> Result<bool, StorageError> {
-    let (held, none) = (Grants::of_role(held), Permissions::default());
+    let (held, none) = (Grants::of_role(held, &view.definitions()?), Permissions::default());
     Ok(view.has_role(organization, role)?
         && view.missing_permission(&held, organization, [role], &none)?.is_none())
 }

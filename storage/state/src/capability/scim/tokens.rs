@@ -81,7 +81,7 @@ impl ScimToken {
         token: SecretHash,
     ) -> Result<Grants, StorageError> {
         let Some(token) = context.get::<Self>(token)? else { return Ok(Grants::default()) };
-        let Some(author) = token.author else { return Ok(Grants::direct(token.scopes)) };
+        let Some(author) = token.author else { return Ok(Grants::of_scopes(token.scopes)) };
         let member = context.get::<Member>((token.organization, author))?;
         member.map_or(Ok(Grants::default()), |member| context.view().grants(&member))
     }

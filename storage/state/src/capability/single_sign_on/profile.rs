@@ -56,6 +56,7 @@ impl Connection {
             email_verified: email.is_some().then_some(true),
             email,
             phone_verified: None,
+            external_id: None,
             password: None,
         };
         update.apply(context)?;

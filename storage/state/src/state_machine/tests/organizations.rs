@@ -1,6 +1,7 @@
 //! Organizations: members, invitations, roles, and the rules for sessions of members.
 
 mod fairness;
+mod grants;
 mod guests;
 mod invitations;
 mod lists;
@@ -303,7 +304,13 @@ fn a_defined_permission_can_be_granted() {
         let permission = Permission::parse_any("projects:read").expect("a permission");
         let (name, description, category) = ("Projects".into(), String::new(), String::new());
         DefinePermission {
-            definition: PermissionDefinition { permission, name, description, category },
+            definition: PermissionDefinition {
+                permission,
+                name,
+                description,
+                category,
+                roles: Vec::new(),
+            },
         }
     };
     assert!(world.propose_as(Principal::Operator, define()).is_ok());

@@ -1,5 +1,8 @@
 //! Roles of an organization, the permission catalogue and permission checks.
 
+mod permissions;
+mod resources;
+
 use garde::Validate;
 use janua_actors::capability::roles::{
     NewRole, PermissionCheck, PermissionResult, RoleChanges, RoleInfo,
@@ -8,14 +11,12 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
-use janua_http::fields::{
-    self, FieldValue, Name, NonEmptyPermissions, Permissions, RequiredName, SinglePermission,
-};
+use janua_http::fields::{self, FieldValue, NonEmptyPermissions, Permissions, RequiredName};
 use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::{access, json, serialize};
-use janua_state::capability::roles::{PermissionDefinition, RoleId, Source};
+use janua_state::capability::roles::{RoleId, Source};
 use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -37,9 +38,12 @@ const TAG: Tag = Tag {
 
 /// The endpoints for roles and permissions.
 pub fn capability() -> Capability {
-    Capability::new(endpoints())
+    let all = [endpoints(), permissions::endpoints(), resources::endpoints()];
+    Capability::new(all.into_iter().flatten().collect())
         .with_tag(TAG)
         .with_path_example("roleId", "role_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .with_path_example("permissionId", "projects:read")
+        .with_path_example("resourceId", "project-42")
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -60,15 +64,6 @@ fn endpoints() -> Vec<Endpoint> {
         delete("/roles/{roleId}/members/{userId}", WRITE, Limit::Api, unassign)
             .describes("Take a role from a member; a member without a main role becomes a viewer")
             .errors(&[Code::LastOwner]),
-        get("/permissions", Access::SessionOr(READ_ROLES), Limit::Api, permissions)
-            .describes(
-                "List all permissions: those of every tenant, and those that the tenant defines",
-            )
-            .allows_restricted_session()
-            .errors(IN_ORGANIZATION),
-        post("/permissions", Access::Permission(WRITE_ROLES), Limit::Api, define)
-            .describes("Define a permission of the tenant's application")
-            .errors(&[Code::PermissionAlreadyExists]),
         post("/users/{userId}/permissions/check", CHECK, Limit::Api, check)
             .describes("Check permissions of the current user, or of another one with `users:read`")
             .idempotent()
@@ -126,41 +121,12 @@ async fn unassign(call: Call, _: Empty) -> Result<Data<Member>, Error> {
     Ok(Data(call.tenant()?.unassign_role(&call.context(), role, user).await?.into()))
 }
 
-async fn permissions(call: Call, _: Empty) -> Result<Data<PermissionList>, Error> {
-    let tenant = call.tenant()?;
-    // The list is the same in every organization, but a request that names one requires access to it.
-    if let Some(organization) = access::organization_header(&call.headers)? {
-        match call.session() {
-            Ok(caller) => {
-                caller.organization(Some(organization), Some(call.client), Some(READ_ROLES)).await?
-            }
-            Err(_) => tenant.organization_for_server(Some(organization)).await?,
-        };
-    }
-    let permissions = tenant.permissions().await?;
-    let permissions = permissions.into_iter().map(DefinedPermission::from).collect();
-    Ok(Data(PermissionList { permissions }))
-}
-
-async fn define(
-    call: Call,
-    Json(body): Json<DefinePermissionRequest>,
-) -> Result<Created<DefinedPermission>, Error> {
-    let definition = PermissionDefinition {
-        permission: body.id.value()?,
-        name: body.name.value()?,
-        description: body.description.unwrap_or_default(),
-        category: body.category.value()?.unwrap_or_else(|| "Application".into()),
-    };
-    Ok(Created(call.tenant()?.define_permission(&call.context(), definition).await?.into()))
-}
-
 async fn check(
     call: Call,
     Json(body): Json<CheckPermissionsRequest>,
 ) -> Result<Data<CheckedPermissions>, Error> {
-    let named = body.context.and_then(|context| context.organization_id);
-    let organization = match named {
+    let CheckContext { organization_id, resource_id } = body.context.unwrap_or_default();
+    let organization = match organization_id {
         Some(id) => Some(id.parse().map_err(|_| Error::from(Code::OrganizationNotFound))?),
         None => access::organization_header(&call.headers)?,
     };
@@ -168,6 +134,7 @@ async fn check(
     let check = PermissionCheck {
         user: call.parameter("userId")?,
         organization,
+        resource: resource_id,
         permissions: permissions.iter().cloned().collect(),
     };
     let caller = call.session().ok();
@@ -217,32 +184,6 @@ pub struct AssignRoleRequest {
     user_id: fields::UserId,
 }
 
-/// Request to define a permission.
-#[derive(Default, Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase")]
-#[schema(examples(json!({
-    "id": "projects:read",
-    "name": "Read projects",
-    "category": "Projects",
-})))]
-pub struct DefinePermissionRequest {
-    /// Resource and action.
-    #[serde(default)]
-    #[garde(dive)]
-    #[schema(required = true)]
-    id: SinglePermission,
-    #[serde(default)]
-    #[garde(dive)]
-    #[schema(required = true)]
-    name: RequiredName,
-    #[garde(length(chars, max = 500))]
-    #[schema(max_length = 500, example = "View the projects of an organization")]
-    description: Option<String>,
-    /// Group in which the permission is listed; `Application` by default.
-    #[garde(dive)]
-    category: Option<Name>,
-}
-
 /// Request to check permissions.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -264,7 +205,7 @@ pub struct CheckContext {
     #[garde(length(chars, max = 100))]
     #[schema(max_length = 100, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
-    /// Reserved for permissions of single resources. It has no effect yet.
+    /// A resource of the application. The permissions that the user has for it count too.
     #[garde(length(chars, max = 256))]
     #[schema(max_length = 256, example = "project-42")]
     resource_id: Option<String>,
@@ -297,25 +238,6 @@ pub struct Role {
     member_count: Option<u32>,
 }
 
-/// All permissions.
-#[derive(Serialize, ToSchema)]
-pub struct PermissionList {
-    permissions: Vec<DefinedPermission>,
-}
-
-/// A permission.
-#[derive(Serialize, ToSchema)]
-pub struct DefinedPermission {
-    #[schema(value_type = String, example = "users:read")]
-    id: Permission,
-    #[schema(example = "Read users")]
-    name: String,
-    #[schema(example = "View the users of the tenant")]
-    description: String,
-    #[schema(example = "Users")]
-    category: String,
-}
-
 /// Results of a permission check, in the order of the request.
 #[derive(Serialize, ToSchema)]
 pub struct CheckedPermissions {
@@ -328,7 +250,7 @@ pub struct CheckedPermission {
     #[schema(value_type = String, example = "users:read")]
     permission: Permission,
     granted: bool,
-    /// The granting role, or `direct`.
+    /// The granting role, `direct` or `resource`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "role_admin")]
     source: Option<String>,
@@ -351,18 +273,12 @@ impl From<RoleInfo> for Role {
     }
 }
 
-impl From<PermissionDefinition> for DefinedPermission {
-    fn from(definition: PermissionDefinition) -> Self {
-        let PermissionDefinition { permission, name, description, category } = definition;
-        Self { id: permission, name, description, category }
-    }
-}
-
 impl From<PermissionResult> for CheckedPermission {
     fn from((permission, result): PermissionResult) -> Self {
         let source = result.ok().map(|source| match source {
             Source::Role(role) => role.to_string(),
             Source::Direct => "direct".into(),
+            Source::Resource => "resource".into(),
         });
         let reason = result.err().map(|reason| reason.as_str());
         Self { permission, granted: result.is_ok(), source, reason }

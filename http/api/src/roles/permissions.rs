@@ -1,0 +1,172 @@
+//! The permission catalogue, and the permissions that a tenant defines.
+
+use garde::Validate;
+use janua_http::access;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Error, IN_ORGANIZATION};
+use janua_http::fields::{FieldValue, Name, RequiredName, SinglePermission, SystemRoles};
+use janua_http::input::{Empty, Json};
+use janua_http::json;
+use janua_http::output::{Created, Data, Done};
+use janua_state::capability::roles::{PermissionDefinition, UpdatePermission};
+use janua_state::permission::Permission;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{READ_ROLES, WRITE_ROLES};
+
+const WRITE: Access = Access::Permission(WRITE_ROLES);
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get("/permissions", Access::SessionOr(READ_ROLES), Limit::Api, permissions)
+            .describes(
+                "List all permissions: those of every tenant, and those that the tenant defines",
+            )
+            .allows_restricted_session()
+            .errors(IN_ORGANIZATION),
+        post("/permissions", WRITE, Limit::Api, define)
+            .describes("Define a permission of the tenant's application")
+            .errors(&[Code::PermissionAlreadyExists]),
+        patch("/permissions/{permissionId}", WRITE, Limit::Api, update)
+            .describes("Change a permission; its roles apply in every organization at once"),
+        delete("/permissions/{permissionId}", WRITE, Limit::Api, remove)
+            .describes("Delete a permission; all its grants end at once"),
+    ]
+}
+
+async fn permissions(call: Call, _: Empty) -> Result<Data<PermissionList>, Error> {
+    let tenant = call.tenant()?;
+    // The list is the same in every organization, but a request that names one requires access to it.
+    if let Some(organization) = access::organization_header(&call.headers)? {
+        match call.session() {
+            Ok(caller) => {
+                caller.organization(Some(organization), Some(call.client), Some(READ_ROLES)).await?
+            }
+            Err(_) => tenant.organization_for_server(Some(organization)).await?,
+        };
+    }
+    let permissions = tenant.permissions().await?;
+    let permissions = permissions.into_iter().map(DefinedPermission::from).collect();
+    Ok(Data(PermissionList { permissions }))
+}
+
+async fn define(
+    call: Call,
+    Json(body): Json<DefinePermissionRequest>,
+) -> Result<Created<DefinedPermission>, Error> {
+    let definition = PermissionDefinition {
+        permission: body.id.value()?,
+        name: body.name.value()?,
+        description: body.description.unwrap_or_default(),
+        category: body.category.value()?.unwrap_or_else(|| "Application".into()),
+        roles: body.roles.value()?.unwrap_or_default(),
+    };
+    Ok(Created(call.tenant()?.define_permission(&call.context(), definition).await?.into()))
+}
+
+async fn update(
+    call: Call,
+    Json(body): Json<UpdatePermissionRequest>,
+) -> Result<Data<DefinedPermission>, Error> {
+    let update = UpdatePermission {
+        permission: addressed(&call)?,
+        name: body.name.value()?,
+        description: body.description,
+        category: body.category.value()?,
+        roles: body.roles.value()?,
+    };
+    Ok(Data(call.tenant()?.update_permission(&call.context(), update).await?.into()))
+}
+
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+    call.tenant()?.delete_permission(&call.context(), addressed(&call)?).await?;
+    Ok(Done("Permission deleted successfully"))
+}
+
+/// Returns the permission in the path.
+fn addressed(call: &Call) -> Result<Permission, Error> {
+    Permission::parse_any(&call.parameter::<String>("permissionId")?)
+        .map_err(|_| Error::not_found())
+}
+
+/// Request to define a permission.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+#[schema(examples(json!({
+    "id": "projects:read",
+    "name": "Read projects",
+    "category": "Projects",
+})))]
+pub struct DefinePermissionRequest {
+    /// Resource and action.
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    id: SinglePermission,
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    name: RequiredName,
+    #[garde(length(chars, max = 500))]
+    #[schema(max_length = 500, example = "View the projects of an organization")]
+    description: Option<String>,
+    /// Group in which the permission is listed; `Application` by default.
+    #[garde(dive)]
+    category: Option<Name>,
+    /// System roles that have the permission in every organization, with the higher ones; `admin` by default.
+    #[garde(dive)]
+    roles: Option<SystemRoles>,
+}
+
+/// Changes to a permission: absent fields stay unchanged.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(default)]
+#[schema(examples(json!({ "name": "Read projects", "roles": ["viewer"] })))]
+pub struct UpdatePermissionRequest {
+    #[garde(dive)]
+    name: Option<RequiredName>,
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(length(chars, max = 500))]
+    #[schema(max_length = 500, example = "View the projects of an organization")]
+    description: Option<String>,
+    #[garde(dive)]
+    category: Option<Name>,
+    /// System roles that have the permission, with the higher ones. An empty list restores the default.
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(dive)]
+    roles: Option<SystemRoles>,
+}
+
+/// All permissions.
+#[derive(Serialize, ToSchema)]
+pub struct PermissionList {
+    permissions: Vec<DefinedPermission>,
+}
+
+/// A permission.
+#[derive(Serialize, ToSchema)]
+pub struct DefinedPermission {
+    #[schema(value_type = String, example = "users:read")]
+    id: Permission,
+    #[schema(example = "Read users")]
+    name: String,
+    #[schema(example = "View the users of the tenant")]
+    description: String,
+    #[schema(example = "Users")]
+    category: String,
+    /// The system roles that the tenant has named. Absent for the permissions of every tenant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = json!(["member"]))]
+    roles: Option<Vec<&'static str>>,
+}
+
+impl From<PermissionDefinition> for DefinedPermission {
+    fn from(definition: PermissionDefinition) -> Self {
+        let PermissionDefinition { permission, name, description, category, roles } = definition;
+        let is_own = !Permission::predefined().any(|known| known == permission);
+        let roles = is_own.then(|| roles.into_iter().map(|role| role.name()).collect());
+        Self { id: permission, name, description, category, roles }
+    }
+}

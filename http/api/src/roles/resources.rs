@@ -1,0 +1,96 @@
+//! Permissions of members for single resources of the tenant's application.
+
+use garde::Validate;
+use janua_base::ids::UserId;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, put};
+use janua_http::error::{Detail, Error};
+use janua_http::fields::{FieldValue, NonEmptyPermissions};
+use janua_http::input::{Empty, Json};
+use janua_http::output::{Data, Done};
+use janua_http::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_state::capability::roles::ResourceGrant;
+use janua_state::permission::Permission;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+const READ: Access = Access::Organization(&Permission::new("members:read"));
+const WRITE: Access = Access::Organization(&Permission::new("members:write"));
+
+/// Maximum length of the id of a resource. A cursor contains it.
+const MAX_ID_BYTES: usize = 256;
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    let path = "/organizations/{orgId}/members/{userId}/resources/{resourceId}";
+    vec![
+        get("/organizations/{orgId}/members/{userId}/resources", READ, Limit::Api, list)
+            .describes("List the permissions of a member for single resources"),
+        put(path, WRITE, Limit::Api, grant)
+            .describes("Set the permissions of a member for a resource; only checks read them"),
+        delete(path, WRITE, Limit::Api, revoke)
+            .describes("Remove the permissions of a member for a resource"),
+    ]
+}
+
+async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Resources>, Error> {
+    let (organization, user): (_, UserId) = (call.organization()?, call.parameter("userId")?);
+    let list = ListId::new(&call, "resources", &user);
+    let found = call.tenant()?.resource_grants(organization, user, list.request(page)?).await?;
+    let (resources, page) = list.split(found);
+    Ok(Data(Resources { resources, page }))
+}
+
+async fn grant(
+    call: Call,
+    Json(body): Json<GrantResourceRequest>,
+) -> Result<Data<Resource>, Error> {
+    let (user, resource): (_, String) = (call.parameter("userId")?, call.parameter("resourceId")?);
+    if resource.len() > MAX_ID_BYTES || resource.contains(char::is_control) {
+        let rule = format!("must be plain text of at most {MAX_ID_BYTES} bytes");
+        return Err(Error::invalid(vec![Detail::new("resourceId", rule)]));
+    }
+    let grant = ResourceGrant { resource, permissions: body.permissions.value()? };
+    Ok(Data(call.tenant()?.grant_resource(&call.context(), user, grant).await?.into()))
+}
+
+async fn revoke(call: Call, _: Empty) -> Result<Done, Error> {
+    let (user, resource) = (call.parameter("userId")?, call.parameter("resourceId")?);
+    call.tenant()?.revoke_resource(&call.context(), user, resource).await?;
+    Ok(Done("Permissions for the resource removed successfully"))
+}
+
+/// Request to set the permissions of a member for a resource.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+pub struct GrantResourceRequest {
+    /// They replace the previous ones.
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    permissions: NonEmptyPermissions,
+}
+
+/// A page of the resources for which a member has permissions.
+#[derive(Serialize, ToSchema)]
+pub struct Resources {
+    resources: Vec<Resource>,
+    #[serde(flatten)]
+    page: PageInfo,
+}
+
+/// The permissions of a member for a resource.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Resource {
+    #[schema(example = "project-42")]
+    resource_id: String,
+    #[schema(value_type = Vec<String>, example = json!(["content:read", "content:write"]))]
+    permissions: Vec<Permission>,
+}
+
+impl From<ResourceGrant> for Resource {
+    fn from(grant: ResourceGrant) -> Self {
+        let permissions = grant.permissions.iter().cloned().collect();
+        Self { resource_id: grant.resource, permissions }
+    }
+}
