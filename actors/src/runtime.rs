@@ -73,8 +73,8 @@ pub struct Options {
     pub fresh_for: Duration,
     /// Base URL of the breached password service, without a trailing slash.
     pub breaches: String,
-    /// True if URLs that tenants configure may refer to the host itself or a private network.
-    pub allow_private_addresses: bool,
+    /// The addresses that the URLs of tenants may reach, and the proxy.
+    pub outbound: OutboundSettings,
     /// Limit for the codes that one phone number receives.
     pub phone_rate: Rate,
     /// The actors of extensions, with their own configuration.
@@ -104,7 +104,7 @@ impl Default for Options {
             signing_key_ttl: Duration::from_secs(90 * 24 * 3600),
             fresh_for: Duration::from_secs(600),
             breaches: "https://api.pwnedpasswords.com/range".into(),
-            allow_private_addresses: false,
+            outbound: OutboundSettings::default(),
             phone_rate: Rate::new(5, Duration::from_secs(3600)),
             extensions: Vec::new(),
             geoip: None,
@@ -218,9 +218,7 @@ impl Runtime {
         options: Options,
     ) -> Result<Self, RequestError> {
         let hashing = HashingPool::new(options.cost, clock.clone());
-        let settings =
-            OutboundSettings { allows_private_addresses: options.allow_private_addresses };
-        let outbound = Outbound::new(settings).map_err(RequestError::unavailable)?;
+        let outbound = Outbound::new(options.outbound).map_err(RequestError::unavailable)?;
         let outbound = Arc::new(outbound);
         let upstream = UpstreamClient::new(options.providers, outbound.clone(), clock.clone());
         let cache_versions = Arc::new(CacheVersions::new());

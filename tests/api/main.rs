@@ -11,6 +11,7 @@ mod fairness;
 mod limits;
 mod magic_links;
 mod mfa;
+mod networks;
 mod organizations;
 mod outbox;
 mod ownership;

@@ -30,6 +30,7 @@ pub mod dns_server;
 pub mod endpoints;
 pub mod fault_injection;
 pub mod flood;
+pub mod forward_proxy;
 pub mod geoip_database;
 pub mod history;
 pub mod issuer;

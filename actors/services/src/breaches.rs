@@ -65,7 +65,7 @@ impl BreachClient {
             // Padding hides the number of results from observers of the response length.
             .header("add-padding", "true")
             .body(Vec::new())
-            .map_err(|_| OutboundError::Forbidden(host.clone(), "it is not a URL"))?;
+            .map_err(|_| OutboundError::Forbidden(host.clone(), "must be a URL"))?;
         let answer = self.outbound.send(request, Some(&host)).await?;
         match answer.status().as_u16() {
             200 => Ok(String::from_utf8_lossy(answer.body()).into_owned()),

@@ -323,8 +323,10 @@ impl Webhooks {
         let client = &self.deliveries.client;
         let _slot = client.slot(self.tenant.party(webhook.organization), is_slow).await?;
         let at = self.now();
-        let secrets = Secrets::decrypt(&self.tenant.encryption_key().await?, webhook, at)?;
-        let headers = secrets.headers(event, at.unix_seconds(), &body)?;
+        let key = self.tenant.encryption_key().await?;
+        let secrets = Secrets::decrypt(&key, webhook, at)?;
+        let mut headers = crate::headers::decrypt(&key, webhook)?;
+        headers.extend(secrets.headers(event, at.unix_seconds(), &body)?);
         let url = webhook.url.clone();
         let started = Instant::now();
         let request = DeliveryRequest { url: url.clone(), headers, body };

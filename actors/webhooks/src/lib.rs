@@ -5,6 +5,7 @@
 
 mod dispatcher;
 mod endpoint;
+mod headers;
 mod manage;
 mod progress;
 mod reports;
@@ -30,6 +31,7 @@ use parking_lot::RwLock;
 use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
 
 use self::dispatcher::{Dispatcher, DispatcherMessage, Owner};
+pub use self::headers::{CustomHeaders, MAX_HEADERS};
 pub use self::manage::{NewWebhook, SignedPayload, TestError, WebhookChanges};
 use self::reports::Reports;
 

@@ -18,7 +18,7 @@ use janua_webhooks_state::{
 };
 use serde_json::{Value, json};
 
-use crate::Webhooks;
+use crate::{CustomHeaders, Webhooks};
 use crate::signature::{self, Secrets};
 use janua_actors::context::Context;
 use janua_actors::error::{Detail, RequestError};
@@ -44,6 +44,8 @@ pub struct NewWebhook {
     pub description: Option<String>,
     /// The secret that signs deliveries. If it is absent, one is generated.
     pub secret: Option<Secret>,
+    /// Further headers of deliveries.
+    pub headers: CustomHeaders,
     /// True if it receives events.
     pub is_active: bool,
     /// Rule for the events after a failed delivery.
@@ -61,6 +63,8 @@ pub struct WebhookChanges {
     pub description: Option<Option<String>>,
     /// The secret that signs deliveries.
     pub secret: Option<Secret>,
+    /// Headers that replace all others.
+    pub headers: Option<CustomHeaders>,
     /// True if it receives events.
     pub is_active: Option<bool>,
     /// Rule for the events after a failed delivery.
@@ -116,6 +120,7 @@ impl Webhooks {
                 events: new.events,
                 description: new.description,
                 secret: signature::encrypt(&key, clock.random(), id, &secret)?,
+                headers: new.headers.encrypt(&key, || clock.random(), id)?,
                 is_active: new.is_active,
                 ordering: new.ordering,
                 max,
@@ -139,9 +144,11 @@ impl Webhooks {
             check_events(changes.events.as_deref().unwrap_or_default())?;
             let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
             let encrypt = |secret| signature::encrypt(&key, clock.random(), id, &secret);
-            let WebhookChanges { url, events, description, secret, is_active, ordering } = changes;
+            let WebhookChanges { url, events, description, secret, headers, is_active, ordering } = changes;
             let secret = secret.map(encrypt).transpose()?;
-            let changes = Changes { url, events, description, secret, is_active, ordering };
+            let headers = headers.map(|headers| headers.encrypt(&key, || clock.random(), id));
+            let headers = headers.transpose()?;
+            let changes = Changes { url, events, description, secret, headers, is_active, ordering };
             PreparedCommand::new(&Update { id, changes })
         });
         Ok(updated.await?.reply)

@@ -1,10 +1,12 @@
 //! Field types of webhooks.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use janua_base::secret::Secret;
 use janua_http::fields::{Field, Rule, Violation, not_empty, string, string_or_integer};
 use janua_state::event_type::EventType;
+use janua_webhooks_actors::{CustomHeaders, MAX_HEADERS};
 use serde::Deserializer;
 use serde::de::Visitor;
 use utoipa::openapi::schema::Type;
@@ -91,6 +93,28 @@ impl Rule for SigningSecretRule {
 
     fn schema() -> impl Into<Schema> {
         string("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").pattern(Some("^[!-~]{8,256}$"))
+    }
+}
+
+/// Further headers of deliveries, by name.
+pub type Headers = Field<HeadersRule>;
+
+/// Rule of [`Headers`].
+pub struct HeadersRule;
+
+impl Rule for HeadersRule {
+    type Sent = BTreeMap<String, String>;
+    type Value = CustomHeaders;
+
+    fn parse(headers: &Self::Sent) -> Result<CustomHeaders, Violation> {
+        CustomHeaders::parse(headers).map_err(Violation::new)
+    }
+
+    fn schema() -> impl Into<Schema> {
+        ObjectBuilder::new()
+            .additional_properties(Some(string("Bearer 6b1f0c2e").pattern(Some("^[ -~]*$"))))
+            .max_properties(Some(MAX_HEADERS))
+            .examples([serde_json::json!({ "Authorization": "Bearer 6b1f0c2e" })])
     }
 }
 

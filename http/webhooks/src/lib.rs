@@ -114,6 +114,7 @@ async fn create(
         events: body.events.value()?,
         description: body.description.value()?,
         secret: body.secret.value()?,
+        headers: body.headers.value()?.unwrap_or_default(),
         is_active: body.active.unwrap_or(true),
         ordering: body.ordering.unwrap_or_default().into(),
     };
@@ -136,6 +137,7 @@ async fn update(
         events: body.events.value()?,
         description: body.description.value()?,
         secret: body.secret.value()?,
+        headers: body.headers.value()?.map(Option::unwrap_or_default),
         is_active: body.active,
         ordering: body.ordering.map(Into::into),
     };

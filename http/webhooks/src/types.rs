@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::fields::{EventNames, SigningSecret, WebhookUrl, text_or_number, timestamp_header};
+use crate::fields::{EventNames, Headers, SigningSecret, WebhookUrl, text_or_number, timestamp_header};
 
 /// Rule for the events after a failed delivery.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, ToSchema)]
@@ -54,7 +54,7 @@ impl From<records::Ordering> for WebhookOrdering {
     "description": "Updates the CRM",
 })))]
 pub struct CreateWebhookRequest {
-    /// URL of the endpoint: `https`, and no private address.
+    /// URL of the endpoint: `https` with a public address, or an address in `webhooks.allowed_networks`.
     #[serde(default)]
     #[garde(dive)]
     #[schema(required = true)]
@@ -70,6 +70,9 @@ pub struct CreateWebhookRequest {
     /// The secret that signs deliveries: 8 to 256 printable characters. If it is absent, one is generated.
     #[garde(dive)]
     pub secret: Option<SigningSecret>,
+    /// Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
+    #[garde(dive)]
+    pub headers: Option<Headers>,
     /// False for a webhook that receives no events yet; true by default.
     #[garde(skip)]
     pub active: Option<bool>,
@@ -83,7 +86,7 @@ pub struct CreateWebhookRequest {
 #[serde(default)]
 #[schema(examples(json!({ "description": "Updates the CRM", "active": true })))]
 pub struct UpdateWebhookRequest {
-    /// URL of the endpoint.
+    /// URL of the endpoint. Another URL removes the headers, unless the request contains them.
     #[garde(dive)]
     pub url: Option<WebhookUrl>,
     /// Names of events. `*` and `user.*` are wildcards.
@@ -96,6 +99,10 @@ pub struct UpdateWebhookRequest {
     /// A new secret, which replaces the old one at once.
     #[garde(dive)]
     pub secret: Option<SigningSecret>,
+    /// Headers that replace all others; `null` or `{}` removes them.
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(dive)]
+    pub headers: Option<Option<Headers>>,
     /// True if the webhook receives events. An activated webhook continues with the next event.
     #[garde(skip)]
     pub active: Option<bool>,
@@ -175,6 +182,10 @@ pub struct Webhook {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
+    /// Names of the further headers of deliveries. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = json!(["Authorization"]))]
+    header_names: Option<Vec<String>>,
     active: bool,
     /// Time at which it was switched off, because all deliveries had failed for five days.
     #[serde(
@@ -292,12 +303,14 @@ pub struct Deliveries {
 
 impl From<records::Webhook> for Webhook {
     fn from(webhook: records::Webhook) -> Self {
+        let names: Vec<_> = webhook.headers.into_iter().map(|header| header.name).collect();
         Self {
             id: webhook.id.to_string(),
             url: webhook.url,
             events: webhook.events,
             description: webhook.description,
             organization_id: webhook.organization.map(|id| id.to_string()),
+            header_names: Some(names).filter(|names| !names.is_empty()),
             active: webhook.is_active,
             disabled_at: webhook.disabled,
             ordering: webhook.ordering.into(),

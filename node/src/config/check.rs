@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::File;
+use std::net::{IpAddr, Ipv4Addr};
 
 use janua_actors::redirect::is_listable;
 use janua_base::ids::TenantId;
 use janua_http::server::tls_expiry;
 use janua_http::settings::TlsFiles;
 use janua_services::clock::{Clock, SystemClock};
+use janua_services::outbound::Proxy;
 use janua_services::smtp::{Relay, is_sender};
 use janua_services::upstream::is_built_in;
 use tracing_subscriber::EnvFilter;
@@ -23,6 +25,9 @@ const SECRET_LENGTH: usize = 32;
 /// Log levels that a directive without a target may name.
 const LEVELS: [&str; 6] = ["off", "error", "warn", "info", "debug", "trace"];
 
+/// Address at which cloud providers serve the credentials of a machine.
+const METADATA_SERVICE: IpAddr = IpAddr::V4(Ipv4Addr::new(169, 254, 169, 254));
+
 /// One day in seconds.
 const DAY: u64 = 24 * 3600;
 
@@ -34,6 +39,11 @@ pub fn combinations(config: &Config, layers: &mut Layers) {
     tokens_and_passwords(config, layers);
     mail_and_passkeys(config, layers);
     oauth(config, layers);
+    if let Some(Err(problem)) =
+        config.outbound.proxy.as_ref().map(|url| url.expose().parse::<Proxy>())
+    {
+        layers.require(false, "outbound.proxy", format!("{problem}, or empty"));
+    }
     layers.require(
         is_level(&config.log.level),
         "log.level",
@@ -272,6 +282,12 @@ pub fn warnings(config: &Config) -> Vec<String> {
     }
     if config.mail.smtp_url.is_none() && !config.http.public_url.is_loopback() {
         warnings.push("mail delivery is off: mails are only kept for GET /admin/outbox until mail.smtp_url is set".into());
+    }
+    if config.webhooks.allow_private_addresses && !config.http.public_url.is_loopback() {
+        warnings.push("webhooks.allow_private_addresses opens every internal address to every registered user: list the networks of the receivers in webhooks.allowed_networks instead".into());
+    }
+    if config.webhooks.allowed_networks.iter().any(|network| network.contains(&METADATA_SERVICE)) {
+        warnings.push(format!("webhooks.allowed_networks contains {METADATA_SERVICE}, the metadata service of cloud providers: every registered user can send requests to it"));
     }
     warnings.extend(expired_certificate(config));
     warnings.extend(misspelled_variables(std::env::vars_os().map(|(name, _)| name)));

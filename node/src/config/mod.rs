@@ -153,9 +153,14 @@ sections! {
     }
     /// Webhooks.
     webhooks: Webhooks {
+        allowed_networks: Vec<IpNet>,
         allow_private_addresses: bool,
         retries: Vec<Span>,
         per_organization: Number<1, 1000>,
+    }
+    /// Outgoing HTTP calls.
+    outbound: Outbound {
+        proxy: Option<Secret>,
     }
     /// Locations of IP addresses.
     geoip: Geoip {

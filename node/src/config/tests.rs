@@ -157,6 +157,23 @@ fn a_variable_holds_lists_numbers_switches_and_providers() {
 }
 
 #[test]
+fn networks_and_the_proxy_are_checked_without_showing_a_password() {
+    let text = problem("[webhooks]\nallowed_networks = [\"intranet\"]");
+    assert!(text.contains("webhooks.allowed_networks") && text.contains("CIDR"), "{text}");
+    for url in ["me:hidden@proxy:3128", "socks5://me:hidden@proxy", "http://me:hidden@proxy/x"] {
+        let text = problem(&format!("[outbound]\nproxy = \"{url}\""));
+        assert!(text.starts_with("outbound.proxy") && !text.contains("hidden"), "{text}");
+    }
+    let variables = [
+        ("JANUA_OUTBOUND__PROXY", "http://me:hidden@proxy:3128"),
+        ("JANUA_WEBHOOKS__ALLOWED_NETWORKS", "10.1.0.0/16, 169.254.0.0/16"),
+    ];
+    let config = load_text("", &variables, &[]).unwrap();
+    assert!(!format!("{config:?} {}", serde_json::json!(config)).contains("hidden"));
+    assert!(warnings(&config).iter().any(|warning| warning.contains("169.254.169.254")));
+}
+
+#[test]
 fn an_unknown_key_is_named_with_its_file_and_the_known_ones() {
     let text = problem("[http]\nlisten_on = \"127.0.0.1:1\"\n");
     assert!(text.starts_with("http.listen_on (/"), "{text}");

@@ -15,6 +15,7 @@ use janua_base::version;
 use janua_engine::Options as Storage;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
 use janua_services::hashing::Cost;
+use janua_services::outbound::{OutboundSettings, Proxy};
 use janua_services::smtp::Relay;
 use janua_services::upstream::{DeploymentProvider, TokenPolicy};
 use janua_state::capability::cluster::FOUNDER;
@@ -115,7 +116,7 @@ pub fn actor_options(config: &Config) -> Result<Actors, Failure> {
         watched_sessions: saturate(config.sessions.watched),
         token_cache_bytes: usize::try_from(config.storage.cache_bytes.0 / 8).unwrap_or(usize::MAX),
         fresh_for: config.sessions.fresh.0,
-        allow_private_addresses: config.webhooks.allow_private_addresses,
+        outbound: outbound(config)?,
         phone_rate: config.limits.phone_verification,
         extensions: janua::actors(extension_options(config)),
         geoip: config.geoip.database.clone(),
@@ -123,6 +124,16 @@ pub fn actor_options(config: &Config) -> Result<Actors, Failure> {
         mail: mail(config)?,
         mail_limits: mail_limits(&config.limits),
         ..Actors::default()
+    })
+}
+
+/// Returns the settings of outgoing HTTP calls.
+fn outbound(config: &Config) -> Result<OutboundSettings, Failure> {
+    let proxy = config.outbound.proxy.as_ref().map(|url| url.expose().parse::<Proxy>());
+    Ok(OutboundSettings {
+        allows_private_addresses: config.webhooks.allow_private_addresses,
+        allowed_networks: config.webhooks.allowed_networks.clone(),
+        proxy: proxy.transpose().map_err(|error| failed(format!("outbound.proxy {error}")))?,
     })
 }
 

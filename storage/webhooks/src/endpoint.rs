@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::delivery::{self, Cursor};
 use crate::history::allows_history;
-use crate::{CREATED, DELETED, DISABLED, Ordering, UPDATED, WebhookId};
+use crate::{CREATED, DELETED, DISABLED, Header, Ordering, UPDATED, WebhookId};
 
 /// A webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,6 +35,8 @@ pub struct Webhook {
     pub secret: Encrypted,
     /// The secret before the last rotation.
     pub previous_secret: Option<PreviousSecret>,
+    /// Further headers of deliveries.
+    pub headers: Vec<Header>,
     /// True if it receives events.
     pub is_active: bool,
     /// Time at which the server switched it off, if it did.
@@ -101,6 +103,8 @@ pub struct Create {
     pub description: Option<String>,
     /// The secret that signs deliveries, encrypted with the tenant's key.
     pub secret: Encrypted,
+    /// Further headers of deliveries.
+    pub headers: Vec<Header>,
     /// True if it receives events from now on.
     pub is_active: bool,
     /// Rule for the events after a failed delivery.
@@ -120,6 +124,8 @@ pub struct Changes {
     pub description: Option<Option<String>>,
     /// A new secret, which replaces the others at once.
     pub secret: Option<Encrypted>,
+    /// Headers that replace all others.
+    pub headers: Option<Vec<Header>>,
     /// True if it receives events.
     pub is_active: Option<bool>,
     /// Rule for the events after a failed delivery.
@@ -262,6 +268,7 @@ impl Command for Create {
             description: self.description,
             secret: self.secret,
             previous_secret: None,
+            headers: self.headers,
             is_active: self.is_active,
             disabled: None,
             ordering: self.ordering,
@@ -281,14 +288,17 @@ impl Command for Update {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
-        let Changes { url, events, description, secret, is_active, ordering } = self.changes;
+        let Changes { url, events, description, secret, headers, is_active, ordering } = self.changes;
         // Otherwise the principal could redirect or widen the replay of somebody else.
         if (url.is_some() || events.is_some()) && !allows_history(context)? {
             delivery::end_replay(context, webhook.id)?;
         }
         if let Some(url) = url.filter(|url| *url != webhook.url) {
             (webhook.url, webhook.author) = (url, organizations::authors::current(context)?);
+            // Otherwise the principal could read the values at a receiver of its own.
+            webhook.headers.clear();
         }
+        webhook.headers = headers.unwrap_or(webhook.headers);
         webhook.events = events.unwrap_or(webhook.events);
         webhook.description = description.unwrap_or(webhook.description);
         webhook.ordering = ordering.unwrap_or(webhook.ordering);

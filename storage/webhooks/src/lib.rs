@@ -21,6 +21,7 @@ pub use endpoint::{
 pub use history::may_read_history;
 pub use report::{DeliveryReport, ReportDeliveries};
 
+use janua_base::encryption::Encrypted;
 use serde::{Deserialize, Serialize};
 
 use endpoint::WebhookOwner;
@@ -85,6 +86,14 @@ janua_base::declare_ids! {
     WebhookId = "wh_";
     /// A delivery of one event to one webhook.
     DeliveryId = "dlv_";
+}
+
+/// A header that the deliveries of a webhook contain, for the receiver's own authentication.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Header {
+    pub name: String,
+    /// The value, encrypted with the tenant's key.
+    pub value: Encrypted,
 }
 
 /// Rule for the events after a failed delivery. Append-only.

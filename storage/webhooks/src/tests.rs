@@ -14,7 +14,7 @@ use janua_state::testing::{
 
 use crate::{
     Attempt, AttemptResult, CAPABILITY, Changes, Create, Cursor, Delete, Delivery, DeliveryId,
-    DeliveryLog, DeliveryReport, DeliveryState, FailedDelivery, LOGGED, Ordering, Redeliver,
+    DeliveryLog, DeliveryReport, DeliveryState, FailedDelivery, Header, LOGGED, Ordering, Redeliver,
     Replay, ReplayEvents, ReportDeliveries, RotateSecret, Update, Webhook, WebhookId,
 };
 
@@ -27,6 +27,7 @@ fn create(id: WebhookId) -> Create {
         events: vec!["*".into()],
         description: None,
         secret: encrypted(b"secret"),
+        headers: Vec::new(),
         is_active: true,
         ordering: Ordering::Window,
         max: 20,
@@ -101,6 +102,19 @@ fn a_cursor_starts_behind_the_last_event_and_never_goes_back() {
     world.report(at(start + 5), Vec::new());
     world.report(at(start + 2), Vec::new());
     assert_eq!(world.cursor().position, start + 5);
+}
+
+#[test]
+fn headers_do_not_follow_a_webhook_to_another_url() {
+    let mut world = World::with_webhook();
+    let headers = vec![Header { name: "Authorization".into(), value: encrypted(b"value") }];
+    let mut update = |url: &str, headers| {
+        let changes = Changes { url: Some(url.into()), headers, ..Changes::default() };
+        world.propose(Update { id: HOOK, changes }).expect("a webhook").headers
+    };
+    assert_eq!(update("https://a.example/", Some(headers.clone())), headers);
+    assert_eq!(update("https://a.example/", None), headers);
+    assert_eq!(update("https://a.example/other", None), []);
 }
 
 #[test]

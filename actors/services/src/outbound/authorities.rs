@@ -3,14 +3,39 @@
 use std::sync::{Arc, Once};
 
 use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, DEFAULT_VERSIONS, Error, RootCertStore};
 use rustls_platform_verifier::Verifier;
+
+/// The certificate authorities that a call trusts.
+#[derive(Debug, Clone)]
+pub struct Trust(Arc<ClientConfig>);
+
+impl Trust {
+    /// Trusts the authorities in a PEM file in addition to those of the system.
+    pub fn with_authority(pem: &[u8]) -> Result<Self, String> {
+        let authorities: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
+        let authorities = authorities.map_err(|error| error.to_string())?;
+        if authorities.is_empty() {
+            return Err("it contains no PEM certificate".into());
+        }
+        Self::new(authorities)
+    }
+
+    pub(super) fn new(authorities: Vec<CertificateDer<'static>>) -> Result<Self, String> {
+        trust(authorities).map(|tls| Self(Arc::new(tls))).map_err(|error| error.to_string())
+    }
+
+    pub(super) fn tls(&self) -> ClientConfig {
+        ClientConfig::clone(&self.0)
+    }
+}
 
 /// Returns a TLS configuration that trusts the authorities of the system and the given ones. The clients of a node
 /// share it, because reading the authorities of the system takes milliseconds.
 ///
 /// Without CA certificates, as in minimal containers, HTTPS calls fail but the node serves.
-pub(super) fn trust(authorities: Vec<CertificateDer<'static>>) -> Result<ClientConfig, Error> {
+fn trust(authorities: Vec<CertificateDer<'static>>) -> Result<ClientConfig, Error> {
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let builder = || {
         ClientConfig::builder_with_provider(provider.clone())

@@ -5,11 +5,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use reqwest::header::HeaderMap;
-use url::{Host, Url};
+use reqwest::header::{HeaderMap, HeaderValue};
+use reqwest::{Client, Method, Request};
+use url::Url;
 
-use super::{Outbound, OutboundError, Trust, is_public, may_call, root};
-use crate::dns;
+use super::network::{Reach, root};
+use super::{Outbound, OutboundError, OutboundSettings};
 use crate::fair::{Party, Pool, PoolError, Slot};
 
 /// Timeout of a delivery, including the body of the response.
@@ -37,8 +38,8 @@ const MAX_RESPONSE_BYTES: usize = 64 * 1024;
 /// Number of characters of a response that a delivery returns.
 const SHOWN: usize = 500;
 
-/// Maximum time to resolve the host of a new endpoint.
-const LOOKUP: Duration = Duration::from_secs(2);
+/// Length from which a word of a sensitive header counts as a secret in a response.
+const MIN_SECRET_LENGTH: usize = 6;
 
 /// Settings of a [`DeliveryClient`].
 #[derive(Debug, Clone, Copy)]
@@ -53,7 +54,7 @@ pub struct DeliverySettings {
 pub struct DeliveryRequest {
     /// URL of the endpoint.
     pub url: String,
-    /// Headers, including the media type.
+    /// Headers, including the media type. A response that repeats a sensitive value is not returned.
     pub headers: HeaderMap,
     /// Body of the POST request.
     pub body: String,
@@ -63,8 +64,11 @@ pub struct DeliveryRequest {
 ///
 /// Invariant: slow endpoints delay no others. They have their own pool.
 pub struct DeliveryClient {
-    clients: Trust,
-    private_allowed: bool,
+    network: Arc<OutboundSettings>,
+    /// One client for each `Reach`.
+    any: Client,
+    public: Client,
+    listed: Client,
     responsive: Arc<Pool>,
     slow: Arc<Pool>,
 }
@@ -72,15 +76,20 @@ pub struct DeliveryClient {
 impl DeliveryClient {
     /// Creates a client with the certificate authorities and the permitted addresses of `outbound`.
     pub fn new(outbound: &Outbound, settings: DeliverySettings) -> Result<Self, String> {
-        let clients = Trust::new(&outbound.tls, |client| {
-            client
-                .timeout(TIMEOUT)
-                .pool_idle_timeout(IDLE)
-                .pool_max_idle_per_host(MAX_IDLE_CONNECTIONS)
-        })?;
+        let client = |reach| {
+            let client = outbound.settings.client(&outbound.trust, reach).timeout(TIMEOUT);
+            let client = client.pool_idle_timeout(IDLE).pool_max_idle_per_host(MAX_IDLE_CONNECTIONS);
+            client.build().map_err(|error| root(&error).to_string())
+        };
         let pool = |name| Pool::new(name, SLOTS, MAX_WAITING, MAX_WAIT);
-        let (responsive, slow) = (pool(settings.pool), pool(settings.slow_pool));
-        Ok(Self { clients, private_allowed: outbound.private_allowed, responsive, slow })
+        Ok(Self {
+            network: outbound.settings.clone(),
+            any: client(Reach::Any)?,
+            public: client(Reach::Public)?,
+            listed: client(Reach::Listed)?,
+            responsive: pool(settings.pool),
+            slow: pool(settings.slow_pool),
+        })
     }
 
     /// Waits for a slot. `is_slow` is true if the last request to the endpoint has failed or was slow.
@@ -92,17 +101,20 @@ impl DeliveryClient {
     /// Sends a request. Returns the status and the beginning of the response. The caller holds a `slot`.
     pub async fn deliver(&self, request: DeliveryRequest) -> Result<(u16, String), OutboundError> {
         let forbidden = |reason| OutboundError::Forbidden("the URL".into(), reason);
-        let url = Url::parse(&request.url).map_err(|_| forbidden("no URL"))?;
-        may_call(&url, self.private_allowed, self.private_allowed).map_err(forbidden)?;
+        let url = Url::parse(&request.url).map_err(|_| forbidden("must be a URL"))?;
+        let reach = self.network.reach(&url, false).map_err(forbidden)?;
         let host = url.host_str().unwrap_or_default().to_owned();
-        let no_response = |error: reqwest::Error| {
-            let reason =
-                if error.is_timeout() { "timeout".into() } else { root(&error).to_string() };
-            OutboundError::NoResponse(host.clone(), reason)
+        let mut post = Request::new(Method::POST, url);
+        post.headers_mut().clone_from(&request.headers);
+        *post.body_mut() = Some(request.body.into());
+        self.network.check_for_proxy(&mut post, reach).await.map_err(forbidden)?;
+        let client = match reach {
+            Reach::Any => &self.any,
+            Reach::Public => &self.public,
+            Reach::Listed => &self.listed,
         };
-        let client = self.clients.get(self.private_allowed);
-        let sent = client.post(url).headers(request.headers).body(request.body).send().await;
-        let mut response = sent.map_err(no_response)?;
+        let no_response = |error| OutboundError::NoResponse(host, self.network.reason(&error, reach));
+        let mut response = client.execute(post).await.map_err(no_response)?;
         let mut body = Vec::new();
         // The status decides. An incomplete body is no failure.
         while let Ok(Some(part)) = response.chunk().await {
@@ -111,34 +123,34 @@ impl DeliveryClient {
                 break;
             }
         }
-        let shown = String::from_utf8_lossy(&body).chars().take(SHOWN).collect();
-        Ok((response.status().as_u16(), shown))
+        Ok((response.status().as_u16(), shown(&String::from_utf8_lossy(&body), &request.headers)))
     }
 }
 
+/// Returns the beginning of a response. Error pages often quote the credentials of the request.
+fn shown(body: &str, headers: &HeaderMap) -> String {
+    let is_quoted = |value: &HeaderValue| {
+        let words = value.to_str().unwrap_or_default().split(' ');
+        let longest = words.max_by_key(|word| word.len());
+        longest.is_some_and(|word| word.len() >= MIN_SECRET_LENGTH && body.contains(word))
+    };
+    if headers.values().any(|value| value.is_sensitive() && is_quoted(value)) {
+        return "(omitted: the response contains the value of a header)".into();
+    }
+    body.chars().take(SHOWN).collect()
+}
+
 impl Outbound {
-    /// Checks the URL of a new endpoint, and the present addresses of its host. A host without an address is accepted:
-    /// each connection checks the address to which it connects.
+    /// Checks the URL of a new endpoint, and the present addresses of its host. Each connection checks them again.
     pub async fn check_endpoint(&self, url: &str) -> Result<(), &'static str> {
         let url = self.check(url)?;
-        let Some(Host::Domain(name)) = url.host() else { return Ok(()) };
-        if self.private_allowed {
-            return Ok(());
-        }
-        let found = tokio::time::timeout(LOOKUP, dns::addresses(name)).await;
-        let Ok(Ok(addresses)) = found else { return Ok(()) };
-        if addresses.into_iter().all(is_public) {
-            Ok(())
-        } else {
-            Err("must lead to no private address")
-        }
+        self.settings.check_name(&url, self.settings.reach(&url, false)?).await.map(drop)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::outbound::OutboundSettings;
 
     #[tokio::test]
     async fn an_endpoint_leads_to_no_private_address() {
@@ -163,6 +175,19 @@ mod tests {
         let settings = DeliverySettings { pool: "test", slow_pool: "slow_test" };
         let client = DeliveryClient::new(&outbound, settings).expect("a client");
         let refused = client.deliver(request).await.expect_err("a private address");
-        assert!(refused.to_string().contains("no public address"), "{refused}");
+        assert!(refused.to_string().contains("webhooks.allowed_networks"), "{refused}");
+    }
+
+    #[tokio::test]
+    async fn plain_text_reaches_no_name_outside_the_allowed_networks() {
+        let allowed_networks = vec!["10.0.0.0/8".parse().unwrap()];
+        let network = OutboundSettings { allowed_networks, ..Default::default() };
+        let settings = DeliverySettings { pool: "test", slow_pool: "slow_test" };
+        let client = DeliveryClient::new(&Outbound::new(network).unwrap(), settings).unwrap();
+        // The name may have had an allowed address when the endpoint was created.
+        let (url, headers) = ("http://localhost/".into(), HeaderMap::new());
+        let request = DeliveryRequest { url, headers, body: "{}".into() };
+        let refused = client.deliver(request).await.unwrap_err();
+        assert!(refused.to_string().contains("webhooks.allowed_networks"), "{refused}");
     }
 }
