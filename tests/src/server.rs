@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
-use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode, body::Incoming, server::conn::http1};
 use hyper_util::rt::TokioIo;
@@ -18,6 +18,8 @@ use tokio::task::{JoinHandle, JoinSet};
 pub struct ReceivedRequest {
     /// `POST /token`
     pub line: String,
+    /// The query of the URL.
+    pub query: String,
     /// `Authorization`
     pub authorization: String,
     /// The body's text.
@@ -38,6 +40,13 @@ impl Server {
     /// Starts a server that answers with `answer`, which also receives the base URL.
     pub async fn start(
         answer: impl Fn(&str, ReceivedRequest) -> Answer + Send + Sync + 'static,
+    ) -> Self {
+        Self::with_headers(move |base, request| (answer(base, request), HeaderMap::new())).await
+    }
+
+    /// Starts a server whose answers have further headers.
+    pub async fn with_headers(
+        answer: impl Fn(&str, ReceivedRequest) -> (Answer, HeaderMap) + Send + Sync + 'static,
     ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let base = format!("http://{}", listener.local_addr().expect("its address"));
@@ -73,18 +82,20 @@ impl Drop for Server {
 
 async fn read(request: Request<Incoming>) -> ReceivedRequest {
     let line = format!("{} {}", request.method(), request.uri().path());
+    let query = request.uri().query().unwrap_or_default().to_owned();
     let authorization = request.headers().get(AUTHORIZATION);
     let authorization = authorization.and_then(|value| value.to_str().ok()).unwrap_or_default();
     let authorization = authorization.to_owned();
     let body = request.into_body().collect().await.map(|body| body.to_bytes());
     let body = String::from_utf8_lossy(&body.unwrap_or_default()).into_owned();
-    ReceivedRequest { line, authorization, body }
+    ReceivedRequest { line, query, authorization, body }
 }
 
-fn respond((status, json): Answer) -> Response<Full<Bytes>> {
+fn respond(((status, json), headers): (Answer, HeaderMap)) -> Response<Full<Bytes>> {
     let text = json.as_str().map_or_else(|| json.to_string(), str::to_owned);
     let mut response = Response::new(Full::from(text));
     *response.status_mut() = StatusCode::from_u16(status).expect("a status");
+    *response.headers_mut() = headers;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
     response
 }

@@ -74,6 +74,27 @@ impl Rule for BinaryRule {
     }
 }
 
+/// Bytes like [`Binary`], where an empty text means that they are absent.
+pub type OptionalBinary = Field<OptionalBinaryRule>;
+
+/// Rule of [`OptionalBinary`].
+pub struct OptionalBinaryRule;
+
+impl Rule for OptionalBinaryRule {
+    type Sent = String;
+    type Value = Option<Vec<u8>>;
+
+    fn parse(text: &String) -> Result<Self::Value, Violation> {
+        if text.is_empty() { Ok(None) } else { BinaryRule::parse(text).map(Some) }
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("KEbWNCc7NgaYnUyrNeFGXw")
+            .max_length(Some(MAX_BINARY_LENGTH))
+            .pattern(Some("^([A-Za-z0-9+/_-]+={0,2})?$"))
+    }
+}
+
 /// A JSON object that the client defines. Its value is the JSON text.
 pub type Metadata = Field<MetadataRule>;
 

@@ -30,7 +30,7 @@ mod rule;
 mod secrets;
 
 pub use self::contact::{Email, Phone};
-pub use self::data::{Binary, Confirmation, Metadata, Time};
+pub use self::data::{Binary, Confirmation, Metadata, OptionalBinary, Time};
 pub(crate) use self::field::SCHEMA_PREFIX;
 pub use self::field::{Field, FieldValue, check};
 pub use self::ids::{ExternalId, TenantId, UserId};

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::error::{Detail, Error};
-use crate::fields::{Binary, FieldValue, Name};
+use crate::fields::{Binary, FieldValue, Name, OptionalBinary};
 use crate::{json, validation};
 
 /// Maximum length of a credential id in bytes (WebAuthn §5.8.3).
@@ -141,9 +141,9 @@ pub struct SignedResponse {
     #[schema(required = true)]
     signature: Binary,
     /// User handle of the passkey's owner, base64url. Required if the login began without an email
-    /// address.
+    /// address. An empty one, which Safari sends, counts as absent.
     #[garde(dive)]
-    user_handle: Option<Binary>,
+    user_handle: Option<OptionalBinary>,
 }
 
 /// Returns the credential id, which the client sends twice. `id` is base64url or plain text.
@@ -184,7 +184,7 @@ impl SignedCredential {
             client_data: response.client_data_json.value()?,
             authenticator_data: response.authenticator_data.value()?,
             signature: response.signature.value()?,
-            user_handle: response.user_handle.value()?,
+            user_handle: response.user_handle.value()?.flatten(),
         })
     }
 }

@@ -20,6 +20,19 @@ async fn a_login_without_an_address_needs_a_user_handle() {
 }
 
 #[tokio::test]
+async fn an_empty_user_handle_counts_as_absent() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    let (mut key, _) = alice.session.register_passkey().await;
+    for (begin, status) in [(json!({}), 401), (json!({ "email": alice.email }), 200)] {
+        let mut signed = key.sign(&node.api.begin_passkey_login(begin).await).await;
+        signed["response"]["userHandle"] = "".into();
+        let answer = node.api.complete_passkey_login(signed).await;
+        assert_eq!(answer.status, status, "{}", answer.text);
+    }
+}
+
+#[tokio::test]
 async fn a_challenge_for_one_token_is_no_good_with_another() {
     let node = Node::start().await;
     let alice = node.register("alice").await;

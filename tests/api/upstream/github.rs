@@ -72,6 +72,18 @@ async fn an_address_that_github_has_not_verified_or_does_not_show_counts_for_not
 }
 
 #[tokio::test]
+async fn the_primary_address_is_found_on_any_page() {
+    let (node, github) = scene().await;
+    for position in [36, 236] {
+        let address = |number| format!("mona-{number}@example.com");
+        let emails = (1..=position).map(|number| email(&address(number), number == position, true));
+        let person = json!({ "user": { "id": position }, "emails": emails.collect::<Value>() });
+        let answer = sign_in(&node, &github, &person).await.expect_ok(200);
+        assert_eq!(answer.data()["user"]["email"], address(position));
+    }
+}
+
+#[tokio::test]
 async fn without_any_address_there_is_no_account() {
     let (node, github) = scene().await;
     let nobody = json!({ "user": { "id": 1, "name": null }, "emails": [] });

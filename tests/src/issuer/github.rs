@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use reqwest::Url;
+use reqwest::header::{HeaderMap, LINK};
 use serde_json::{Value, json};
 
 use super::{CLIENT, IssuerState, SECRET, grant, redeem_code};
@@ -23,9 +24,10 @@ impl GitHub {
     pub async fn start() -> Self {
         let state = Arc::new(Mutex::new(IssuerState::default()));
         let kept = state.clone();
-        let server = Server::start(move |_, request| {
+        let server = Server::with_headers(move |base, request| {
             let state = &mut kept.lock().expect("no holder panics");
-            match request.line.as_str() {
+            let mut headers = HeaderMap::new();
+            let answer = match request.line.as_str() {
                 // GitHub reports errors with status 200.
                 "POST /login/oauth/access_token" => match redeem_code(&request, state) {
                     Ok(grant) => {
@@ -37,11 +39,12 @@ impl GitHub {
                 },
                 "GET /api/v3/user" => (200, person(&request)["user"].clone()),
                 "GET /api/v3/user/emails" => match &person(&request)["emails"] {
-                    Value::Null => (404, json!({ "message": "Not Found" })),
-                    emails => (200, emails.clone()),
+                    Value::Array(all) => (200, page(all, base, &request.query, &mut headers)),
+                    _ => (404, json!({ "message": "Not Found" })),
                 },
                 _ => (404, json!({})),
-            }
+            };
+            (answer, headers)
         });
         Self { server: server.await, state }
     }
@@ -73,4 +76,16 @@ fn person(request: &ReceivedRequest) -> Value {
     let token = request.authorization.trim_start_matches("Bearer ");
     let bytes = URL_SAFE_NO_PAD.decode(token).expect("a token of ours");
     serde_json::from_slice(&bytes).expect("a person")
+}
+
+/// Returns the requested page of a list, and links to the next one.
+fn page(all: &[Value], base: &str, query: &str, headers: &mut HeaderMap) -> Value {
+    let url: Url = format!("{base}/?{query}").parse().expect("a URL");
+    let size = parameter(&url, "per_page").parse::<usize>().unwrap_or(30).min(100);
+    let number = parameter(&url, "page").parse::<usize>().unwrap_or(1);
+    if all.len() > number * size {
+        let next = format!("{base}/api/v3/user/emails?per_page={size}&page={}", number + 1);
+        headers.insert(LINK, format!(r#"<{next}>; rel="next""#).parse().expect("a header"));
+    }
+    all.iter().skip((number - 1) * size).take(size).cloned().collect()
 }

@@ -4,6 +4,7 @@ use janua_base::email::EmailAddress;
 use janua_base::secret::Secret;
 use janua_base::upstream_account::Account;
 use oauth2::http::StatusCode;
+use oauth2::http::header::LINK;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use url::Url;
@@ -17,6 +18,9 @@ use super::{
 };
 
 const SCOPES: &str = "read:user user:email";
+
+/// Maximum number of pages with addresses that one login reads.
+const MAX_PAGES: u32 = 50;
 
 /// Response of `GET /user`.
 #[derive(Deserialize)]
@@ -67,15 +71,11 @@ pub async fn account(
     let tokens =
         exchange(upstream, provider, &url, &callback, &[ClientAuthentication::Post]).await?;
     let token = tokens.access.ok_or(UpstreamError::LoginRejected(None))?;
-    let user: User = get(upstream, provider, &join_path(api, "/user"), &token)
+    let (user, _) = get::<User>(upstream, provider, &join_path(api, "/user"), &token)
         .await?
         .ok_or(UpstreamError::LoginRejected(None))?;
-    // Without the scope, the API returns no addresses. The public address has no verification
-    // status.
-    let emails: Option<Vec<Email>> =
-        get(upstream, provider, &join_path(api, "/user/emails"), &token).await?;
-    let primary = emails.and_then(|emails| emails.into_iter().find(|email| email.primary));
-    let (email, verified) = match primary {
+    // The public address has no verification status.
+    let (email, verified) = match primary_email(upstream, provider, api, &token).await? {
         Some(primary) => (Some(primary.email), primary.verified),
         None => (user.email, false),
     };
@@ -95,21 +95,44 @@ pub async fn account(
     })
 }
 
-/// Sends a request to the API; `None` if the token does not allow it.
+/// Reads pages of addresses until one contains the primary address. Without the scope, the API returns none.
+///
+/// Decision: the URL in `Link` is not used, so the token reaches no other server.
+async fn primary_email(
+    upstream: &UpstreamClient,
+    provider: &Provider,
+    api: &Url,
+    token: &Secret,
+) -> Result<Option<Email>, UpstreamError> {
+    for page in 1..=MAX_PAGES {
+        let url = join_path(api, &format!("/user/emails?per_page=100&page={page}"));
+        let found = get::<Vec<Email>>(upstream, provider, &url, token).await?;
+        let Some((emails, has_next)) = found else { break };
+        let primary = emails.into_iter().find(|email| email.primary);
+        if primary.is_some() || !has_next {
+            return Ok(primary);
+        }
+    }
+    Ok(None)
+}
+
+/// Sends a request to the API. Returns the body, and true if it has a next page; `None` if the token does not allow it.
 async fn get<T: DeserializeOwned>(
     upstream: &UpstreamClient,
     provider: &Provider,
     url: &str,
     token: &Secret,
-) -> Result<Option<T>, UpstreamError> {
+) -> Result<Option<(T, bool)>, UpstreamError> {
     let request = oauth2::http::Request::get(url)
         .header("accept", "application/vnd.github+json")
         .header("authorization", format!("Bearer {}", token.expose()))
         .body(Vec::new())
         .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
     let answer = upstream.call(provider, request).await?;
+    let mut links = answer.headers().get_all(LINK).iter().filter_map(|link| link.to_str().ok());
+    let has_next = links.any(|link| link.contains(r#"rel="next""#));
     match answer.status() {
-        StatusCode::OK => serde_json::from_slice(answer.body()).map(Some).map_err(|error| {
+        StatusCode::OK => serde_json::from_slice(answer.body()).map(|body| Some((body, has_next))).map_err(|error| {
             UpstreamError::unavailable(format!("{url} returned unexpected JSON: {error}"))
         }),
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::NOT_FOUND => Ok(None),

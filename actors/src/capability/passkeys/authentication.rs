@@ -185,7 +185,7 @@ impl TenantRef {
             CeremonyPurpose::LogIn(AllowedUser::None) => true,
             _ => false,
         };
-        let handle = signed.user_handle.as_deref().filter(|handle| !handle.is_empty());
+        let handle = signed.user_handle.as_deref();
         let nameless =
             ceremony.purpose == CeremonyPurpose::LogIn(AllowedUser::Any) && handle.is_none();
         if others || nameless || handle.is_some_and(|handle| handle != passkey.user.as_bytes()) {
