@@ -3,6 +3,7 @@
 mod accessibility;
 mod account;
 mod forms;
+mod invitations;
 mod journeys;
 mod mail;
 mod member_limit;

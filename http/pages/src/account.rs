@@ -1,10 +1,11 @@
-//! Hosted account page: the user's sessions, and links to the pages of the account.
+//! Hosted account page: the user's invitations and sessions, and links to the pages of the account.
 
 pub mod confirmation;
 
 mod authenticator;
 mod data;
 mod identities;
+mod invitations;
 mod profile;
 
 use askama::Template;
@@ -49,9 +50,9 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Hosted page: the account and its sessions")
             .allows_restricted_session(),
         post(PATH, Access::Session, Limit::Api, act)
-            .describes("Hosted page: sign out, here or elsewhere")
+            .describes("Hosted page: accept an invitation, or sign out here or elsewhere")
             .allows_restricted_session()
-            .errors(&[Code::InsufficientPermissions, Code::ResourceNotFound]),
+            .errors(&[Code::InsufficientPermissions, Code::ResourceNotFound, Code::SsoRequired, Code::EmailDomainNotAllowed]),
     ];
     endpoints.extend(profile::endpoints());
     endpoints.extend(authenticator::endpoints());
@@ -69,6 +70,7 @@ struct Account<'a> {
     application: Option<Anchor>,
     /// Links to the pages of the account.
     links: Vec<Anchor>,
+    invitations: invitations::Invitations,
     sessions: Vec<SessionRow>,
 }
 
@@ -95,10 +97,14 @@ struct SessionRow {
 #[garde(allow_unvalidated)]
 pub struct AccountForm {
     form_token: String,
-    /// Action: `end`, `end-others` or `sign-out`.
+    /// Action: `accept`, `end`, `end-others` or `sign-out`.
     action: String,
     /// Id of the session that `end` revokes.
     session: String,
+    /// Id of the invitation for `accept`.
+    invitation: String,
+    /// Id of its organization.
+    organization: String,
 }
 
 /// Redirects to the account page, which redirects to the login page without a session.
@@ -109,10 +115,13 @@ async fn redirect(call: Call, _: Empty) -> Result<Redirect, Error> {
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
-    let page = Page::of(&call, PATH).await?;
+    render(&Page::of(&call, PATH).await?, &call, StatusCode::OK).await
+}
+
+async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Error> {
     let caller = call.session()?;
     if let Some(organization) = caller.active.restriction {
-        return show_restricted(&page, organization);
+        return show_restricted(page, organization);
     }
     let sessions = caller.tenant.sessions(caller.user(), &PageRequest::all()).await?;
     let t = page.frame.t;
@@ -146,9 +155,10 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     ];
     let links = links
         .map(|(path, label)| Anchor { address: page.frame.flow.to(path), label: label.into() });
+    let invitations = invitations::list(page, call).await?;
     let account =
-        Account { page: &page.frame, lead, done, application, links: links.into(), sessions };
-    page.show(StatusCode::OK, &account)
+        Account { page: &page.frame, lead, done, application, links: links.into(), invitations, sessions };
+    page.show(status, &account)
 }
 
 /// Explains that the session has no access to the account.
@@ -162,6 +172,7 @@ async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
     let (caller, context) = (call.session()?, call.context());
     match form.action.as_str() {
+        "accept" => return invitations::accept(page, &call, &form).await,
         "end" => {
             let session = form.session.parse().map_err(|_| Error::not_found())?;
             ignore_missing(caller.tenant.revoke_session(&context, caller, session).await)?;

@@ -16,6 +16,7 @@ use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
+use janua_state::capability::organizations::Invitation;
 use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::command::Rejection;
 use serde::Deserialize;
@@ -108,7 +109,21 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
                 InvitationForm { token: token.expose().to_owned(), ..InvitationForm::default() };
             render(&page, &call, StatusCode::OK, &received, &form).await
         }
+        None if has_joined_by_login(&page, &call, &token).await? => {
+            let mut response = page.go_to_with("/ui/account", "done=joined")?;
+            Cookie::Invitation.clear(&call.app, &mut response);
+            Ok(Raw(response))
+        }
         None => ended(&page, &call),
+    }
+}
+
+/// True if the visitor returns from a login that has accepted the invitation, as single sign-on does.
+async fn has_joined_by_login(page: &Page, call: &Call, token: &Secret) -> Result<bool, Error> {
+    let is_returning = parameter(&call.query, "token").is_none();
+    match page.session(call).await?.filter(|_| is_returning) {
+        Some(caller) => Ok(page.owner.has_accepted_invitation(&caller, token).await?),
+        None => Ok(false),
     }
 }
 
@@ -159,7 +174,7 @@ async fn accept(
     token: &Secret,
 ) -> Result<Raw, Error> {
     match page.owner.accept_invitation(&call.context(), caller, token).await {
-        // A login by single sign-on may have added the member.
+        // A member may have moved to the invited address.
         Ok(_) | Err(RequestError::Rejected(Rejection::MemberAlreadyExists, _)) => {
             page.go_to_with("/ui/account", "done=joined").map(Raw)
         }
@@ -264,4 +279,10 @@ pub fn role_title<'a>(t: &Texts, role: RoleId, name: &'a str) -> &'a str {
         RoleId::System(SystemRole::Viewer) => t.role_viewer,
         RoleId::Custom(_) => name,
     }
+}
+
+/// Returns the last day of an invitation in the visitor's language.
+pub fn expiry_text(t: &Texts, invitation: &Invitation) -> String {
+    let expires = invitation.expires.to_string();
+    fill(t.invitation_expires, "date", expires.split('T').next().unwrap_or_default())
 }

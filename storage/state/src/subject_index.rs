@@ -8,12 +8,11 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{OrganizationId, SessionId, UserId};
+use janua_base::ids::{SessionId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::organizations::Invitation;
 use crate::capability::users::{Profile, User};
 use crate::capability::{self, Capability, Hooks, RecordType};
 use crate::command::ApplyError;
@@ -184,18 +183,6 @@ pub(crate) fn withdraw_text_messages(
     user: UserId,
 ) -> Result<(), ApplyError> {
     remove(context, Subject::User(user), |_, (kind, _)| Ok(kind == Message::KIND))
-}
-
-/// Removes the invitations of an address to an organization.
-pub(crate) fn withdraw_invitations(
-    context: &mut ApplyContext<'_, '_>,
-    address: &str,
-    organization: OrganizationId,
-) -> Result<(), ApplyError> {
-    remove(context, Subject::Invitee(address), |_, (kind, value)| {
-        let is_invitation = kind == Invitation::KIND;
-        Ok(is_invitation && record::decode::<Invitation>(value)?.organization == organization)
-    })
 }
 
 /// Removes the tokens of a subject that `selects` accepts.

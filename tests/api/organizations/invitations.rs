@@ -188,3 +188,40 @@ async fn an_invitation_with_a_deleted_role_makes_a_viewer() {
     let accepted = node.api.post(ACCEPT, body).await.expect_ok(200);
     assert_eq!(accepted.data()["organization"]["userRole"], "viewer");
 }
+
+#[tokio::test]
+async fn the_verified_owner_of_an_address_lists_its_invitations() {
+    let node = Node::start().await;
+    let (alice, bob) = (node.register("alice").await, node.register_verified("bob").await);
+    let squatter = node.register("carol").await;
+    let acme = alice.session.creates_organization("Acme").await;
+    let bank = alice.session.creates_organization("Bank").await;
+    let replaced = node.invites(&acme, &bob.email, "owner").await;
+    node.invites(&acme, &bob.email, "viewer").await;
+    let token = node.invites(&bank, &bob.email, "admin").await;
+    node.invites(&acme, &squatter.email, "admin").await;
+    bob.session.post(ACCEPT, json!({ "token": replaced })).await.expect_error(401, "invalid_token");
+
+    let list = async |session: &Session, query: &str| {
+        session.get(&format!("/users/me/invitations?{query}")).await.expect_ok(200)
+    };
+    let first = list(&bob.session, "limit=1").await;
+    let second = list(&bob.session, &format!("cursor={}", first.text_of("nextCursor"))).await;
+    assert_eq!(first.data()["totalCount"], 2);
+    for (page, name, role) in [(&first, "Acme", "viewer"), (&second, "Bank", "admin")] {
+        let invite = &page.data()["invites"][0];
+        assert_eq!((&invite["organization"]["name"], &invite["role"]), (&json!(name), &json!(role)));
+        assert!(invite["inviteId"].is_string() && !page.text.contains(&token));
+    }
+    let nothing = json!({ "invites": [], "totalCount": 0, "hasMore": false });
+    assert_eq!(list(&squatter.session, "").await.data(), &nothing);
+
+    // A directory adds the user to one organization, and the other one is deleted.
+    node.verifies_domain(&bank, "example.com").await;
+    let user = json!({ "schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": bob.email });
+    node.server_within(&bank, Method::POST, "/scim/v2/Users", user).await.expect_status(201);
+    alice.session.delete(&format!("/organizations/{bank}/members/{}", bob.id)).await.expect_ok(200);
+    alice.session.delete(&format!("/organizations/{acme}")).await.expect_ok(200);
+    assert_eq!(list(&bob.session, "").await.data(), &nothing);
+    bob.session.post(ACCEPT, json!({ "token": token })).await.expect_error(401, "invalid_token");
+}

@@ -10,15 +10,17 @@ use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
 use janua_state::capability::limits::Level;
 use janua_state::capability::organizations::{
-    self as storage, AcceptInvitation, Invitation, InvitationId, InvitationToken, Invite,
+    self as storage, AcceptInvitation, AcceptListedInvitation, Invitation, InvitationId, InvitationToken, Invite,
     ListFilter, Organization, RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
 use janua_state::capability::roles::RoleId;
 use janua_state::capability::users::{NewUser, Profile};
 use janua_state::command::Rejection;
+use janua_state::one_time_token::OneTimeToken;
 use janua_state::outbox::TokenMail;
 use janua_state::pagination::{Page, PageRequest};
 use janua_state::permission::Permissions;
+use janua_state::view::View;
 
 use crate::capability::passwords::Rules;
 use crate::capability::sessions::LoggedIn;
@@ -46,7 +48,7 @@ pub struct NewInvitation {
     pub message: Option<String>,
 }
 
-/// An invitation, as the holder of its token sees it.
+/// An invitation, as the invited person sees it.
 #[derive(Debug, Clone)]
 pub struct ReceivedInvitation {
     pub invitation: Invitation,
@@ -80,6 +82,22 @@ pub struct AcceptedInvitation {
     pub profile: Profile,
     /// The first session of a new account.
     pub session: Option<LoggedIn>,
+}
+
+impl ReceivedInvitation {
+    fn new(view: &View<'_>, invitation: Invitation) -> Result<Self, RequestError> {
+        let organization = view.get::<Organization>(invitation.organization)?;
+        let organization = organization.ok_or(Rejection::OrganizationNotFound)?;
+        let role = match (invitation.role, view.role(organization.id, invitation.role)?) {
+            (RoleId::System(role), _) => role.title().to_owned(),
+            (_, Some(role)) => role.name,
+            (id, None) => id.to_string(),
+        };
+        let has_account = view.user_by_email(&invitation.email)?.is_some();
+        let requires_sso = organization.settings.sso_required
+            && view.manages(organization.id, &invitation.email)?;
+        Ok(Self { invitation, organization, role, has_account, requires_sso })
+    }
 }
 
 impl TenantRef {
@@ -186,18 +204,44 @@ impl TenantRef {
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
         let invitation = view.invitation(payload.organization, payload.invitation)?;
-        let invitation = invitation.ok_or(Rejection::InvalidToken)?;
-        let organization = view.get::<Organization>(payload.organization)?;
-        let organization = organization.ok_or(Rejection::OrganizationNotFound)?;
-        let role = match (invitation.role, view.role(organization.id, invitation.role)?) {
-            (RoleId::System(role), _) => role.title().to_owned(),
-            (_, Some(role)) => role.name,
-            (id, None) => id.to_string(),
-        };
-        let has_account = view.user_by_email(&invitation.email)?.is_some();
-        let requires_sso = organization.settings.sso_required
-            && view.manages(organization.id, &invitation.email)?;
-        Ok(ReceivedInvitation { invitation, organization, role, has_account, requires_sso })
+        ReceivedInvitation::new(&view, invitation.ok_or(Rejection::InvalidToken)?)
+    }
+
+    /// Lists the invitations of the caller's address. It has none before the caller is its verified owner.
+    pub async fn received_invitations(
+        &self,
+        caller: &SessionCaller,
+        request: PageRequest,
+    ) -> Result<Page<ReceivedInvitation>, RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let found = view.invitations_for(&caller.active.user, &request, self.0.node.clock.now())?;
+        found.try_filter_map(|invitation| ReceivedInvitation::new(&view, invitation).map(Some))
+    }
+
+    /// True if the invitation of a mailed token was accepted, and was for the caller's address.
+    pub async fn has_accepted_invitation(
+        &self,
+        caller: &SessionCaller,
+        token: &Secret,
+    ) -> Result<bool, RequestError> {
+        let records = self.0.shard.read().await?;
+        let found = self.0.view(&records).get::<OneTimeToken>(token.hash())?;
+        let Some(used) = found.filter(|found| found.used.is_some()) else { return Ok(false) };
+        let payload = used.payload::<InvitationToken>()?;
+        Ok(payload.is_some_and(|payload| payload.email == caller.active.user.profile.email))
+    }
+
+    /// Accepts one of the caller's `received_invitations`.
+    pub async fn accept_listed_invitation(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        organization: OrganizationId,
+        id: InvitationId,
+    ) -> Result<(), RequestError> {
+        let accept = AcceptListedInvitation { organization, id };
+        self.propose(&context.by(caller), accept).await.map(drop)
     }
 
     /// Accepts an invitation as the caller, whose address it must be for.

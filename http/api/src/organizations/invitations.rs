@@ -14,7 +14,8 @@ use janua_http::fields::{Email, FieldValue, Name, Password, Permissions, Role, T
 use janua_http::input::{Empty, Json};
 use janua_http::limits::counted::Counted;
 use janua_http::output::{Created, Data, Done};
-use janua_http::pagination::{Filtered, ListId, PageInfo};
+use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
 use janua_http::serialize;
 use janua_state::capability::organizations::{self as storage, InvitationId};
 use janua_state::capability::roles::{RoleId, SystemRole};
@@ -35,12 +36,14 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
         get("/organizations/{orgId}/invites", READ, Limit::Api, list)
             .describes("List the invitations that were not accepted yet"),
         post("/organizations/{orgId}/invites", WRITE, Limit::Api, invite)
-            .describes("Invite an email address to an organization")
+            .describes("Invite an email address to an organization; replaces its earlier invitation")
             .errors(&[Code::MemberAlreadyExists, Code::EmailDomainNotAllowed]),
         post("/organizations/{orgId}/invites/{inviteId}/resend", WRITE, Limit::Api, resend)
             .describes("Send an invitation again, with another link"),
         delete("/organizations/{orgId}/invites/{inviteId}", WRITE, Limit::Api, revoke)
             .describes("Revoke an invitation"),
+        get("/users/me/invitations", Access::Session, Limit::Api, list_own)
+            .describes("List the invitations of the current user; none until the address is verified"),
         get("/organizations/invites/{token}", Access::Public, Limit::Authentication, show)
             .describes("Get the invitation of a mailed token; the token stays valid")
             .tenant_from_body()
@@ -74,6 +77,17 @@ async fn list(
         call.tenant()?.invitations(organization, query.try_into()?, list.request(page)?).await?;
     let (invites, page) = list.split(found);
     Ok(Data(Invitations { invites, page }))
+}
+
+async fn list_own(
+    call: Call,
+    Query(page): Query<PageQuery>,
+) -> Result<Data<OwnInvitations>, Error> {
+    let caller = call.session()?;
+    let list = ListId::new(&call, "own invites", &caller.user());
+    let found = caller.tenant.received_invitations(caller, list.request(page)?).await?;
+    let (invites, page) = list.split(found);
+    Ok(Data(OwnInvitations { invites, page }))
 }
 
 async fn invite(
@@ -240,6 +254,25 @@ pub struct ShownInvitation {
     expires_at: Timestamp,
 }
 
+/// A page of the invitations of the current user.
+#[derive(Serialize, ToSchema)]
+pub struct OwnInvitations {
+    invites: Vec<OwnInvitation>,
+    #[serde(flatten)]
+    page: PageInfo,
+}
+
+/// An invitation of the current user.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct OwnInvitation {
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, example = "inv_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    invite_id: InvitationId,
+    #[serde(flatten)]
+    shown: ShownInvitation,
+}
+
 /// The organization of an invitation.
 #[derive(Serialize, ToSchema)]
 pub struct InvitingOrganization {
@@ -297,6 +330,12 @@ impl From<ReceivedInvitation> for ShownInvitation {
             message: invitation.message,
             expires_at: invitation.expires,
         }
+    }
+}
+
+impl From<ReceivedInvitation> for OwnInvitation {
+    fn from(received: ReceivedInvitation) -> Self {
+        Self { invite_id: received.invitation.id, shown: received.into() }
     }
 }
 

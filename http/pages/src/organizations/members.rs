@@ -21,8 +21,8 @@ use utoipa::ToSchema;
 use super::{OrganizationForm, Selected, Tab, member, show_page, submit_form};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
-use crate::invitation::role_title;
-use crate::texts::{Texts, fill};
+use crate::invitation::{expiry_text, role_title};
+use crate::texts::Texts;
 
 /// Path of the page.
 pub(crate) const PATH: &str = "/ui/organization/members";
@@ -71,6 +71,8 @@ struct Members<'a> {
     members: Vec<MemberRow>,
     next: Option<String>,
     invitations: Vec<InvitationRow>,
+    /// Address of the next page of invitations.
+    next_invitations: Option<String>,
     invites: bool,
     /// Role in the form of an invitation.
     invited_role: &'a str,
@@ -193,12 +195,16 @@ impl OrganizationForm for MembersForm {
                 .finish();
             selected.address(PATH, &format!("&{parameters}"))
         });
-        let invitations = if selected.allows(READ_INVITATIONS) {
-            let request = PageRequest { cursor: None, offset: 0, limit: LIMIT };
-            page.owner.invitations(id, ListFilter::default(), request).await?.items
+        let (invitations, next_invitations) = if selected.allows(READ_INVITATIONS) {
+            let cursor = parameter(query, "invitations").and_then(|cursor| cursor.parse().ok());
+            let request = PageRequest { cursor, offset: 0, limit: LIMIT };
+            let found = page.owner.invitations(id, ListFilter::default(), request).await?;
+            (found.items, found.next)
         } else {
-            Vec::new()
+            (Vec::new(), None)
         };
+        let next_invitations = next_invitations
+            .map(|cursor| selected.address(PATH, &format!("&invitations={cursor}")));
         let template = Members {
             page: frame,
             tabs: selected.tabs(PATH),
@@ -212,6 +218,7 @@ impl OrganizationForm for MembersForm {
             members,
             next,
             invitations: invitations.iter().map(|one| InvitationRow::of(one, &roles, t)).collect(),
+            next_invitations,
             invites: selected.allows(WRITE_INVITATIONS),
             fields: self,
         };
@@ -253,13 +260,11 @@ impl MemberRow {
 
 impl InvitationRow {
     fn of(invitation: &Invitation, roles: &[RoleInfo], t: &Texts) -> Self {
-        let expires = invitation.expires.to_string();
-        let date = expires.split('T').next().unwrap_or_default();
         Self {
             id: invitation.id.to_string(),
             email: invitation.email.clone(),
             role_title: title(roles, invitation.role, t),
-            expires: fill(t.invitation_expires, "date", date),
+            expires: expiry_text(t, invitation),
         }
     }
 }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::access::{self, Authentication};
 use super::authors::{self, AuthoredInvitation, Credential};
+use super::invitees::{self, Invitee};
 use super::{
     INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
     MemberCounts, Organization, RoleSources, event, find, withdrawal,
@@ -91,7 +92,7 @@ impl TokenPayload for InvitationToken {
     }
 }
 
-/// Invites an address to the organization of the request.
+/// Invites an address to the organization of the request. It replaces an earlier invitation, and inherits nothing from it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invite {
     /// The invitation. Its times and the hash of its token follow from the mail.
@@ -179,10 +180,18 @@ impl Invitation {
     /// Removes the invitation, which is accepted or revoked. The used token remains until its expiry.
     fn end(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.delete::<Self>((self.organization, self.id));
+        context.delete::<Invitee>(invitees::key(&self.email, self.organization));
         if let Some(author) = self.invited_by {
             context.delete::<AuthoredInvitation>((self.organization, (author, self.id)));
         }
         count(context, self.organization, -1).map(drop)
+    }
+
+    /// Removes the invitation with its token.
+    pub(super) fn revoke(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.delete::<OneTimeToken>(self.token);
+        context.record(self.event(INVITE_REVOKED, None));
+        self.end(context)
     }
 
     /// Revokes the invitation, because its author has lost the authority for it.
@@ -193,8 +202,8 @@ impl Invitation {
         self.end(context)
     }
 
-    /// Adds the user as a member. Other invitations of the address to the organization are withdrawn.
-    fn accept(
+    /// Adds the user as a member.
+    pub(crate) fn accept(
         &self,
         context: &mut ApplyContext<'_, '_>,
         organization: &Organization,
@@ -209,9 +218,8 @@ impl Invitation {
             Err(ApplyError::Rejected(_)) => member = member.without(self.role),
             checked => checked?,
         }
-        member.add(context, profile)?;
         self.end(context)?;
-        subject_index::withdraw_invitations(context, &self.email, self.organization)?;
+        member.add(context, profile)?;
         context.record(self.event(INVITE_ACCEPTED, profile.id));
         Ok(member)
     }
@@ -264,6 +272,9 @@ impl Command for Invite {
         {
             return Err(Rejection::MemberAlreadyExists.into());
         }
+        invitees::revoke(context, &invitation.email, organization.id)?;
+        let entry = Invitee(organization.id, invitation.id);
+        context.put::<Invitee>(invitees::key(&invitation.email, organization.id), &entry)?;
         if count(context, organization.id, 1)? > MAX_WAITING {
             return Err(Rejection::TooMany.into());
         }
@@ -300,11 +311,7 @@ impl Command for RevokeInvitation {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let invitation = waiting(context, self.id)?;
-        context.delete::<OneTimeToken>(invitation.token);
-        invitation.end(context)?;
-        context.record(invitation.event(INVITE_REVOKED, None));
-        Ok(())
+        Ok(waiting(context, self.id)?.revoke(context)?)
     }
 }
 

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::counts::{MemberCounts, RoleHolder};
 use super::earlier_memberships::{self, Admission};
+use super::invitees;
 use super::lifecycle::MAX_PER_USER;
 use super::role_sources::RoleSources;
 use super::{MEMBER_ADDED, MEMBER_REMOVED, Organization, ROLE_CHANGED, event, search, withdrawal};
@@ -115,7 +116,7 @@ impl Member {
         std::iter::once(self.role).chain(self.further_roles.iter().copied())
     }
 
-    /// Adds the user to the organization.
+    /// Adds the user to the organization, and ends an invitation of the address.
     pub(crate) fn add(
         &mut self,
         context: &mut ApplyContext<'_, '_>,
@@ -131,6 +132,7 @@ impl Member {
         ids.insert(self.organization);
         context.put::<Memberships>(self.user, &Memberships(ids))?;
         search::add(context, self.organization, profile)?;
+        invitees::revoke(context, &profile.email, self.organization)?;
         if context.principal.is_server() {
             self.admission = Admission::ByServer;
         }
@@ -205,6 +207,10 @@ impl Member {
         let removed = event(MEMBER_REMOVED, self.user, self.organization);
         context.record(PendingEvent { has_origin, ..removed });
         if let Some(user) = context.get::<User>(self.user)? {
+            // The member may have moved to an invited address. The organization does not learn that of a hidden one.
+            if has_origin && user.owner_verified {
+                invitees::revoke(context, &user.profile.email, self.organization)?;
+            }
             upstream::unlink_former_organizations(context, &user.profile)?;
             sessions::end_restricted(context, user, self.organization)?;
         }

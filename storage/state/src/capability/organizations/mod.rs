@@ -7,6 +7,7 @@ mod departure;
 mod earlier_memberships;
 mod invitation_limits;
 mod invitations;
+mod invitees;
 mod lifecycle;
 mod member_changes;
 mod members;
@@ -31,6 +32,7 @@ pub use invitations::{
     AcceptInvitation, AcceptedInvitation, Invitation, InvitationToken, Invite,
     RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
+pub use invitees::{AcceptListedInvitation, Invitee};
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_changes::{AddMember, Leave, RemoveMember, SetRole, Transfer};
 pub(crate) use members::member;
@@ -68,6 +70,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<ResendInvitation>(),
         CommandType::of::<RevokeInvitation>(),
         CommandType::of::<AcceptInvitation>(),
+        CommandType::of::<AcceptListedInvitation>(),
         CommandType::of::<RegisterByInvitation>(),
     ],
     records: &[
@@ -80,6 +83,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<SearchEntry>(),
         RecordType::of::<FrozenAccount>(),
         RecordType::of::<Invitation>(),
+        RecordType::of::<Invitee>(),
         RecordType::of::<authors::AuthoredInvitation>(),
         RecordType::of::<withdrawal::Withdrawal>(),
         // Behind the records that it counts: the removal of an organization follows this order.

@@ -349,6 +349,7 @@ fn a_deleted_organization_is_removed_in_steps() {
         record::range::<MemberCounts>(TENANT, ()),
         record::range::<Role>(TENANT, ()),
         record::range::<Invitation>(TENANT, ()),
+        record::range::<crate::capability::organizations::Invitee>(TENANT, ()),
         record::range::<Removal>(TENANT, ()),
     ];
     for prefix in prefixes {

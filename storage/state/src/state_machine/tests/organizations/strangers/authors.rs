@@ -152,6 +152,9 @@ fn many_invitations_are_invalid_at_once_and_removed_in_steps() {
         for token in 1..=3 {
             let mut invite = invite(number, MEMBER, token);
             invite.invitation.id = InvitationId::new(number.into(), token.into());
+            if token < 3 {
+                invite.invitation.email = format!("{token}.{}", email(number));
+            }
             invite.limit.total.rate = Rate::OFF;
             world.act(acting(2), invite).expect("an invitation");
         }

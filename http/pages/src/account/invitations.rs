@@ -1,0 +1,70 @@
+//! The invitations of the user, on the account page.
+
+use janua_actors::capability::organizations::ReceivedInvitation;
+use janua_http::call::Call;
+use janua_http::error::{Code, Error};
+use janua_http::output::Raw;
+use janua_state::pagination::PageRequest;
+
+use super::{AccountForm, PATH, render};
+use crate::form_errors::{self, FormErrors};
+use crate::hosted_flow::parameter;
+use crate::invitation::{expiry_text, role_title};
+use crate::page::Page;
+
+/// Maximum number of invitations on a page. Anybody can send them, and they must not displace the rest of the page.
+const LIMIT: usize = 10;
+
+/// One page of invitations.
+pub(super) struct Invitations {
+    pub(super) rows: Vec<InvitationRow>,
+    /// Address of the next page.
+    pub(super) next: Option<String>,
+}
+
+/// An invitation in the list.
+pub(super) struct InvitationRow {
+    pub(super) id: String,
+    pub(super) organization: String,
+    /// Name of the organization.
+    pub(super) name: String,
+    pub(super) role_title: String,
+    pub(super) expires: String,
+}
+
+/// Reads the requested page.
+pub(super) async fn list(page: &Page, call: &Call) -> Result<Invitations, Error> {
+    let (caller, t) = (call.session()?, page.frame.t);
+    let cursor = parameter(&call.query, "invitations").and_then(|cursor| cursor.parse().ok());
+    let request = PageRequest { cursor, offset: 0, limit: LIMIT };
+    let found = caller.tenant.received_invitations(caller, request).await?;
+    let row = |ReceivedInvitation { invitation, organization, role, .. }| InvitationRow {
+        id: invitation.id.to_string(),
+        organization: organization.id.to_string(),
+        name: organization.name,
+        role_title: role_title(t, invitation.role, &role).to_owned(),
+        expires: expiry_text(t, &invitation),
+    };
+    let next = found.next.map(|cursor| page.frame.flow.with(PATH, &format!("invitations={cursor}")));
+    Ok(Invitations { rows: found.items.into_iter().map(row).collect(), next })
+}
+
+/// Accepts an invitation, or shows the page with the reason for a rejection.
+pub(super) async fn accept(mut page: Page, call: &Call, form: &AccountForm) -> Result<Raw, Error> {
+    let caller = call.session()?;
+    let organization = form.organization.parse().map_err(|_| Error::not_found())?;
+    let id = form.invitation.parse().map_err(|_| Error::not_found())?;
+    let context = call.context();
+    let error = match caller.tenant.accept_listed_invitation(&context, caller, organization, id).await
+    {
+        Ok(()) => return page.go_to_with(PATH, "done=joined").map(Raw),
+        Err(error) => Error::from(error),
+    };
+    let text = match error.code() {
+        Code::ResourceNotFound => Some(page.frame.t.invitation_ended_title.to_owned()),
+        _ => form_errors::text(&error, &page.frame),
+    };
+    let Some(text) = text else { return Err(error) };
+    page.frame.form_errors = FormErrors::general(text);
+    render(&page, call, error.code().status()).await
+}
