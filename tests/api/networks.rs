@@ -142,7 +142,11 @@ async fn a_header_cannot_redirect_split_or_sign_a_delivery() {
     ]) {
         let refused = create(&node, "http://10.1.2.3/", headers).await;
         let refused = refused.expect_error(400, "validation_error");
-        assert!(refused.text.contains("headers") && !refused.text.contains(TOKEN), "{}", refused.text);
+        assert!(
+            refused.text.contains("headers") && !refused.text.contains(TOKEN),
+            "{}",
+            refused.text
+        );
     }
 }
 
@@ -172,8 +176,13 @@ async fn the_proxy_carries_webhooks_and_opens_no_internal_address() {
     // Only the proxy resolves this name, and to an internal server.
     let delivery = deliver(&node, &by_name(encrypted.base(), "rebound.invalid"), json!({})).await;
     assert_eq!(proxy.requests().pop(), Some(by_name(&tunnel, "rebound.invalid")));
-    assert_eq!(delivery["error"], "no answer from rebound.invalid: no connection through the proxy");
-    for url in ["http://rebound.invalid/", "https://10.2.0.1/", "https://vault/", "https://db.local./"] {
+    assert_eq!(
+        delivery["error"],
+        "no answer from rebound.invalid: no connection through the proxy"
+    );
+    for url in
+        ["http://rebound.invalid/", "https://10.2.0.1/", "https://vault/", "https://db.local./"]
+    {
         expect_rejection(&node, url).await;
     }
     assert_eq!((proxy.requests().len(), receiver.received().len()), (3, 2));
@@ -183,9 +192,11 @@ async fn the_proxy_carries_webhooks_and_opens_no_internal_address() {
 #[tokio::test]
 async fn the_proxy_carries_all_other_calls() {
     let (issuer, proxy) = (Issuer::start().await, ForwardProxy::start().await);
-    let (encrypted, breaches) = (TlsProxy::start(issuer.base()).await, BreachService::start().await);
+    let (encrypted, breaches) =
+        (TlsProxy::start(issuer.base()).await, BreachService::start().await);
     issuer.set_public_base(encrypted.base());
-    let setup = Issuer::known_at(encrypted.base(), "acme", Node::with("outbound.proxy", proxy.url()));
+    let setup =
+        Issuer::known_at(encrypted.base(), "acme", Node::with("outbound.proxy", proxy.url()));
     let setup = setup.with("oauth.acme.ca_file", encrypted.authority().display());
     let node = setup.with("passwords.breach_url", breaches.url()).start().await;
     let sms = json!({ "webhookUrl": "https://localhost/sms", "secret": "whsec_of-the-relay" });

@@ -179,3 +179,23 @@ async fn a_guest_links_the_connection_and_signs_in_with_it_on_the_pages() {
     visitor.go_to(&visitor.link(members)).await;
     visitor.expect_heading("acme");
 }
+
+#[tokio::test]
+async fn an_invited_person_joins_by_single_sign_on_with_the_role_that_the_page_shows() {
+    let (node, dns, acme, issuer) = scene().await;
+    acme.publish_and_verify_domain(&dns).await;
+    acme.connect(&issuer, json!({ "jitProvisioning": false })).await;
+    let token = node.invites(&acme.id, "alice@acme.example", "admin").await;
+    let link = format!("/ui/invitation?token={token}");
+    let mut visitor = Visitor::open(&node, &link).await;
+    visitor.expect_text("Role: Administrator.");
+    visitor.submit("/ui/invitation", &[("action", "sign-in")]).await;
+    visitor.submit("/ui/sign-in", &[("email", "alice@acme.example"), ("password", "")]).await;
+    return_from_provider(&mut visitor, &issuer, &acme.employee("alice")).await;
+    visitor.expect_text("You have joined the organization.");
+    assert_eq!(visitor.cookie("janua-invitation"), None);
+    let administrators = acme.send(Method::GET, "/members?role=admin", Value::Null).await;
+    assert!(administrators.text.contains("alice@acme.example"), "{}", administrators.text);
+    visitor.go_to(&link).await;
+    visitor.expect_heading("This invitation has ended");
+}

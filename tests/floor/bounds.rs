@@ -172,6 +172,12 @@ async fn as_many_new_users_as_max_operations_names_always_fit() {
     let directory = ScimClient::of_organization().await;
     let config = directory.must(Method::GET, "/scim/v2/ServiceProviderConfig", json!({})).await;
     let max = usize::try_from(config["bulk"]["maxOperations"].as_u64().unwrap()).unwrap();
+    // A new member also ends an invitation.
+    let invites = format!("/organizations/{}/invites", directory.organization.as_ref().unwrap());
+    for number in 0..max {
+        let invite = json!({ "email": format!("5-{number}-0@example.com") });
+        directory.must(Method::POST, &invites, invite).await;
+    }
     // Five addresses have the most entries in the index.
     for addresses in [5, 40] {
         let user = |number: usize| {
@@ -193,6 +199,7 @@ async fn as_many_new_users_as_max_operations_names_always_fit() {
         let found = directory.search("Users", json!({ "filter": filter })).await.json();
         assert_eq!(found["totalResults"], 1, "{found}");
     }
+    assert_eq!(directory.must(Method::GET, &invites, Value::Null).await["data"]["totalCount"], 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -78,7 +78,8 @@ impl CustomHeaders {
     ) -> Result<Vec<Header>, RequestError> {
         let mut headers = Vec::new();
         for (name, value) in self.0 {
-            let value = key.encrypt(nonce(), &context(webhook, &name), value.expose().as_bytes())?;
+            let value =
+                key.encrypt(nonce(), &context(webhook, &name), value.expose().as_bytes())?;
             headers.push(Header { name, value });
         }
         Ok(headers)

@@ -18,8 +18,8 @@ use janua_webhooks_state::{
 };
 use serde_json::{Value, json};
 
-use crate::{CustomHeaders, Webhooks};
 use crate::signature::{self, Secrets};
+use crate::{CustomHeaders, Webhooks};
 use janua_actors::context::Context;
 use janua_actors::error::{Detail, RequestError};
 use janua_actors::proposal::PreparedCommand;
@@ -144,11 +144,13 @@ impl Webhooks {
             check_events(changes.events.as_deref().unwrap_or_default())?;
             let (clock, key) = (&self.tenant.node().clock, self.tenant.encryption_key().await?);
             let encrypt = |secret| signature::encrypt(&key, clock.random(), id, &secret);
-            let WebhookChanges { url, events, description, secret, headers, is_active, ordering } = changes;
+            let WebhookChanges { url, events, description, secret, headers, is_active, ordering } =
+                changes;
             let secret = secret.map(encrypt).transpose()?;
             let headers = headers.map(|headers| headers.encrypt(&key, || clock.random(), id));
             let headers = headers.transpose()?;
-            let changes = Changes { url, events, description, secret, headers, is_active, ordering };
+            let changes =
+                Changes { url, events, description, secret, headers, is_active, ordering };
             PreparedCommand::new(&Update { id, changes })
         });
         Ok(updated.await?.reply)

@@ -52,7 +52,12 @@ pub fn endpoints() -> Vec<Endpoint> {
         post(PATH, Access::Session, Limit::Api, act)
             .describes("Hosted page: accept an invitation, or sign out here or elsewhere")
             .allows_restricted_session()
-            .errors(&[Code::InsufficientPermissions, Code::ResourceNotFound, Code::SsoRequired, Code::EmailDomainNotAllowed]),
+            .errors(&[
+                Code::InsufficientPermissions,
+                Code::ResourceNotFound,
+                Code::SsoRequired,
+                Code::EmailDomainNotAllowed,
+            ]),
     ];
     endpoints.extend(profile::endpoints());
     endpoints.extend(authenticator::endpoints());
@@ -156,8 +161,15 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
     let links = links
         .map(|(path, label)| Anchor { address: page.frame.flow.to(path), label: label.into() });
     let invitations = invitations::list(page, call).await?;
-    let account =
-        Account { page: &page.frame, lead, done, application, links: links.into(), invitations, sessions };
+    let account = Account {
+        page: &page.frame,
+        lead,
+        done,
+        application,
+        links: links.into(),
+        invitations,
+        sessions,
+    };
     page.show(status, &account)
 }
 

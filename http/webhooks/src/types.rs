@@ -11,7 +11,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::fields::{EventNames, Headers, SigningSecret, WebhookUrl, text_or_number, timestamp_header};
+use crate::fields::{
+    EventNames, Headers, SigningSecret, WebhookUrl, text_or_number, timestamp_header,
+};
 
 /// Rule for the events after a failed delivery.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, ToSchema)]

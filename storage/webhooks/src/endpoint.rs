@@ -288,7 +288,8 @@ impl Command for Update {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
-        let Changes { url, events, description, secret, headers, is_active, ordering } = self.changes;
+        let Changes { url, events, description, secret, headers, is_active, ordering } =
+            self.changes;
         // Otherwise the principal could redirect or widen the replay of somebody else.
         if (url.is_some() || events.is_some()) && !allows_history(context)? {
             delivery::end_replay(context, webhook.id)?;

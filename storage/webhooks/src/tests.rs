@@ -14,8 +14,8 @@ use janua_state::testing::{
 
 use crate::{
     Attempt, AttemptResult, CAPABILITY, Changes, Create, Cursor, Delete, Delivery, DeliveryId,
-    DeliveryLog, DeliveryReport, DeliveryState, FailedDelivery, Header, LOGGED, Ordering, Redeliver,
-    Replay, ReplayEvents, ReportDeliveries, RotateSecret, Update, Webhook, WebhookId,
+    DeliveryLog, DeliveryReport, DeliveryState, FailedDelivery, Header, LOGGED, Ordering,
+    Redeliver, Replay, ReplayEvents, ReportDeliveries, RotateSecret, Update, Webhook, WebhookId,
 };
 
 const HOOK: WebhookId = WebhookId::from_bytes([7; 16]);

@@ -210,7 +210,10 @@ async fn the_verified_owner_of_an_address_lists_its_invitations() {
     assert_eq!(first.data()["totalCount"], 2);
     for (page, name, role) in [(&first, "Acme", "viewer"), (&second, "Bank", "admin")] {
         let invite = &page.data()["invites"][0];
-        assert_eq!((&invite["organization"]["name"], &invite["role"]), (&json!(name), &json!(role)));
+        assert_eq!(
+            (&invite["organization"]["name"], &invite["role"]),
+            (&json!(name), &json!(role))
+        );
         assert!(invite["inviteId"].is_string() && !page.text.contains(&token));
     }
     let nothing = json!({ "invites": [], "totalCount": 0, "hasMore": false });
@@ -218,7 +221,8 @@ async fn the_verified_owner_of_an_address_lists_its_invitations() {
 
     // A directory adds the user to one organization, and the other one is deleted.
     node.verifies_domain(&bank, "example.com").await;
-    let user = json!({ "schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": bob.email });
+    let user =
+        json!({ "schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": bob.email });
     node.server_within(&bank, Method::POST, "/scim/v2/Users", user).await.expect_status(201);
     alice.session.delete(&format!("/organizations/{bank}/members/{}", bob.id)).await.expect_ok(200);
     alice.session.delete(&format!("/organizations/{acme}")).await.expect_ok(200);

@@ -78,7 +78,8 @@ impl DeliveryClient {
     pub fn new(outbound: &Outbound, settings: DeliverySettings) -> Result<Self, String> {
         let client = |reach| {
             let client = outbound.settings.client(&outbound.trust, reach).timeout(TIMEOUT);
-            let client = client.pool_idle_timeout(IDLE).pool_max_idle_per_host(MAX_IDLE_CONNECTIONS);
+            let client =
+                client.pool_idle_timeout(IDLE).pool_max_idle_per_host(MAX_IDLE_CONNECTIONS);
             client.build().map_err(|error| root(&error).to_string())
         };
         let pool = |name| Pool::new(name, SLOTS, MAX_WAITING, MAX_WAIT);
@@ -113,7 +114,8 @@ impl DeliveryClient {
             Reach::Public => &self.public,
             Reach::Listed => &self.listed,
         };
-        let no_response = |error| OutboundError::NoResponse(host, self.network.reason(&error, reach));
+        let no_response =
+            |error| OutboundError::NoResponse(host, self.network.reason(&error, reach));
         let mut response = client.execute(post).await.map_err(no_response)?;
         let mut body = Vec::new();
         // The status decides. An incomplete body is no failure.

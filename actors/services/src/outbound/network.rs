@@ -31,7 +31,8 @@ const RULE: &str =
     "must be an https URL with a public address, or have an address in webhooks.allowed_networks";
 
 /// The reason for a connection that was not opened.
-const NO_ADDRESS: &str = "the name has no public address for https, and none in webhooks.allowed_networks";
+const NO_ADDRESS: &str =
+    "the name has no public address for https, and none in webhooks.allowed_networks";
 
 /// Settings of outgoing calls.
 #[derive(Debug, Clone, Default)]

@@ -132,9 +132,11 @@ async fn get<T: DeserializeOwned>(
     let mut links = answer.headers().get_all(LINK).iter().filter_map(|link| link.to_str().ok());
     let has_next = links.any(|link| link.contains(r#"rel="next""#));
     match answer.status() {
-        StatusCode::OK => serde_json::from_slice(answer.body()).map(|body| Some((body, has_next))).map_err(|error| {
-            UpstreamError::unavailable(format!("{url} returned unexpected JSON: {error}"))
-        }),
+        StatusCode::OK => serde_json::from_slice(answer.body())
+            .map(|body| Some((body, has_next)))
+            .map_err(|error| {
+                UpstreamError::unavailable(format!("{url} returned unexpected JSON: {error}"))
+            }),
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::NOT_FOUND => Ok(None),
         status => Err(UpstreamError::unavailable(format!("{url} answered {status}"))),
     }

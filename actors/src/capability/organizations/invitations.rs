@@ -10,8 +10,9 @@ use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
 use janua_state::capability::limits::Level;
 use janua_state::capability::organizations::{
-    self as storage, AcceptInvitation, AcceptListedInvitation, Invitation, InvitationId, InvitationToken, Invite,
-    ListFilter, Organization, RegisterByInvitation, ResendInvitation, RevokeInvitation,
+    self as storage, AcceptInvitation, AcceptListedInvitation, Invitation, InvitationId,
+    InvitationToken, Invite, ListFilter, Organization, RegisterByInvitation, ResendInvitation,
+    RevokeInvitation,
 };
 use janua_state::capability::roles::RoleId;
 use janua_state::capability::users::{NewUser, Profile};

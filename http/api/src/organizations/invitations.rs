@@ -36,14 +36,17 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
         get("/organizations/{orgId}/invites", READ, Limit::Api, list)
             .describes("List the invitations that were not accepted yet"),
         post("/organizations/{orgId}/invites", WRITE, Limit::Api, invite)
-            .describes("Invite an email address to an organization; replaces its earlier invitation")
+            .describes(
+                "Invite an email address to an organization; replaces its earlier invitation",
+            )
             .errors(&[Code::MemberAlreadyExists, Code::EmailDomainNotAllowed]),
         post("/organizations/{orgId}/invites/{inviteId}/resend", WRITE, Limit::Api, resend)
             .describes("Send an invitation again, with another link"),
         delete("/organizations/{orgId}/invites/{inviteId}", WRITE, Limit::Api, revoke)
             .describes("Revoke an invitation"),
-        get("/users/me/invitations", Access::Session, Limit::Api, list_own)
-            .describes("List the invitations of the current user; none until the address is verified"),
+        get("/users/me/invitations", Access::Session, Limit::Api, list_own).describes(
+            "List the invitations of the current user; none until the address is verified",
+        ),
         get("/organizations/invites/{token}", Access::Public, Limit::Authentication, show)
             .describes("Get the invitation of a mailed token; the token stays valid")
             .tenant_from_body()

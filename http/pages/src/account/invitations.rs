@@ -45,7 +45,8 @@ pub(super) async fn list(page: &Page, call: &Call) -> Result<Invitations, Error>
         role_title: role_title(t, invitation.role, &role).to_owned(),
         expires: expiry_text(t, &invitation),
     };
-    let next = found.next.map(|cursor| page.frame.flow.with(PATH, &format!("invitations={cursor}")));
+    let next =
+        found.next.map(|cursor| page.frame.flow.with(PATH, &format!("invitations={cursor}")));
     Ok(Invitations { rows: found.items.into_iter().map(row).collect(), next })
 }
 
@@ -55,11 +56,11 @@ pub(super) async fn accept(mut page: Page, call: &Call, form: &AccountForm) -> R
     let organization = form.organization.parse().map_err(|_| Error::not_found())?;
     let id = form.invitation.parse().map_err(|_| Error::not_found())?;
     let context = call.context();
-    let error = match caller.tenant.accept_listed_invitation(&context, caller, organization, id).await
-    {
-        Ok(()) => return page.go_to_with(PATH, "done=joined").map(Raw),
-        Err(error) => Error::from(error),
-    };
+    let error =
+        match caller.tenant.accept_listed_invitation(&context, caller, organization, id).await {
+            Ok(()) => return page.go_to_with(PATH, "done=joined").map(Raw),
+            Err(error) => Error::from(error),
+        };
     let text = match error.code() {
         Code::ResourceNotFound => Some(page.frame.t.invitation_ended_title.to_owned()),
         _ => form_errors::text(&error, &page.frame),

@@ -202,15 +202,27 @@ impl Invitation {
         self.end(context)
     }
 
-    /// Adds the user as a member.
-    pub(crate) fn accept(
+    /// Accepts the invitation at a login with a connection, which has given the user these roles.
+    pub(crate) fn accept_at_login(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        profile: &Profile,
+        sources: RoleSources,
+    ) -> Result<(), ApplyError> {
+        let (_, organization) = redeem(context, self.token)?;
+        self.accept(context, &organization, profile, sources).map(drop)
+    }
+
+    /// Adds the user as a member, with the roles of the invitation and of other sources.
+    fn accept(
         &self,
         context: &mut ApplyContext<'_, '_>,
         organization: &Organization,
         profile: &Profile,
+        sources: RoleSources,
     ) -> Result<Member, ApplyError> {
         organization.require_address(&profile.email)?;
-        let sources = RoleSources { invitation: Some(self.role), ..RoleSources::default() };
+        let sources = RoleSources { invitation: Some(self.role), ..sources };
         let mut member = Member::from_sources(self.organization, profile.id, sources, context.now);
         member.permissions = self.permissions.clone();
         match roles::require_role(context, self.organization, self.role) {
@@ -343,7 +355,8 @@ impl Command for AcceptInvitation {
         email_verification::verify(context, &mut user);
         user.owner_verified = true;
         user.save(context)?;
-        let member = invitation.accept(context, &organization, &user.profile)?;
+        let member =
+            invitation.accept(context, &organization, &user.profile, Default::default())?;
         // Otherwise the membership of a managed user would end the session at its next refresh.
         access::accept_login(&context.view(), Authentication::from(&session))?;
         Ok(AcceptedInvitation { organization, member, profile: user.profile, session: None })
@@ -361,7 +374,8 @@ impl Command for RegisterByInvitation {
         }
         let new = NewUser { email_verified: true, ..self.user };
         let mut user = new.create(context, "invitation")?;
-        let member = invitation.accept(context, &organization, &user.profile)?;
+        let member =
+            invitation.accept(context, &organization, &user.profile, Default::default())?;
         let session = sessions::start(context, &mut user, self.session, vec![Method::Password])?;
         user.save(context)?;
         let profile = user.profile;

@@ -93,7 +93,8 @@ impl Command for AcceptListedInvitation {
     type Reply = AcceptedInvitation;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<AcceptedInvitation, ApplyError> {
-        let found = context.view().invitation_for(&context.user()?, self.organization, context.now)?;
+        let found =
+            context.view().invitation_for(&context.user()?, self.organization, context.now)?;
         let invitation = found.filter(|found| found.id == self.id).ok_or(Rejection::NotFound)?;
         AcceptInvitation { token: invitation.token }.apply(context)
     }

@@ -7,7 +7,7 @@ use janua_base::upstream_account::Account;
 use super::Connection;
 use crate::capability::organizations::{self, LoginGroup, Member, RoleSources};
 use crate::capability::roles::{RoleId, SystemRole};
-use crate::capability::users::Profile;
+use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -109,27 +109,30 @@ impl Connection {
         }
     }
 
-    /// Adds a managed user to the organization at the first login; a guest is a member already. Later logins update
-    /// the role that comes from their groups.
+    /// Adds a managed user to the organization at the first login; a guest is a member already. An invitation
+    /// of the address applies. Later logins update the role that comes from their groups.
     pub(crate) fn admit(
         &self,
         context: &mut ApplyContext<'_, '_>,
-        profile: &Profile,
+        user: &User,
         account: &Account,
     ) -> Result<(), ApplyError> {
         let organization = organizations::find(context, self.organization)?;
-        let view = context.view();
+        let (view, profile) = (context.view(), &user.profile);
         let default = Some(self.existing_default_role(&view)?);
         if let Some(member) = view.get::<Member>((organization.id, profile.id))? {
             let sources = self.sources_after(&view, member.sources.clone(), account)?;
             return member.set_group_roles(context, sources, default);
         }
+        let sources = RoleSources { default, ..RoleSources::default() };
+        let sources = self.sources_after(&view, sources, account)?;
+        if let Some(invitation) = view.invitation_for(user, organization.id, context.now)? {
+            return invitation.accept_at_login(context, profile, sources);
+        }
         if !self.allows_jit_provisioning {
             return Err(Rejection::MembershipRequired.into());
         }
         organization.require_address(&profile.email)?;
-        let sources = RoleSources { default, ..RoleSources::default() };
-        let sources = self.sources_after(&view, sources, account)?;
         Member::from_sources(organization.id, profile.id, sources, context.now)
             .add(context, profile)
     }

@@ -60,7 +60,7 @@ impl Command for CompleteProviderLogin {
         }
         if let Some(connection) = connection {
             user = connection.update_profile(context, user, &account)?;
-            connection.admit(context, &user.profile, &account)?;
+            connection.admit(context, &user, &account)?;
         }
         let provider = Some(account.provider.clone());
         Identity::save(context, &user.profile, account)?;

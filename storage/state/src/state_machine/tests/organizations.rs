@@ -50,7 +50,7 @@ fn create(number: u8) -> Create {
     Create { organization, has_derived_slug: false, owner: None }
 }
 
-fn invite(number: u8, role: RoleId, token: u8) -> Invite {
+pub(super) fn invite(number: u8, role: RoleId, token: u8) -> Invite {
     let invitation = Invitation {
         id: InvitationId::new(1, token.into()),
         organization: org(1),

@@ -3,6 +3,7 @@
 mod authority;
 mod former_members;
 mod guests;
+mod invitations;
 mod people;
 mod role_sources;
 mod setup_links;
