@@ -137,3 +137,28 @@ async fn a_secret_key_has_one_bucket_and_a_publishable_key_one_for_each_address(
     }
     assert_eq!(refresh(&keys.publishable, "203.0.113.5").await, 401);
 }
+
+#[tokio::test]
+async fn the_response_and_one_warning_name_the_rate_limit_of_an_exhausted_secret_key() {
+    let node = Node::with("limits.api", "2/day").start().await;
+    let alice = node.register("alice").await;
+    let key = node.keys().secret;
+    for number in 0..6 {
+        // The requests of users count against the key that accompanies them.
+        let request = alice.session.request(Method::GET, "/users/me").header("X-API-Key", &key);
+        let response = answer(request).await;
+        if number >= 2 {
+            let message =
+                &response.expect_error(429, "rate_limit_exceeded").body["error"]["message"];
+            assert!(
+                message.to_string().contains("rateLimit with PATCH /api-keys/key_"),
+                "{message}"
+            );
+        }
+    }
+    node.stop().await;
+    node.log.wait_for("rateLimit").await;
+    let log = node.log.text();
+    assert_eq!(log.lines().filter(|line| line.contains("rateLimit")).count(), 1, "{log}");
+    assert!(!log.contains(&key));
+}

@@ -9,6 +9,7 @@ pub mod ticks;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use dashmap::DashMap;
 use governor::clock::Clock;
@@ -16,7 +17,7 @@ pub use janua_base::rate;
 use serde::{Deserialize, Serialize};
 
 use crate::endpoint::Limit;
-use crate::error::Error;
+use crate::error::{Code, Error};
 use crate::settings::Rates;
 
 use key::{Key, Network};
@@ -29,6 +30,9 @@ const MAX_KEYS: usize = 500_000;
 
 /// Maximum number of distinct rates of API keys. Beyond it, the default rate applies.
 const MAX_RATES: usize = 256;
+
+/// Rate of the log's warnings about one secret key that has exhausted its limit.
+const WARNINGS: Rate = Rate::new(1, Duration::from_secs(600));
 
 /// Subject of the rate limits: the client that a request is counted for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,6 +90,7 @@ pub struct Limits {
     /// The limits of the endpoints, by name.
     declared: BTreeMap<&'static str, Limit>,
     own_rates: DashMap<Rate, Option<Arc<Meter>>>,
+    warnings: Option<Meter>,
 }
 
 impl Limits {
@@ -109,6 +114,7 @@ impl Limits {
             clients,
             declared,
             own_rates: DashMap::new(),
+            warnings: Meter::new(WARNINGS, ticks.clone()),
             ticks,
         }
     }
@@ -177,7 +183,7 @@ impl Limits {
 
     /// Removes counters that are no longer needed. Call it about once a minute.
     pub fn tidy(&self) {
-        let meters = [&self.authentication, &self.all_tenants, &self.api];
+        let meters = [&self.authentication, &self.all_tenants, &self.api, &self.warnings];
         let meters = meters.into_iter().chain(self.clients.values());
         meters.flatten().for_each(|meter| meter.tidy(MAX_KEYS));
         self.own_rates.iter().filter_map(|own| own.clone()).for_each(|own| own.tidy(MAX_KEYS));
@@ -191,8 +197,22 @@ impl Limits {
         key: &Key,
     ) -> (Option<RateLimitStatus>, Result<(), Error>) {
         let Some(meter) = meter else { return (None, Ok(())) };
-        let taken = meter.take(key).map_err(|exhausted| Error::rate_limited(exhausted.0));
+        let taken = meter.take(key).map_err(|exhausted| self.reject(bucket, key, exhausted.0));
         (Some(self.status(bucket, meter.level(key))), taken)
+    }
+
+    /// Creates the error for an exhausted limit. All users of a back end share the limit of its secret key, so the error
+    /// and the log name the setting.
+    fn reject(&self, bucket: &'static str, key: &Key, wait: Duration) -> Error {
+        let Key::SecretKey(id) = key else { return Error::rate_limited(wait) };
+        let advice = format!(
+            "All requests with this secret key share one limit. Raise its rateLimit with PATCH /api-keys/{id}."
+        );
+        if self.warnings.as_ref().is_some_and(|warnings| warnings.take(key).is_ok()) {
+            tracing::warn!(api_key = %id, bucket, "a secret key has exceeded its rate limit. {advice}");
+        }
+        let message = format!("Too many requests. Please try again later. {advice}");
+        Error::new(Code::RateLimitExceeded, message).after(wait)
     }
 
     fn status(&self, bucket: &'static str, level: Level) -> RateLimitStatus {
@@ -218,10 +238,7 @@ impl Limits {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
-    use crate::error::Code;
 
     const DEVICES: Limit = Limit::Clients(&Bucket { name: "devices", default_rate: Rate::OFF });
 
