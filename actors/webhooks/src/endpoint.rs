@@ -21,7 +21,7 @@ use tokio::task::AbortHandle;
 
 use crate::Webhooks;
 use crate::dispatcher::{DispatcherMessage, Owner};
-use crate::progress::{Progress, Step, Upcoming, new_delivery};
+use crate::progress::{Progress, Step, Upcoming};
 use crate::signature::Secrets;
 use janua_actors::error::RequestError;
 
@@ -242,9 +242,8 @@ impl State {
         }
         let attempt = self.send(webhook, &event).await?;
         let (ms, random) = tenant.node().clock.id_bits();
-        let lane = progress.replay.as_mut().filter(|_| is_replayed).map(|(_, lane)| lane);
-        lane.unwrap_or(&mut progress.live).advance();
-        self.record(progress, new_delivery(DeliveryId::new(ms, random), &event, attempt));
+        let delivery = progress.advance(DeliveryId::new(ms, random), &event, is_replayed, attempt);
+        self.record(progress, delivery);
         Ok(Next::Now)
     }
 

@@ -12,12 +12,12 @@ use janua_webhooks_state::{
     Attempt, Cursor, Delivery, DeliveryId, DeliveryState, Ordering, Replay, Webhook, WebhookId,
 };
 
-/// Time for which later events wait behind a failed delivery, with `Ordering::Window`.
+/// Maximum time for which an event waits behind failed deliveries, with `Ordering::Window`.
 const WINDOW: Duration = Duration::from_secs(3600);
 
 /// Maximum number of deliveries of a webhook that are retried at the same time. Later events wait until there are
 /// fewer, so that an endpoint that never responds costs neither memory nor records.
-const MAX_RETRYING: usize = 100;
+const MAX_RETRYING: usize = 500;
 
 /// The number of events that are read together.
 const READ_AT_ONCE: usize = 100;
@@ -61,8 +61,8 @@ pub(crate) struct Lane {
     last: u64,
     /// Sequence of the last event that was read.
     read: u64,
-    /// Events that were read and not sent yet.
-    queue: VecDeque<Event>,
+    /// Sequences of the events that were read and not sent yet. Their personal values may be erased meanwhile.
+    queue: VecDeque<u64>,
 }
 
 impl Lane {
@@ -84,20 +84,22 @@ impl Lane {
             let Some(last) = events.last() else { return Ok(Upcoming::Nothing) };
             self.read = last.sequence;
             events.retain(|event| webhook.accepts(name(event), event));
-            let shown = events.into_iter().filter_map(|event| event.shown_to(webhook.organization));
-            self.queue = shown.collect();
+            self.queue = events.iter().map(|event| event.sequence).collect();
         }
-        if let Some(event) = self.queue.front() {
-            return Ok(Upcoming::Event(Box::new(event.clone())));
+        if let Some(sequence) = self.queue.front()
+            && let Some(event) = view.get::<Event>(*sequence)?
+            && let Some(event) = event.shown_to(webhook.organization)
+        {
+            return Ok(Upcoming::Event(Box::new(event)));
         }
-        self.position = self.read;
+        self.advance();
         Ok(Upcoming::Skipped)
     }
 
     /// Continues behind the event that `next` has returned.
     pub fn advance(&mut self) {
-        if let Some(event) = self.queue.pop_front() {
-            self.position = event.sequence;
+        if let Some(sequence) = self.queue.pop_front() {
+            self.position = sequence;
         }
         if self.queue.is_empty() {
             self.position = self.position.max(self.read);
@@ -169,6 +171,34 @@ impl Progress {
         self.retrying.values().filter_map(next_attempt).map(|(time, _)| time).min()
     }
 
+    /// Passes the next event of a lane after its first attempt. Returns its delivery, before the result is recorded.
+    ///
+    /// Invariant: the window of a delivery starts when its event became due. Later events became due no earlier, so
+    /// that the windows of several failed deliveries do not add up.
+    pub fn advance(
+        &mut self,
+        id: DeliveryId,
+        event: &Event,
+        is_replayed: bool,
+        attempt: Attempt,
+    ) -> Delivery {
+        let (due, lane) = match self.replay.as_mut().filter(|_| is_replayed) {
+            Some((requested, lane)) => (*requested, lane),
+            None => (event.time, &mut self.live),
+        };
+        lane.advance();
+        Delivery {
+            id,
+            sequence: event.sequence,
+            event: event.id,
+            event_type: name(event).into(),
+            attempts: 0,
+            state: DeliveryState::Delivered,
+            holds_since: Some(due),
+            last_attempt: attempt,
+        }
+    }
+
     /// Adds the result of an attempt to a delivery.
     pub fn record(&mut self, mut delivery: Delivery, retries: &[Duration]) -> Delivery {
         let attempt = &delivery.last_attempt;
@@ -200,20 +230,6 @@ impl Progress {
         } else {
             self.retrying.remove(&delivery.id);
         }
-    }
-}
-
-/// A delivery before its result is recorded.
-pub(crate) fn new_delivery(id: DeliveryId, event: &Event, attempt: Attempt) -> Delivery {
-    Delivery {
-        id,
-        sequence: event.sequence,
-        event: event.id,
-        event_type: name(event).into(),
-        attempts: 0,
-        state: DeliveryState::Delivered,
-        holds_since: Some(attempt.at),
-        last_attempt: attempt,
     }
 }
 
@@ -258,7 +274,7 @@ mod tests {
         Attempt { at, url: "https://a.example/".into(), duration_ms: 1, result }
     }
 
-    fn delivery(number: u8) -> Delivery {
+    fn delivery(number: u16) -> Delivery {
         Delivery {
             id: DeliveryId::new(NOW.0, number.into()),
             sequence: number.into(),
@@ -324,9 +340,30 @@ mod tests {
     }
 
     #[test]
+    fn no_event_waits_longer_than_an_hour_behind_several_failed_ones() {
+        for is_replayed in [false, true] {
+            let mut progress = progress();
+            progress.replay = Some((NOW, Lane::new(0, 4)));
+            let mut event = janua_state::capability::users::CREATED.example();
+            event.time = if is_replayed { Timestamp(0) } else { NOW };
+            let mut now = NOW;
+            for number in 1..=3 {
+                let id = DeliveryId::new(NOW.0, number);
+                let failed = progress.advance(id, &event, is_replayed, attempt(now, 500));
+                progress.record(failed, &[300 * MINUTE]);
+                if let Step::Wait(until) = progress.step(Ordering::Window, now) {
+                    now = until;
+                }
+                assert_eq!(now, NOW.after(WINDOW));
+            }
+            assert_eq!(progress.step(Ordering::Window, now), Step::Proceed);
+        }
+    }
+
+    #[test]
     fn an_endpoint_without_ordering_has_a_limited_number_of_failed_deliveries() {
         let mut progress = progress();
-        for number in 0..MAX_RETRYING as u8 {
+        for number in 0..MAX_RETRYING as u16 {
             assert_eq!(progress.step(Ordering::None, NOW), Step::Proceed);
             progress.record(delivery(number), &[MINUTE]);
         }

@@ -16,7 +16,7 @@ use janua_state::view::View;
 pub const LOGGED: usize = 50;
 
 /// Maximum number of failed deliveries of a webhook. The oldest dead one is removed first.
-const MAX_FAILED_DELIVERIES: usize = 500;
+const MAX_FAILED_DELIVERIES: usize = 1000;
 
 /// Time for which a failed delivery is listed, in milliseconds.
 const LISTED_MS: u64 = 30 * 24 * 3_600_000;
@@ -68,7 +68,7 @@ pub struct Delivery {
     pub attempts: u32,
     pub last_attempt: Attempt,
     pub state: DeliveryState,
-    /// Time since which later events wait behind it; `None` if they never do.
+    /// Start of the time in which later events wait behind it; `None` if they never do.
     pub holds_since: Option<Timestamp>,
 }
 
