@@ -5,6 +5,7 @@ mod audit;
 mod backups;
 mod cluster;
 mod email_verification;
+mod event_objects;
 mod events;
 mod examples;
 mod fairness;

@@ -121,12 +121,18 @@ async fn the_webhook_of_an_organization_receives_only_listed_changes_of_a_guest(
     alice.session.put("/users/me", json!({ "phoneNumber": "+14155550123" })).await.expect_ok(200);
     let changes = json!({ "lastName": "Jones", "metadata": { "theme": "dark" } });
     alice.session.put("/users/me", changes).await.expect_ok(200);
-    let first = receiver.call(0).await.body;
-    assert_eq!((&first["type"], &first["organizationId"]), (&json!("user.updated"), &json!(id)));
-    assert_eq!(first["data"]["object"], json!({ "id": alice.id, "fields": "lastName" }));
+    let first = receiver.call(0).await;
+    assert!(!first.text.contains("phone") && !first.text.contains("+1415"), "{}", first.text);
+    let second = receiver.call(1).await.body;
+    assert_eq!((&second["type"], &second["organizationId"]), (&json!("user.updated"), &json!(id)));
+    let object = &second["data"]["object"];
+    let listed =
+        ["id", "fields", "email", "firstName", "lastName", "avatar", "status", "lastActiveAt"];
+    janua_tests::response::has_exactly(object, &listed);
+    assert_eq!((&object["fields"], &object["lastName"]), (&json!("lastName"), &json!("Jones")));
     let deliveries = wait::until("the delivery is listed", async || {
         let listed = mallory.session.get(&format!("/webhooks/{webhook}/deliveries")).await;
-        listed.text.contains("lastName").then_some(listed.text)
+        listed.text.contains("Jones").then_some(listed.text)
     });
     assert!(!deliveries.await.contains("metadata"));
 }

@@ -9,12 +9,11 @@ use janua_state::capability::audit;
 use janua_state::capability::limits::{Exhausted, Level};
 use janua_state::command::Rejection;
 use janua_state::event::Event;
-use janua_state::event_type::EventType;
+use janua_state::event_type::{EventType, matches};
 use janua_state::pagination::{Page, PageRequest};
 use janua_webhooks_state::{
     AttemptResult, Changes, Create, Delete, Delivery, DeliveryId, DeliveryReport, DeliveryState,
-    Ordering, Redeliver, ReplayEvents, RotateSecret, Update, Webhook, WebhookId, matches,
-    may_read_history,
+    Ordering, Redeliver, ReplayEvents, RotateSecret, Update, Webhook, WebhookId, may_read_history,
 };
 use serde_json::{Value, json};
 

@@ -197,7 +197,7 @@ pub struct AuditQuery {
 impl AuditQuery {
     /// Returns the conditions, within the selected organization. Returns `None` if no event can meet them.
     fn filter(self, selected: Option<OrganizationId>) -> Result<Option<EventFilter>, Error> {
-        let types = parse_types("eventType", self.event_type.as_deref())?;
+        let types = parse_types("eventType", self.event_type.as_deref(), |one| one.audit_name)?;
         let user = self.user_id.map(|id| id.parse()).transpose();
         let organization = self.organization_id.map(|id| id.parse::<OrganizationId>()).transpose();
         // No user or organization has an invalid id.

@@ -18,7 +18,7 @@ use janua_http::openapi::Tag;
 use janua_http::output::{Data, Raw};
 use janua_http::query::Query;
 use janua_state::capability::audit;
-use janua_state::event::EventType;
+use janua_state::event_type::{EventType, matches};
 use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -51,7 +51,7 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Events>, Error> {
-    let types = parse_types("types", query.types.as_deref())?;
+    let types = parse_types("types", query.types.as_deref(), |one| one.name)?;
     let (after, max) = (query.after.unwrap_or_default(), query.limit.unwrap_or(100) as usize);
     let batch = call.tenant()?.next_events(&call.authorization, types, after, max).await?;
     Ok(Data(Events {
@@ -62,7 +62,7 @@ async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Event
 }
 
 async fn stream(call: Call, Query(query): Query<StreamQuery>) -> Result<Raw, Error> {
-    let types = parse_types("types", query.types.as_deref())?;
+    let types = parse_types("types", query.types.as_deref(), |one| one.name)?;
     // Some clients send an empty header before the first event.
     let (field, position) = match call.headers.get(LAST_EVENT_ID).filter(|last| !last.is_empty()) {
         Some(last) => {
@@ -79,14 +79,28 @@ async fn stream(call: Call, Query(query): Query<StreamQuery>) -> Result<Raw, Err
     event_stream::accept(&accepted).map(Raw)
 }
 
-/// Parses names of event types, separated by commas. The names of webhooks and of the audit log are valid.
-pub fn parse_types(field: &str, names: Option<&str>) -> Result<Vec<EventType>, Error> {
-    let names = names.into_iter().flat_map(|names| names.split(','));
-    let find = |name: &str| {
-        let unknown = || Detail::new(field, "must be types that /webhooks/event-types lists");
-        EventType::by_name(name.trim()).copied().ok_or_else(|| Error::invalid(vec![unknown()]))
+/// Parses names and patterns of event types, separated by commas. The names of payloads and of the audit log are valid.
+/// A pattern also matches the name that the response shows: `user.*` includes `user.login` only in the audit log.
+pub fn parse_types(
+    field: &str,
+    patterns: Option<&str>,
+    shown_name: fn(&EventType) -> &str,
+) -> Result<Vec<EventType>, Error> {
+    let patterns: BTreeSet<_> =
+        patterns.into_iter().flat_map(|all| all.split(',')).map(str::trim).collect();
+    let selects = |pattern: &str, one: &EventType| {
+        pattern == one.audit_name || matches(pattern, one.name) || matches(pattern, shown_name(one))
     };
-    names.map(find).collect()
+    if !patterns.iter().all(|pattern| EventType::all().any(|one| selects(pattern, one))) {
+        let rule = "must be types that /webhooks/event-types lists, or patterns such as user.*";
+        return Err(Error::invalid(vec![Detail::new(field, rule)]));
+    }
+    // An empty list selects all types, and needs no filter.
+    if patterns.contains("*") {
+        return Ok(Vec::new());
+    }
+    let is_selected = |one: &&EventType| patterns.iter().any(|pattern| selects(pattern, one));
+    Ok(EventType::all().filter(is_selected).copied().collect())
 }
 
 /// Position and types of events.
@@ -97,7 +111,7 @@ pub struct EventsQuery {
     #[garde(skip)]
     #[schema(format = "uint64", minimum = 0, default = 0)]
     after: Option<u64>,
-    /// Types of events, separated by commas; all types by default.
+    /// Types of events or patterns such as `user.*`, separated by commas; all types by default.
     #[garde(skip)]
     #[schema(schema_with = type_names)]
     types: Option<String>,
@@ -115,7 +129,7 @@ pub struct StreamQuery {
     #[garde(skip)]
     #[schema(example = 1000, format = "uint64", minimum = 0)]
     after: Option<u64>,
-    /// Types of events, separated by commas; all types by default.
+    /// Types of events or patterns such as `user.*`, separated by commas; all types by default.
     #[garde(skip)]
     #[schema(schema_with = type_names)]
     types: Option<String>,
@@ -134,10 +148,13 @@ pub struct Events {
     has_more: bool,
 }
 
-/// Returns the schema of names of event types, separated by commas.
+/// Returns the schema of names and patterns of event types, separated by commas.
 pub fn type_names() -> Object {
-    let names: BTreeSet<_> = EventType::all().flat_map(|one| [one.name, one.audit_name]).collect();
-    let name = names.into_iter().collect::<Vec<_>>().join("|").replace('.', "\\.");
+    let names = || EventType::all().flat_map(|one| [one.name, one.audit_name]);
+    let patterns = names().filter_map(|name| Some(format!("{}.*", name.split_once('.')?.0)));
+    let names: BTreeSet<_> =
+        names().map(String::from).chain(patterns).chain(["*".into()]).collect();
+    let name = Vec::from_iter(names).join("|").replace('.', r"\.").replace('*', r"\*");
     let name = format!(r"[\s\u0085]*({name})[\s\u0085]*");
     string("user.created,auth.login")
         .schema_type(SchemaType::from_iter([Type::String, Type::Null]))
@@ -163,6 +180,7 @@ pub fn catalogue() -> String {
          A test generates this page from the declarations of the events.\n\n\
          The first name is that of webhooks, `/events` and event streams. The audit log uses the second one, if there \
          is one.\n\n\
+         The listed fields are additional to [those of the resource](events.md#objects).\n\n\
          | type | event | fields of `data.object` |\n|---|---|---|\n",
     );
     for one in EventType::all() {

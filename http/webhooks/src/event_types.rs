@@ -34,7 +34,7 @@ pub struct DescribedType {
     audit_type: &'static str,
     #[schema(example = "A user was created.")]
     description: &'static str,
-    /// Fields of `data.object` besides `id`.
+    /// Fields of `data.object` besides `id` and those of the resource.
     fields: Vec<DescribedField>,
     /// A typical event.
     #[schema(schema_with = event_stream::payload)]
@@ -46,7 +46,7 @@ pub struct DescribedType {
 pub struct DescribedField {
     #[schema(example = "email")]
     name: &'static str,
-    /// JSON type: `string`, `integer` or `boolean`.
+    /// JSON type: `string`, `integer`, `boolean` or `array`.
     #[schema(example = "string")]
     r#type: &'static str,
     #[schema(example = "Email address of the user")]
@@ -72,6 +72,7 @@ impl From<&DetailType> for DescribedField {
             Example::Text(_) => "string",
             Example::Number(_) => "integer",
             Example::Flag(_) => "boolean",
+            Example::List(_) => "array",
         };
         Self { name: detail.name, r#type: json_type, description: detail.description }
     }

@@ -4,7 +4,7 @@
 use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::audit::Visibility;
+use crate::capability::audit::{Snapshot, Visibility};
 pub use crate::event_type::EventType;
 use janua_base::ids::{EventId, UserId};
 use janua_base::timestamp::Timestamp;
@@ -38,6 +38,8 @@ pub enum Detail {
     Flag(bool),
     /// A name, address or number of a person.
     Personal(Personal),
+    /// A list of ids.
+    List(Vec<String>),
 }
 
 impl From<&str> for Detail {
@@ -55,6 +57,12 @@ impl From<u32> for Detail {
 impl From<bool> for Detail {
     fn from(flag: bool) -> Self {
         Self::Flag(flag)
+    }
+}
+
+impl From<&[UserId]> for Detail {
+    fn from(users: &[UserId]) -> Self {
+        Self::List(users.iter().map(UserId::to_string).collect())
     }
 }
 
@@ -89,6 +97,8 @@ pub struct Event {
     pub user_agent: Option<Personal>,
     /// Additional details.
     pub details: Vec<(String, Detail)>,
+    /// The resource after the change. The chain does not cover it.
+    pub snapshot: Option<Snapshot>,
     /// Key of the digests of personal values. It is absent if there are none, or if they were erased.
     pub salt: Option<[u8; 16]>,
     /// Hash over this event and all events before it.
@@ -105,6 +115,8 @@ pub struct PendingEvent {
     pub organization: Option<OrganizationId>,
     /// Further details.
     pub details: Vec<(String, Detail)>,
+    /// The resource, if the type declares none that the core can read.
+    pub snapshot: Option<Snapshot>,
     /// True if the event has the address and the user agent of the request.
     pub has_origin: bool,
 }
@@ -117,6 +129,7 @@ impl PendingEvent {
             user: user.into(),
             organization: None,
             details: Vec::new(),
+            snapshot: None,
             has_origin: true,
         }
     }
@@ -138,6 +151,20 @@ impl PendingEvent {
     pub fn with(mut self, name: &str, detail: impl Into<Detail>) -> Self {
         self.details.push((name.into(), detail.into()));
         self
+    }
+
+    /// Adds the resource of an extension, or fields of a deleted one.
+    pub fn with_snapshot(mut self, snapshot: Snapshot) -> Self {
+        self.snapshot = Some(snapshot);
+        self
+    }
+
+    /// The value of a detail that is a text.
+    pub(crate) fn text(&self, name: &str) -> Option<&str> {
+        self.details.iter().find_map(|(other, detail)| match detail {
+            Detail::Text(text) if other == name => Some(text.as_str()),
+            _ => None,
+        })
     }
 
     /// Adds a detail that may identify a person.

@@ -20,6 +20,31 @@ pub struct EventType {
     pub object: &'static str,
     /// The details that an event of the type may have.
     pub details: &'static [DetailType],
+    /// The resource of which each event has a snapshot.
+    pub resource: Option<Resource>,
+}
+
+/// A resource of the API that events contain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Resource {
+    User,
+    Member,
+    Organization,
+    Role,
+    Permission,
+    Invitation,
+    Group,
+    Domain,
+    Connection,
+    ApiKey,
+    Tenant,
+}
+
+/// True if the name of an event matches a pattern: `*`, `resource.*`, or the name itself.
+pub fn matches(pattern: &str, name: &str) -> bool {
+    let is_in =
+        |resource: &str| name.strip_prefix(resource).is_some_and(|rest| rest.starts_with('.'));
+    pattern == "*" || pattern == name || pattern.strip_suffix(".*").is_some_and(is_in)
 }
 
 /// A detail of events.
@@ -39,12 +64,14 @@ pub enum Example {
     Number(u64),
     /// A boolean.
     Flag(bool),
+    /// A list of ids, with one item.
+    List(&'static str),
 }
 
 impl EventType {
     /// Declares a type with the same name in the audit log and in payloads. Its events are about a user.
     pub const fn new(name: &'static str, description: &'static str) -> Self {
-        Self { audit_name: name, name, description, object: "userId", details: &[] }
+        Self { audit_name: name, name, description, object: "userId", details: &[], resource: None }
     }
 
     /// Sets another name for payloads.
@@ -62,6 +89,12 @@ impl EventType {
     /// Declares the details of the events.
     pub const fn with(mut self, details: &'static [DetailType]) -> Self {
         self.details = details;
+        self
+    }
+
+    /// Declares the resource that the events contain.
+    pub const fn showing(mut self, resource: Resource) -> Self {
+        self.resource = Some(resource);
         self
     }
 
@@ -94,6 +127,7 @@ impl EventType {
             ip_address: None,
             user_agent: None,
             details: details.collect(),
+            snapshot: None,
             salt: None,
             hash: [0; 32],
         }
@@ -120,6 +154,11 @@ impl DetailType {
         Self { name, description, example: Example::Flag(example) }
     }
 
+    /// Declares a list of ids of users.
+    pub const fn users(name: &'static str, description: &'static str) -> Self {
+        Self { name, description, example: Example::List("usr_01jhmvcca0000000000000000a") }
+    }
+
     fn example(&self) -> Detail {
         match self.example {
             Example::Text(text) if PERSONAL_DETAILS.contains(&self.name) => {
@@ -128,6 +167,7 @@ impl DetailType {
             Example::Text(text) => text.into(),
             Example::Number(number) => Detail::Number(number),
             Example::Flag(flag) => flag.into(),
+            Example::List(id) => Detail::List(vec![id.into()]),
         }
     }
 }
@@ -186,6 +226,24 @@ mod tests {
         for one in EventType::all().filter(|one| one.audit_name != one.name) {
             let rest = one.name.strip_prefix("auth.");
             assert_eq!(rest, one.audit_name.strip_prefix("user."), "{one:?}");
+        }
+    }
+
+    #[test]
+    fn a_pattern_matches_its_resource_and_nothing_else() {
+        for (pattern, name) in
+            [("*", "user.created"), ("user.*", "user.created"), ("user.created", "user.created")]
+        {
+            assert!(matches(pattern, name), "{pattern} {name}");
+        }
+        for (pattern, name) in [
+            ("user.created", "user.updated"),
+            ("use.*", "user.created"),
+            ("user.*", "users.created"),
+            ("user", "user.created"),
+            ("", "user.created"),
+        ] {
+            assert!(!matches(pattern, name), "{pattern} {name}");
         }
     }
 }

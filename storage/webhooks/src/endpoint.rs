@@ -4,10 +4,11 @@ use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
+use janua_state::capability::audit::Snapshot;
 use janua_state::capability::organizations::{self, Withdrawal};
 use janua_state::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::event::{Event, PendingEvent};
-use janua_state::event_type::EventType;
+use janua_state::event_type::{EventType, matches};
 use janua_state::notice::Item;
 use janua_state::record::{self, Record};
 use janua_state::state_machine::ApplyContext;
@@ -186,20 +187,35 @@ impl Webhook {
 
     /// Records an event about the webhook.
     pub(crate) fn record(&self, context: &mut ApplyContext<'_, '_>, event_type: EventType) {
-        let event = match self.organization {
-            Some(organization) => organizations::event(event_type, None, organization),
-            None => PendingEvent::new(event_type, None),
+        context.record(self.event(event_type));
+    }
+
+    /// Creates an event with the fields that `GET` returns.
+    fn event(&self, event_type: EventType) -> PendingEvent {
+        let ordering = match self.ordering {
+            Ordering::Strict => "strict",
+            Ordering::Window => "window",
+            Ordering::None => "none",
         };
-        context.record(event.with("webhookId", self.id.to_string().as_str()));
+        let snapshot = Snapshot::default()
+            .with("url", &self.url)
+            .with("events", &self.events)
+            .with("description", &self.description)
+            .with("organizationId", self.organization.map(|id| id.to_string()))
+            .with("active", self.is_active)
+            .with("disabledAt", self.disabled.map(|at| at.to_string()))
+            .with("ordering", ordering)
+            .with("createdAt", self.created.to_string());
+        PendingEvent { organization: self.organization, ..PendingEvent::new(event_type, None) }
+            .with("webhookId", self.id.to_string().as_str())
+            .with_snapshot(snapshot)
     }
 
     /// Switches the webhook off, because a stranger may have chosen its URL.
     fn disable(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         (self.is_active, self.disabled) = (false, Some(context.now));
         delivery::give_up_all(context, self.id)?;
-        let disabled = PendingEvent::new(DISABLED, None).without_origin();
-        let disabled = PendingEvent { organization: self.organization, ..disabled };
-        context.record(disabled.with("webhookId", self.id.to_string().as_str()));
+        context.record(self.event(DISABLED).without_origin());
         self.save(context)
     }
 
@@ -238,13 +254,6 @@ pub(crate) fn disable_authored(
         webhook.disable(context)?;
     }
     Ok(true)
-}
-
-/// True if a name of an event matches `*`, `resource.*`, or the name itself.
-pub fn matches(pattern: &str, name: &str) -> bool {
-    let is_in =
-        |resource: &str| name.strip_prefix(resource).is_some_and(|rest| rest.starts_with('.'));
-    pattern == "*" || pattern == name || pattern.strip_suffix(".*").is_some_and(is_in)
 }
 
 impl Command for Create {
@@ -308,12 +317,10 @@ impl Command for Update {
         }
         let was_active = webhook.is_active;
         webhook.is_active = is_active.unwrap_or(was_active);
+        webhook.disabled = webhook.disabled.filter(|_| !webhook.is_active);
         webhook.record(context, UPDATED);
         match (was_active, webhook.is_active) {
-            (false, true) => {
-                webhook.disabled = None;
-                webhook.start(context)?;
-            }
+            (false, true) => webhook.start(context)?,
             (true, false) => delivery::give_up_all(context, webhook.id)?,
             _ => {}
         }
@@ -345,28 +352,5 @@ impl Command for Delete {
         let webhook = Webhook::managed(context, self.id)?;
         webhook.record(context, DELETED);
         webhook.remove_records(context)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::matches;
-
-    #[test]
-    fn a_pattern_matches_its_resource_and_nothing_else() {
-        for (pattern, name) in
-            [("*", "user.created"), ("user.*", "user.created"), ("user.created", "user.created")]
-        {
-            assert!(matches(pattern, name), "{pattern} {name}");
-        }
-        for (pattern, name) in [
-            ("user.created", "user.updated"),
-            ("use.*", "user.created"),
-            ("user.*", "users.created"),
-            ("user", "user.created"),
-            ("", "user.created"),
-        ] {
-            assert!(!matches(pattern, name), "{pattern} {name}");
-        }
     }
 }

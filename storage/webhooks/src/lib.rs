@@ -15,9 +15,7 @@ pub use delivery::{
     Attempt, AttemptResult, Cursor, Delivery, DeliveryLog, DeliveryState, FailedDelivery, LOGGED,
     Redeliver, Replay, ReplayEvents,
 };
-pub use endpoint::{
-    Changes, Create, Delete, PreviousSecret, RotateSecret, Update, Webhook, matches,
-};
+pub use endpoint::{Changes, Create, Delete, PreviousSecret, RotateSecret, Update, Webhook};
 pub use history::may_read_history;
 pub use report::{DeliveryReport, ReportDeliveries};
 

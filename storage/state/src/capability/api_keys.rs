@@ -14,7 +14,7 @@ use crate::authorization::Principal;
 use crate::capability::tenants::Tenant;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
-use crate::event_type::DetailType;
+use crate::event_type::{DetailType, Resource};
 use crate::pagination::{Page, PageRequest};
 use crate::permission::Permissions;
 use crate::record::Record;
@@ -46,12 +46,15 @@ const API_KEY_ID: DetailType =
     DetailType::text("apiKeyId", "Id of the API key", "key_01jhmvcca0000000000000000k");
 
 /// An API key was created.
-pub const CREATED: EventType =
-    EventType::new("api_key.created", "API key created").about("apiKeyId").with(&[API_KEY_ID]);
+pub const CREATED: EventType = EventType::new("api_key.created", "API key created")
+    .about("apiKeyId")
+    .with(&[API_KEY_ID])
+    .showing(Resource::ApiKey);
 /// An API key was changed or rotated.
 pub const UPDATED: EventType = EventType::new("api_key.updated", "API key changed or rotated")
     .about("apiKeyId")
-    .with(&[API_KEY_ID]);
+    .with(&[API_KEY_ID])
+    .showing(Resource::ApiKey);
 /// An API key was revoked.
 pub const REVOKED: EventType =
     EventType::new("api_key.revoked", "API key revoked").about("apiKeyId").with(&[API_KEY_ID]);

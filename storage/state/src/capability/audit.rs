@@ -8,7 +8,9 @@ mod head;
 pub(crate) mod index;
 mod payload;
 mod query;
+mod resources;
 mod retention;
+mod snapshot;
 #[cfg(test)]
 mod tests;
 mod tree;
@@ -26,11 +28,12 @@ pub use payload::{API_VERSION, to_json, to_payload};
 pub use query::{EventBatch, EventFilter};
 pub use retention::Checkpoint;
 pub(crate) use retention::configure as configure_retention;
+pub use snapshot::Snapshot;
 pub use tree::Proof;
 
 use janua_base::encryption;
 use janua_base::error::StorageError;
-use janua_base::ids::{EventId, TenantNumber};
+use janua_base::ids::{EventId, TenantNumber, UserId};
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 
@@ -41,6 +44,7 @@ use self::tree::MerkleNode;
 use super::{Capability, RecordType};
 use crate::effect::Topic;
 use crate::event::{Detail, Event, Origin, PendingEvent, Personal};
+use crate::event_type::{EventType, Resource};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -149,6 +153,10 @@ fn link(
     let kept =
         |value: &Option<String>| value.clone().filter(|_| pending.has_origin).map(Personal::Kept);
     let audience = audience::of(context, pending)?;
+    let mut snapshot = resources::read(&context.view(), pending, context.now)?;
+    if let Some(snapshot) = &mut snapshot {
+        snapshot.restrictions = audience::restrictions(context, pending, &audience)?;
+    }
     let own = audience.iter().find(|(_, visibility)| *visibility != Visibility::Guest);
     let mut event = Event {
         id: EventId::new(context.now.0, u128::from_be_bytes(first_16_bytes(id))),
@@ -161,6 +169,7 @@ fn link(
         ip_address: kept(&origin.ip_address),
         user_agent: kept(&origin.user_agent),
         details: pending.details.clone(),
+        snapshot,
         salt: None,
         hash: [0; 32],
     };
@@ -187,11 +196,24 @@ fn chain_hash(previous: &[u8; 32], event: &Event) -> [u8; 32] {
 
 /// Erases the personal values of an event, with the salt of their digests. The chain still verifies, because the
 /// digests remain.
-pub(crate) fn erase(context: &mut ApplyContext<'_, '_>, sequence: u64) -> Result<(), StorageError> {
+///
+/// The snapshot of another account stays, because copies need it. The message of an invitation may name either party.
+pub(crate) fn erase(
+    context: &mut ApplyContext<'_, '_>,
+    sequence: u64,
+    deleted: UserId,
+) -> Result<(), StorageError> {
     let Some(mut event) = context.get::<Event>(sequence)? else { return Ok(()) };
     // An erased address is no longer found.
     index::remove_addresses(context, &event);
     event.erase();
+    let is_personal = match EventType::by_name(&event.name).and_then(|one| one.resource) {
+        Some(Resource::User | Resource::Member) => event.user == Some(deleted),
+        resource => resource == Some(Resource::Invitation),
+    };
+    if is_personal && let Some(snapshot) = &mut event.snapshot {
+        snapshot.erase();
+    }
     context.put::<Event>(sequence, &event)
 }
 

@@ -17,6 +17,7 @@ use crate::capability::limits::ActionLimit;
 use crate::capability::users::{EmailOwner, RegisteredUser, Registration, Status, User};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
+use crate::event_type::Resource;
 use crate::event_type::details::{EMAIL, PROVIDER};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::{self, MailRequested, OutgoingMessage, TokenMail};
@@ -38,8 +39,9 @@ pub const CAPABILITY: Capability = Capability {
 };
 
 /// The address of a user was verified.
-pub const VERIFIED: EventType =
-    EventType::new("user.email_verified", "User email verified").with(&[EMAIL, PROVIDER]);
+pub const VERIFIED: EventType = EventType::new("user.email_verified", "User email verified")
+    .with(&[EMAIL, PROVIDER])
+    .showing(Resource::User);
 
 /// Payload of a mailed token: one address of one user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -15,8 +15,8 @@ use crate::capability::sessions::{self, EndReason, LOGIN_FAILED, Method};
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
-use crate::event_type::DetailType;
 use crate::event_type::details::{EMAIL, METHOD, REASON};
+use crate::event_type::{DetailType, Resource};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
@@ -39,9 +39,11 @@ pub const CAPABILITY: Capability = Capability {
 /// A proof of the address has removed the password of an account.
 pub const REMOVED: EventType =
     EventType::new("user.password_removed", "Password removed after a proof of the address")
-        .with(&[REASON]);
+        .with(&[REASON])
+        .showing(Resource::User);
 /// A user has a new password.
-pub const CHANGED: EventType = EventType::new("user.password_changed", "User password changed");
+pub const CHANGED: EventType =
+    EventType::new("user.password_changed", "User password changed").showing(Resource::User);
 /// Too many failed attempts have locked an account.
 pub const ACCOUNT_LOCKED: EventType =
     EventType::new("user.account_locked", "Account locked after failed attempts")

@@ -21,8 +21,8 @@ use super::{Capability, CommandType, RecordType, audit};
 use crate::capability::api_keys::ApiKey;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
-use crate::event_type::DetailType;
 use crate::event_type::details::FIELDS;
+use crate::event_type::{DetailType, Resource};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -65,12 +65,15 @@ const TENANT_ID: DetailType =
     DetailType::text("tenantId", "Id of the tenant", "ten_01jhmvcca0000000000000000t");
 
 /// A tenant was created.
-pub const CREATED: EventType =
-    EventType::new("tenant.created", "Tenant created").about("tenantId").with(&[TENANT_ID]);
+pub const CREATED: EventType = EventType::new("tenant.created", "Tenant created")
+    .about("tenantId")
+    .with(&[TENANT_ID])
+    .showing(Resource::Tenant);
 /// The name, the settings or the signing key of a tenant were changed.
 pub const UPDATED: EventType = EventType::new("tenant.updated", "Tenant settings changed")
     .about("tenantId")
-    .with(&[TENANT_ID, FIELDS]);
+    .with(&[TENANT_ID, FIELDS])
+    .showing(Resource::Tenant);
 /// All signing keys of a tenant were replaced at once.
 pub const SIGNING_KEYS_REVOKED: EventType =
     EventType::new("tenant.signing_keys_revoked", "All earlier access tokens are invalid")

@@ -187,10 +187,17 @@ impl<'c, 't> ApplyContext<'c, 't> {
 
     /// Adds a detail to the last event of a type, if the command has caused one.
     pub(crate) fn add_detail(&mut self, event_type: EventType, name: &str, text: &str) {
-        let mut events = self.events.iter_mut().rev().map(|(_, event)| event);
-        if let Some(event) = events.find(|event| event.event_type == event_type) {
+        if let Some(event) = self.last_event(|event| event.event_type == event_type) {
             event.details.push((name.into(), text.into()));
         }
+    }
+
+    /// The last event of the command that meets a condition.
+    pub(crate) fn last_event(
+        &mut self,
+        is_wanted: impl Fn(&PendingEvent) -> bool,
+    ) -> Option<&mut PendingEvent> {
+        self.events.iter_mut().rev().map(|(_, event)| event).find(|event| is_wanted(event))
     }
 
     /// Sequence of the tenant's last event, with those of this command.

@@ -7,14 +7,17 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
+use super::snapshot::{LISTED_FIELDS, Restriction};
 use crate::authorization::Principal;
 use crate::capability::organizations::{Admission, Member};
 use crate::capability::users::{self, User};
 use crate::event::{Detail, Event, PendingEvent};
+use crate::event_type::{EventType, Resource};
 use crate::state_machine::ApplyContext;
 
-/// The fields of an account that the list of members has, and whose changes `user.updated` reports.
-const LISTED_FIELDS: [&str; 4] = ["email", "firstName", "lastName", "avatar"];
+/// The events about an account that every organization of the user receives.
+const FOR_HOSTS: [EventType; 4] =
+    [users::UPDATED, users::SUSPENDED, users::REACTIVATED, users::DELETED];
 
 /// The part of an event that an organization may read. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,7 +26,7 @@ pub enum Visibility {
     Full,
     /// Everything but the IP address and the user agent.
     WithoutOrigin,
-    /// Only the type, the user and the changed fields that the list of members has.
+    /// Only the type, the user and the fields that the list of members has.
     Guest,
 }
 
@@ -75,7 +78,7 @@ pub(super) fn of(
         return Ok(vec![(organization, visibility_of_action(context, organization)?)]);
     };
     let deleted = context.deleted_users.iter().find(|(id, _)| *id == user);
-    let is_for_hosts = concerns_hosts(event);
+    let is_for_hosts = FOR_HOSTS.contains(&event.event_type);
     let Relations { manager, hosts } = match deleted {
         Some((_, relations)) => relations.clone(),
         None if is_for_hosts => Relations::of(context, user)?,
@@ -107,10 +110,30 @@ fn visibility_of_action(
     Ok(Visibility::Full)
 }
 
-/// True if an event about an account changes the list of members.
-fn concerns_hosts(event: &PendingEvent) -> bool {
-    [users::SUSPENDED, users::REACTIVATED, users::DELETED].contains(&event.event_type)
-        || (event.event_type == users::UPDATED && listed_fields(&event.details).is_some())
+/// The readers that may not see the whole account in the snapshot of an event.
+///
+/// Invariant: an organization reads the whole account only if it manages the user, or if the account was created for it.
+/// An action of its directory or of a server reveals no more of a guest than the list of members does.
+pub(super) fn restrictions(
+    context: &ApplyContext<'_, '_>,
+    event: &PendingEvent,
+    audience: &[(OrganizationId, Visibility)],
+) -> Result<Vec<(OrganizationId, Restriction)>, StorageError> {
+    let is_change =
+        event.event_type.resource == Some(Resource::User) && event.event_type != users::CREATED;
+    let Some(user) = event.user.filter(|_| is_change) else { return Ok(Vec::new()) };
+    let manager = manager_of(context, user)?;
+    let mut restrictions = Vec::new();
+    for (id, _) in audience.iter().filter(|(id, _)| Some(*id) != manager) {
+        let restriction = match context.get::<Member>((*id, user))? {
+            None => Restriction::Hidden,
+            Some(member) if context.view().is_hidden(&member)? => Restriction::Hidden,
+            Some(member) if member.is_suspended => Restriction::SuspendedGuest,
+            Some(_) => Restriction::Guest,
+        };
+        restrictions.push((*id, restriction));
+    }
+    Ok(restrictions)
 }
 
 /// The changed fields that the list of members has, separated by commas; `None` if there are none.
@@ -144,6 +167,9 @@ impl Event {
         if visibility == Visibility::Guest {
             let fields = listed_fields(&self.details).map(Detail::Text);
             self.details = fields.map(|fields| ("fields".into(), fields)).into_iter().collect();
+        }
+        if let Some(snapshot) = &mut self.snapshot {
+            snapshot.restrict_to(reader, visibility == Visibility::Guest);
         }
         Some(self)
     }

@@ -185,6 +185,8 @@ enum Value {
     Text(String),
     Number(u64),
     Flag(bool),
+    // Before `Digest`, which would accept a list with one item.
+    List(Vec<String>),
     Digest { digest: String },
 }
 
@@ -193,7 +195,7 @@ impl Value {
         match self {
             Self::Text(text) => Some(Personal::Kept(text)),
             Self::Digest { digest } => bytes(&digest, "").map(Personal::Erased),
-            Self::Number(_) | Self::Flag(_) => None,
+            Self::Number(_) | Self::Flag(_) | Self::List(_) => None,
         }
     }
 
@@ -205,6 +207,7 @@ impl Value {
             Self::Text(text) => Some(Detail::Text(text)),
             Self::Number(number) => Some(Detail::Number(number)),
             Self::Flag(flag) => Some(Detail::Flag(flag)),
+            Self::List(ids) => Some(Detail::List(ids)),
             Self::Digest { .. } => None,
         }
     }
@@ -242,6 +245,7 @@ impl Line {
             ip_address: transpose(personal(self.ip_address))?,
             user_agent: transpose(personal(self.user_agent))?,
             details: details.collect::<Option<_>>()?,
+            snapshot: None,
             salt: transpose(self.salt.map(|salt| bytes(&salt, "")))?,
             hash: bytes(&self.hash_chain, VERSION)?,
             name: self.event_type,

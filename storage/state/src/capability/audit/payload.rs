@@ -36,6 +36,13 @@ pub fn to_payload(event: &Event) -> Value {
             if name == "organizationId" { organization.clone() } else { object.remove(name) }
         }
     };
+    for (name, json) in event.snapshot.iter().flat_map(|snapshot| &snapshot.fields) {
+        // A detail comes first, unless it was erased. The snapshot also has the later changes of the same command.
+        let value = object.entry(name.as_str()).or_insert(Value::Null);
+        if value.is_null() {
+            *value = serde_json::from_str(json).unwrap_or_default();
+        }
+    }
     object.insert("id".into(), id.unwrap_or_default());
     json!({
         "id": event.id.to_string(),
@@ -62,6 +69,7 @@ fn details(event: &Event) -> Map<String, Value> {
         Detail::Number(number) => json!(number),
         Detail::Flag(flag) => Value::Bool(*flag),
         Detail::Personal(value) => personal(value),
+        Detail::List(ids) => json!(ids),
     };
     event.details.iter().map(|(name, detail)| (name.clone(), value(detail))).collect()
 }

@@ -26,6 +26,7 @@ use crate::capability::sessions::{self, LOGGED_IN, Method, NewSession, StartedSe
 use crate::capability::users::{Profile, Status, User};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
+use crate::event_type::Resource;
 use crate::event_type::details::METHOD;
 use crate::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::state_machine::ApplyContext;
@@ -57,11 +58,13 @@ pub const CAPABILITY: Capability = Capability {
 /// A user has enabled a second factor.
 pub const ENABLED: EventType = EventType::new("user.mfa_enabled", "MFA enabled for user")
     .published_as("auth.mfa_enabled")
-    .with(&[METHOD]);
+    .with(&[METHOD])
+    .showing(Resource::User);
 /// The second factor of a user was disabled.
 pub const DISABLED: EventType = EventType::new("user.mfa_disabled", "MFA disabled for user")
     .published_as("auth.mfa_disabled")
-    .with(&[METHOD]);
+    .with(&[METHOD])
+    .showing(Resource::User);
 
 /// A second factor. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

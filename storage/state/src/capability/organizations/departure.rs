@@ -38,12 +38,11 @@ impl Record for Departure {
             let Some(member) = context.get::<Member>((id, user))? else { continue };
             search::remove(context, id, &self.profile)?;
             member.delete(context)?;
-            match context.get::<Organization>(id)? {
-                Some(organization) if context.view().member_counts(id)?.total == 0 => {
-                    lifecycle::delete(context, &organization)?;
-                }
-                Some(_) => context.record(event(MEMBER_REMOVED, user, id).without_origin()),
-                None => {}
+            context.record(event(MEMBER_REMOVED, user, id).without_origin());
+            if let Some(organization) = context.get::<Organization>(id)?
+                && context.view().member_counts(id)?.total == 0
+            {
+                lifecycle::delete(context, &organization)?;
             }
         }
         context.delete::<Self>(user);

@@ -8,8 +8,8 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Member, search};
-use crate::capability::users::{Profile, Status, User};
+use super::{Member, event, search};
+use crate::capability::users::{self, Profile, Status, User};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -89,6 +89,8 @@ pub(crate) fn reveal_membership(
     context.delete::<FrozenAccount>(key);
     search::remove(context, organization, &frozen.profile)?;
     search::add(context, organization, &account.profile)?;
+    let updated = event(users::UPDATED, user, organization).without_origin();
+    context.record(updated.with("fields", "email,firstName,lastName,avatar"));
     context.put::<Member>(key, &Member { admission: Admission::BeforeProof, ..member })
 }
 

@@ -16,6 +16,9 @@ use crate::state_machine::ApplyContext;
 /// Maximum number of organizations of which one user is a member.
 pub(super) const MAX_PER_USER: usize = 100;
 
+/// Maximum number of members that the event of a deletion lists. The removal of each member has an event of its own.
+const MAX_LISTED_MEMBERS: usize = 1000;
+
 /// Creates an organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Create {
@@ -255,6 +258,10 @@ pub(super) fn delete(
     }
     context.delete::<Organization>(organization.id);
     scim::revoke_tokens(context, organization.id)?;
-    context.record(event(DELETED, None, organization.id));
+    let members = context.view().first::<Member>(organization.id, MAX_LISTED_MEMBERS)?;
+    let members: Vec<_> = members.into_iter().map(|(_, member)| member.user).collect();
+    let count = context.view().member_counts(organization.id)?.total;
+    let deleted = event(DELETED, None, organization.id);
+    context.record(deleted.with("memberIds", &*members).with("memberCount", count));
     Removal::start(context, organization.id)
 }

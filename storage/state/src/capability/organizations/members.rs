@@ -53,6 +53,7 @@ impl Record for Member {
     type Key<'a> = (OrganizationId, UserId);
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        context.record(event(MEMBER_REMOVED, self.user, self.organization).without_origin());
         self.delete(context)
     }
 }
@@ -140,6 +141,9 @@ impl Member {
         self.save(context, None)?;
         let added = event(MEMBER_ADDED, self.user, self.organization);
         context.record(added.with("role", self.role.name().as_str()));
+        if self.is_suspended || self.has_suspended_account(context)? {
+            self.record_suspension(context, true);
+        }
         Ok(())
     }
 

@@ -50,8 +50,8 @@ use super::single_sign_on::domain_of;
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
-use crate::event_type::DetailType;
 use crate::event_type::details::{EMAIL, FIELDS};
+use crate::event_type::{DetailType, Resource};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 
@@ -99,6 +99,8 @@ pub const CAPABILITY: Capability = Capability {
         DELETED,
         MEMBER_ADDED,
         MEMBER_REMOVED,
+        MEMBER_SUSPENDED,
+        MEMBER_REACTIVATED,
         ROLE_CHANGED,
         INVITE_CREATED,
         INVITE_ACCEPTED,
@@ -124,42 +126,60 @@ pub(crate) const AUTHOR_ID: DetailType = DetailType::text(
 );
 
 /// An organization was created.
-pub const CREATED: EventType =
-    EventType::new("organization.created", "Organization created").about("organizationId");
+pub const CREATED: EventType = EventType::new("organization.created", "Organization created")
+    .about("organizationId")
+    .showing(Resource::Organization);
 /// An organization was changed.
 pub const UPDATED: EventType = EventType::new("organization.updated", "Organization changed")
     .about("organizationId")
-    .with(&[FIELDS]);
+    .with(&[FIELDS])
+    .showing(Resource::Organization);
 /// An organization was deleted.
 pub const DELETED: EventType =
-    EventType::new("organization.deleted", "Organization deleted").about("organizationId");
+    EventType::new("organization.deleted", "Organization deleted").about("organizationId").with(&[
+        DetailType::users("memberIds", "Ids of its members, at most 1,000"),
+        DetailType::number("memberCount", "Number of its members", 1),
+    ]);
 /// A user became a member.
 pub const MEMBER_ADDED: EventType =
-    EventType::new("organization.member_added", "Member added to organization").with(&[ROLE]);
+    EventType::new("organization.member_added", "Member added to organization")
+        .with(&[ROLE])
+        .showing(Resource::Member);
 /// A user is no longer a member.
 pub const MEMBER_REMOVED: EventType =
     EventType::new("organization.member_removed", "Member removed from organization");
+/// The directory of an organization has suspended a member.
+pub const MEMBER_SUSPENDED: EventType =
+    EventType::new("organization.member_suspended", "Member suspended by the directory")
+        .showing(Resource::Member);
+/// That suspension has ended.
+pub const MEMBER_REACTIVATED: EventType =
+    EventType::new("organization.member_reactivated", "Suspension of a member ended")
+        .showing(Resource::Member);
 /// The role or the permissions of a member were changed.
 pub const ROLE_CHANGED: EventType =
-    EventType::new("organization.role_changed", "Member role changed").with(&[
-        ROLE,
-        DetailType::text("previousRole", "The main role before", "viewer"),
-        DetailType::text(
-            "granted",
-            "New further roles and permissions, separated by commas",
-            "billing:read",
-        ),
-        DetailType::text(
-            "revoked",
-            "Removed further roles and permissions, separated by commas",
-            "content:read",
-        ),
-    ]);
+    EventType::new("organization.role_changed", "Member role changed")
+        .with(&[
+            ROLE,
+            DetailType::text("previousRole", "The main role before", "viewer"),
+            DetailType::text(
+                "granted",
+                "New further roles and permissions, separated by commas",
+                "billing:read",
+            ),
+            DetailType::text(
+                "revoked",
+                "Removed further roles and permissions, separated by commas",
+                "content:read",
+            ),
+        ])
+        .showing(Resource::Member);
 /// An address was invited.
 pub const INVITE_CREATED: EventType =
     EventType::new("organization.invite_created", "Address invited to organization")
         .about("inviteId")
-        .with(&[INVITE_ID, EMAIL]);
+        .with(&[INVITE_ID, EMAIL])
+        .showing(Resource::Invitation);
 /// An invitation was accepted.
 pub const INVITE_ACCEPTED: EventType =
     EventType::new("organization.invite_accepted", "Invitation accepted")

@@ -6,8 +6,10 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::Member;
+use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member, event};
+use crate::capability::users::{SuspendedBy, User};
 use crate::command::ApplyError;
+use crate::event::PendingEvent;
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 
@@ -30,8 +32,29 @@ impl Member {
         let is_change = self.is_suspended != is_suspended;
         if is_change {
             Self { is_suspended, ..self.clone() }.save(context, Some(self))?;
+            if !self.has_suspended_account(context)? {
+                self.record_suspension(context, is_suspended);
+            }
         }
         Ok(is_change)
+    }
+
+    /// True if the directory of the organization has suspended the account.
+    pub(super) fn has_suspended_account(
+        &self,
+        context: &ApplyContext<'_, '_>,
+    ) -> Result<bool, StorageError> {
+        let directory = SuspendedBy::ScimClient(self.organization);
+        let account = context.get::<User>(self.user)?;
+        Ok(account.is_some_and(|account| account.suspended_by.contains(&directory)))
+    }
+
+    /// Records the start or the end of a suspension. Only a request in the organization shows its origin there.
+    pub(super) fn record_suspension(&self, context: &mut ApplyContext<'_, '_>, is_suspended: bool) {
+        let event_type = if is_suspended { MEMBER_SUSPENDED } else { MEMBER_REACTIVATED };
+        let has_origin = context.organization_id() == Some(self.organization);
+        context
+            .record(PendingEvent { has_origin, ..event(event_type, self.user, self.organization) });
     }
 
     /// Keeps the suspension of a membership that ends.
@@ -60,13 +83,26 @@ impl Member {
     }
 }
 
+/// Records that a directory's suspension of an account starts or ends. For its organization, this is one of the member.
+pub(crate) fn record_for_account(
+    context: &mut ApplyContext<'_, '_>,
+    user: UserId,
+    author: SuspendedBy,
+    is_suspended: bool,
+) -> Result<(), StorageError> {
+    if let SuspendedBy::ScimClient(organization) = author
+        && let Some(member) = context.get::<Member>((organization, user))?
+        && !member.is_suspended
+    {
+        member.record_suspension(context, is_suspended);
+    }
+    Ok(())
+}
+
 /// Ends the suspensions of a user in all organizations.
 pub(crate) fn lift_all(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result<(), ApplyError> {
     for (_, member) in context.view().organizations_of(user)? {
-        if member.set_suspended(context, false)? {
-            let reactivated = crate::capability::users::REACTIVATED;
-            context.record(super::event(reactivated, user, member.organization));
-        }
+        member.set_suspended(context, false)?;
     }
     Ok(erase(context, user)?)
 }

@@ -119,7 +119,7 @@ impl PermissionDefinition {
         context.put::<Self>(id, self)?;
         let roles: Vec<_> = self.roles.iter().map(|role| role.name()).collect();
         let event = PendingEvent::new(event, None).with("permission", id);
-        context.record(event.with("roles", roles.join(",").as_str()));
+        context.record(event.with("systemRoles", roles.join(",").as_str()));
         Ok(())
     }
 }

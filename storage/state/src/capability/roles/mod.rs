@@ -24,7 +24,7 @@ pub use system::{CustomRoleId, RoleId, SystemRole};
 
 use super::{Capability, CommandType, Hooks, RecordType};
 use crate::event::EventType;
-use crate::event_type::DetailType;
+use crate::event_type::{DetailType, Resource};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -66,19 +66,24 @@ pub const CAPABILITY: Capability = Capability {
 };
 
 const PERMISSION: DetailType = DetailType::text("permission", "The permission", "invoices:read");
-const ROLES: DetailType =
-    DetailType::text("roles", "The system roles that it names, separated by commas", "member");
+const ROLES: DetailType = DetailType::text(
+    "systemRoles",
+    "The system roles that it names, separated by commas",
+    "member",
+);
 
 /// A tenant has defined a permission.
 pub const PERMISSION_CREATED: EventType =
     EventType::new("permission.created", "Permission defined")
         .about("permission")
-        .with(&[PERMISSION, ROLES]);
+        .with(&[PERMISSION, ROLES])
+        .showing(Resource::Permission);
 /// A tenant has changed a permission.
 pub const PERMISSION_UPDATED: EventType =
     EventType::new("permission.updated", "Permission changed")
         .about("permission")
-        .with(&[PERMISSION, ROLES]);
+        .with(&[PERMISSION, ROLES])
+        .showing(Resource::Permission);
 /// A tenant has deleted a permission.
 pub const PERMISSION_DELETED: EventType =
     EventType::new("permission.deleted", "Permission deleted")
@@ -102,11 +107,15 @@ const ROLE_ID: DetailType =
     DetailType::text("roleId", "Id of the role", "role_01jhmvcca0000000000000000r");
 
 /// A role was created.
-pub const CREATED: EventType =
-    EventType::new("role.created", "Role created").about("roleId").with(&[ROLE_ID]);
+pub const CREATED: EventType = EventType::new("role.created", "Role created")
+    .about("roleId")
+    .with(&[ROLE_ID])
+    .showing(Resource::Role);
 /// A role was changed.
-pub const UPDATED: EventType =
-    EventType::new("role.updated", "Role updated").about("roleId").with(&[ROLE_ID]);
+pub const UPDATED: EventType = EventType::new("role.updated", "Role updated")
+    .about("roleId")
+    .with(&[ROLE_ID])
+    .showing(Resource::Role);
 /// A role was deleted.
 pub const DELETED: EventType =
     EventType::new("role.deleted", "Role deleted").about("roleId").with(&[ROLE_ID]);

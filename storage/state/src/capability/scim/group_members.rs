@@ -7,8 +7,8 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{GroupId, ScimGroup, Scope, roles};
-use crate::capability::organizations::Member;
+use super::{GroupId, ScimGroup, Scope, groups, roles};
+use crate::capability::organizations::{Member, Organization};
 use crate::capability::roles::RoleId;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
@@ -139,31 +139,39 @@ fn apply_some(
 ) -> Result<Vec<MemberChange>, ApplyError> {
     let default = roles::default_role(&context.view(), scope)?;
     let mut changes = changes.into_iter();
+    let (mut added, mut removed) = (Vec::new(), Vec::new());
     while (pace == Pace::Atomic || context.has_room())
         && let Some(change) = changes.next()
     {
         match change {
             MemberChange::Remove(user) => {
+                if context.contains::<UserGroup>((scope, (user, group.id)))? {
+                    removed.push(user);
+                }
                 remove_member(context, scope, group.id, user);
                 // The member may still have an earlier role of the group.
                 roles::update(context, scope, user, default)?;
             }
-            MemberChange::Add(member) => add_member(context, scope, group, &member, default)?,
+            MemberChange::Add(member) => {
+                added.extend(add_member(context, scope, group, &member, default)?);
+            }
         }
         if pace == Pace::Atomic {
             context.require_atomic_size()?;
         }
     }
+    groups::record_members(context, scope, group.id, &added, &removed);
     Ok(changes.collect())
 }
 
+/// Returns the user if the member is new.
 fn add_member(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
     group: &ScimGroup,
     member: &GroupMember,
     default: Option<RoleId>,
-) -> Result<(), ApplyError> {
+) -> Result<Option<UserId>, ApplyError> {
     let user = member.user;
     context.reads += 3;
     let is_in_scope = match scope {
@@ -171,14 +179,15 @@ fn add_member(
         Scope::Tenant => context.contains::<User>(user)?,
     };
     if !is_in_scope || context.contains::<FormerGroups>((scope, user))? {
-        return Ok(());
+        return Ok(None);
     }
+    let is_new = !context.contains::<UserGroup>((scope, (user, group.id)))?;
     context.put::<GroupMember>((scope, (group.id, user)), member)?;
     context.put::<UserGroup>((scope, (user, group.id)), &UserGroup(group.id))?;
     if group.role.is_some() {
         roles::update(context, scope, user, default)?;
     }
-    Ok(())
+    Ok(is_new.then_some(user))
 }
 
 fn remove_member(context: &mut ApplyContext<'_, '_>, scope: Scope, group: GroupId, user: UserId) {
@@ -271,19 +280,22 @@ impl Record for FormerGroups {
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let Self { scope, user, .. } = self;
-        let groups = context.view().first::<UserGroup>((scope, user), CHUNK)?;
-        let has_more = groups.len() == CHUNK;
-        for (_, UserGroup(id)) in groups {
+        let has_scope =
+            scope.organization().map_or(Ok(true), |id| context.contains::<Organization>(id))?;
+        let entries = context.view().first::<UserGroup>((scope, user), CHUNK)?;
+        let has_more = entries.len() == CHUNK;
+        for (_, UserGroup(id)) in entries {
             if !context.has_room() {
                 return Ok(context.put::<Self>((scope, user), &self)?);
             }
             remove_member(context, scope, id, user);
             // The group changes without a request of the directory.
-            if let Some(mut group) = context.get::<ScimGroup>((scope, id))? {
+            if has_scope && let Some(mut group) = context.get::<ScimGroup>((scope, id))? {
                 context.reads += group.read_cost();
                 group.version += 1;
                 group.modified = context.now;
                 context.put::<ScimGroup>((scope, id), &group)?;
+                groups::record_members(context, scope, id, &[], &[user]);
             }
         }
         if has_more {

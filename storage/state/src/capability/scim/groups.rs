@@ -1,5 +1,6 @@
 //! Groups of a directory.
 
+use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +10,7 @@ use super::roles::GroupRoles;
 use super::{GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope, roles};
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::command::{ApplyError, Rejection};
-use crate::event::EventType;
+use crate::event::{EventType, PendingEvent};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
 
@@ -146,6 +147,37 @@ pub(super) fn delete(
 }
 
 fn record(context: &mut ApplyContext<'_, '_>, scope: Scope, event_type: EventType, group: GroupId) {
-    let event = scope.event(event_type, None);
-    context.record(event.with("groupId", group.to_string().as_str()));
+    context.record(event(scope, event_type, group));
+}
+
+fn event(scope: Scope, event_type: EventType, group: GroupId) -> PendingEvent {
+    scope.event(event_type, None).with("groupId", group.to_string().as_str())
+}
+
+/// Records the users who have joined and left a group. The event of the request lists the first ones.
+///
+/// A further event has no origin: its cause is a later step, or a request outside the organization.
+pub(super) fn record_members(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    group: GroupId,
+    added: &[UserId],
+    removed: &[UserId],
+) {
+    if added.is_empty() && removed.is_empty() {
+        return;
+    }
+    let lists =
+        [("addedMembers".to_owned(), added.into()), ("removedMembers".to_owned(), removed.into())];
+    let id = group.to_string();
+    match context.last_event(|event| event.text("groupId") == Some(id.as_str())) {
+        Some(saved) if saved.details.iter().all(|(name, _)| *name != lists[0].0) => {
+            saved.details.extend(lists);
+        }
+        _ => {
+            let mut updated = event(scope, GROUP_UPDATED, group).without_origin();
+            updated.details.extend(lists);
+            context.record(updated);
+        }
+    }
 }

@@ -34,7 +34,7 @@ pub struct IndexedValues(pub Vec<(IndexedAttribute, String)>);
 
 impl IndexedValues {
     /// The `externalId`, if these are the values of a group that has one.
-    pub(super) fn group_external_id(&self) -> Option<&str> {
+    pub(crate) fn group_external_id(&self) -> Option<&str> {
         let found = self.0.iter().find(|(name, _)| *name == IndexedAttribute::GroupExternalId);
         found.map(|(_, value)| value.as_str())
     }

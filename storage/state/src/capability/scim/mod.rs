@@ -41,7 +41,7 @@ use crate::capability::organizations::{AUTHOR_ID, Member};
 use crate::capability::users::User;
 use crate::command::ApplyError;
 use crate::event::{EventType, PendingEvent};
-use crate::event_type::DetailType;
+use crate::event_type::{DetailType, Resource};
 use crate::state_machine::ApplyContext;
 
 /// Registration of the capability.
@@ -82,16 +82,24 @@ pub const CAPABILITY: Capability = Capability {
 const GROUP_ID: DetailType =
     DetailType::text("groupId", "Id of the group", "grp_01jhmvcca0000000000000000g");
 
+const GROUP_CHANGES: &[DetailType] = &[
+    GROUP_ID,
+    DetailType::users("addedMembers", "Ids of the users who have joined"),
+    DetailType::users("removedMembers", "Ids of the users who have left"),
+];
+
 /// A directory has created a group.
 pub const GROUP_CREATED: EventType =
     EventType::new("group.created", "Group of a directory created")
         .about("groupId")
-        .with(&[GROUP_ID]);
+        .with(GROUP_CHANGES)
+        .showing(Resource::Group);
 /// A directory has changed a group or its members.
 pub const GROUP_UPDATED: EventType =
     EventType::new("group.updated", "Group of a directory or its members changed")
         .about("groupId")
-        .with(&[GROUP_ID]);
+        .with(GROUP_CHANGES)
+        .showing(Resource::Group);
 /// A directory has deleted a group.
 pub const GROUP_DELETED: EventType =
     EventType::new("group.deleted", "Group of a directory deleted")

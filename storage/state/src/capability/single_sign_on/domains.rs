@@ -8,7 +8,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::authority::{SetupChange, require_authority};
-use super::{DOMAIN_REMOVED, DOMAIN_VERIFIED};
+use super::{DOMAIN_ADDED, DOMAIN_REMOVED, DOMAIN_VERIFIED};
 use crate::capability::organizations::{self, Organization};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
@@ -146,6 +146,7 @@ impl Command for AddDomain {
             None => {
                 let new = Domain { organization, domain, txt_value, created, verified: None };
                 context.put::<Domain>((organization, &new.domain), &new)?;
+                new.record(context, DOMAIN_ADDED);
                 new
             }
         };

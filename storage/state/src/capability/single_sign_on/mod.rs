@@ -23,7 +23,7 @@ pub use test_logins::{RecordTestLogin, TestLogin, TestResult};
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::AUTHOR_ID;
 use crate::event::EventType;
-use crate::event_type::DetailType;
+use crate::event_type::{DetailType, Resource};
 
 /// Registration of the capability.
 pub const CAPABILITY: Capability = Capability {
@@ -52,6 +52,7 @@ pub const CAPABILITY: Capability = Capability {
         CONNECTION_CREATED,
         CONNECTION_UPDATED,
         CONNECTION_DELETED,
+        DOMAIN_ADDED,
         DOMAIN_VERIFIED,
         DOMAIN_REMOVED,
         SETUP_LINK_CREATED,
@@ -70,22 +71,31 @@ const DOMAIN: DetailType = DetailType::text("domain", "The domain", "acme.com");
 pub const CONNECTION_CREATED: EventType =
     EventType::new("organization.connection_created", "Connection to an identity provider created")
         .about("connectionId")
-        .with(&[CONNECTION_ID]);
+        .with(&[CONNECTION_ID])
+        .showing(Resource::Connection);
 /// A connection was changed.
 pub const CONNECTION_UPDATED: EventType =
     EventType::new("organization.connection_updated", "Connection to an identity provider changed")
         .about("connectionId")
-        .with(&[CONNECTION_ID]);
+        .with(&[CONNECTION_ID])
+        .showing(Resource::Connection);
 /// A connection was deleted.
 pub const CONNECTION_DELETED: EventType =
     EventType::new("organization.connection_deleted", "Connection to an identity provider deleted")
         .about("connectionId")
         .with(&[CONNECTION_ID]);
+/// A domain was added to an organization.
+pub const DOMAIN_ADDED: EventType =
+    EventType::new("organization.domain_added", "Domain added to organization")
+        .about("domain")
+        .with(&[DOMAIN])
+        .showing(Resource::Domain);
 /// An organization has verified a domain.
 pub const DOMAIN_VERIFIED: EventType =
     EventType::new("organization.domain_verified", "Ownership of a domain verified")
         .about("domain")
-        .with(&[DOMAIN]);
+        .with(&[DOMAIN])
+        .showing(Resource::Domain);
 /// A domain was removed from an organization.
 pub const DOMAIN_REMOVED: EventType =
     EventType::new("organization.domain_removed", "Domain removed from organization")

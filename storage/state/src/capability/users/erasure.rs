@@ -10,8 +10,8 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{DELETED, EmailOwner, Profile, User};
-use crate::capability::audit::Relations;
 use crate::capability::audit::index::Criterion;
+use crate::capability::audit::{Relations, Snapshot};
 use crate::capability::organizations::{INVITE_CREATED, INVITE_REVOKED};
 use crate::capability::sessions::{self, EndReason};
 use crate::capability::{audit, passwords};
@@ -101,7 +101,10 @@ impl Erasure {
             (Criterion::Actor(self.user), &mut self.after_caused),
         ] {
             for sequence in context.view().sequences_of(criterion, *after, left)? {
-                audit::erase(context, sequence)?;
+                // An import may have given the id to a new account.
+                if sequence <= self.last || !context.contains::<User>(self.user)? {
+                    audit::erase(context, sequence, self.user)?;
+                }
                 *after = sequence;
                 left -= 1;
             }
@@ -124,7 +127,7 @@ impl Erasure {
         for sequence in &sequences {
             let event = context.get::<Event>(*sequence)?;
             if event.is_some_and(|event| address.concerns(self.user, &event)) {
-                audit::erase(context, *sequence)?;
+                audit::erase(context, *sequence, self.user)?;
             }
             address.after = *sequence;
         }
@@ -169,7 +172,10 @@ pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Resu
     idempotency::erase(context, id)?;
     user.clone().set_external_id(context, None)?;
     context.delete::<User>(id);
-    context.record(PendingEvent::new(DELETED, id));
+    // The erasure leaves this id, by which receivers find their copy. An id that contains an address is omitted.
+    let external_id = user.external_id.filter(|id| !id.contains('@'));
+    let snapshot = Snapshot::default().with("externalId", external_id);
+    context.record(PendingEvent::new(DELETED, id).with_snapshot(snapshot));
     // Last: it counts the events of this command.
     let last = context.last_sequence()?;
     let erasure = Erasure { user: id, since: context.now, after: 0, after_caused: 0, last };

@@ -32,6 +32,7 @@ use crate::capability::passwords::confirmed_user;
 use crate::capability::{phones, sessions};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
+use crate::event_type::Resource;
 use crate::event_type::details::{EMAIL, FIELDS, METHOD, PROVIDER};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
@@ -62,18 +63,20 @@ pub const CAPABILITY: Capability = Capability {
 };
 
 /// An account was created.
-pub const CREATED: EventType =
-    EventType::new("user.created", "User account created").with(&[EMAIL, METHOD, PROVIDER]);
+pub const CREATED: EventType = EventType::new("user.created", "User account created")
+    .with(&[EMAIL, METHOD, PROVIDER])
+    .showing(Resource::User);
 /// An account was changed.
 pub const UPDATED: EventType =
-    EventType::new("user.updated", "User profile updated").with(&[FIELDS]);
+    EventType::new("user.updated", "User profile updated").with(&[FIELDS]).showing(Resource::User);
 /// An account was deleted.
 pub const DELETED: EventType = EventType::new("user.deleted", "User account deleted");
 /// An administrator has suspended a user.
 pub const SUSPENDED: EventType =
-    EventType::new("user.suspended", "User suspended by an administrator");
+    EventType::new("user.suspended", "User suspended by an administrator").showing(Resource::User);
 /// An administrator has ended the suspension of a user.
-pub const REACTIVATED: EventType = EventType::new("user.reactivated", "Suspension of a user ended");
+pub const REACTIVATED: EventType =
+    EventType::new("user.reactivated", "Suspension of a user ended").showing(Resource::User);
 
 /// Maximum number of devices in a user's record; the least recently seen one is removed first.
 const DEVICES: usize = 20;

@@ -6,7 +6,7 @@ use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
 use super::{REACTIVATED, SUSPENDED, Status, UPDATED, User};
-use crate::capability::organizations::withdrawal;
+use crate::capability::organizations::{suspensions, withdrawal};
 use crate::capability::sessions::{self, EndReason};
 use crate::command::ApplyError;
 use crate::event::PendingEvent;
@@ -37,6 +37,9 @@ pub(crate) fn suspend(
     } else if is_new_author {
         context.record(PendingEvent::new(UPDATED, user.profile.id).with("fields", "suspension"));
     }
+    if is_new_author {
+        suspensions::record_for_account(context, user.profile.id, author, true)?;
+    }
     sessions::end_all(context, user, None, EndReason::Suspended)?;
     Ok(withdrawal::after_suspension(context, user.profile.id)?)
 }
@@ -49,11 +52,15 @@ pub(crate) fn reactivate(
     user: &mut User,
     author: SuspendedBy,
 ) -> Result<(), ApplyError> {
+    let before = user.suspended_by.clone();
     user.suspended_by.retain(|other| author != SuspendedBy::Server && *other != author);
     if user.suspended_by.is_empty() && user.status != Status::Active {
         user.status = Status::Active;
         subject_index::revoke_tokens(context, user)?;
         context.record(PendingEvent::new(REACTIVATED, user.profile.id));
+    }
+    for ended in before.difference(&user.suspended_by) {
+        suspensions::record_for_account(context, user.profile.id, *ended, false)?;
     }
     Ok(())
 }

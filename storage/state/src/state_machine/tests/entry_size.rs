@@ -13,6 +13,7 @@ use crate::capability::scim::{
 };
 use crate::capability::sessions::RevokeOthers;
 use crate::capability::users::Delete;
+use crate::event::Detail;
 
 const ADMIN: RoleId = RoleId::System(SystemRole::Admin);
 const MEMBER: RoleId = RoleId::System(SystemRole::Member);
@@ -90,6 +91,16 @@ impl World {
         }
     }
 
+    /// The number of ids that all events list under a name.
+    fn listed(&self, name: &str) -> usize {
+        let details = self.all_events().into_iter().flat_map(|event| event.details);
+        let lengths = details.map(|(other, detail)| match detail {
+            Detail::List(ids) if other == name => ids.len(),
+            _ => 0,
+        });
+        lengths.sum()
+    }
+
     fn holders(&self, role: RoleId) -> u32 {
         self.view().member_counts(organization(1)).expect("no fault").with_role(role)
     }
@@ -140,6 +151,7 @@ fn the_members_of_a_large_group_change_in_steps() {
     world.save(save_group(1, Some(1), "Other", 0..0, 100..1500));
     world.complete_steps();
     assert_eq!((world.count::<GroupMember>(), world.holders(ADMIN)), (100, 0));
+    assert_eq!((world.listed("addedMembers"), world.listed("removedMembers")), (1500, 1400));
 }
 
 #[test]
@@ -203,6 +215,27 @@ fn an_organization_whose_members_have_many_roles_is_removed_in_steps() {
 }
 
 #[test]
+fn the_deletion_of_a_large_organization_reports_every_member() {
+    let mut world = World::with_employees(1100);
+    world.operate(organizations::Delete).expect("a deletion");
+    world.complete_steps();
+    assert_eq!(world.listed("memberIds"), 1000);
+    assert_eq!(world.count_events("organization.member_removed"), 1101);
+}
+
+#[test]
+fn one_event_reaches_all_organizations_of_a_user() {
+    use crate::capability::users::{Action, Manage};
+
+    let mut world = World::with_employees(0);
+    (2..=100).for_each(|number| world.add_organization(number));
+    let suspend = Manage { user: user(1), action: Action::Suspend };
+    world.propose_as(Principal::Operator, suspend).expect("a user");
+    let events = world.all_events().into_iter().filter(|event| event.name == "user.suspended");
+    assert_eq!(events.map(|event| event.readers().count()).collect::<Vec<_>>(), [100]);
+}
+
+#[test]
 fn an_account_with_many_organizations_and_roles_can_be_deleted() {
     let mut world = World::with_employees(0);
     (2..=100).for_each(|number| world.add_organization(number));
@@ -210,6 +243,7 @@ fn an_account_with_many_organizations_and_roles_can_be_deleted() {
     world.propose_as(Principal::Operator, Delete { user: user(1) }).expect("a deletion");
     world.complete_steps();
     assert_eq!((world.count::<Member>(), world.count::<Organization>()), (0, 0));
+    assert_eq!(world.count_events("organization.member_removed"), 100);
 }
 
 #[test]

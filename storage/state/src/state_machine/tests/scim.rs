@@ -1,6 +1,7 @@
 //! Users and groups of a directory.
 
 mod authority;
+mod events;
 
 use janua_base::ids::OrganizationId;
 

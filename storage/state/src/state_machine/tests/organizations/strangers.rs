@@ -4,6 +4,7 @@ mod audiences;
 mod authors;
 mod erasure;
 mod first_proof;
+mod snapshots;
 
 use super::*;
 use crate::capability::audit::EventFilter;

@@ -20,7 +20,9 @@ fn use_account(world: &mut World, session: u8) {
 #[test]
 fn an_organization_reads_no_logins_of_a_guest() {
     let mut world = World::with_organization(&[MEMBER]);
-    assert_eq!(world.seen_by(1, |world| use_account(world, 20)), []);
+    let seen = world.seen_by(1, |world| use_account(world, 20));
+    assert_eq!(names(&seen), ["user.updated"]);
+    assert_eq!(seen[0].details, [], "the list of members has no metadata");
 }
 
 #[test]
@@ -55,7 +57,7 @@ fn an_organization_reads_the_logins_of_a_managed_member_but_no_action_elsewhere(
     });
     assert_eq!(names(&seen), ["user.login", "session.created", "user.updated"]);
     assert!(seen.iter().all(has_origin));
-    assert_eq!(world.seen_by(2, |world| use_account(world, 21)), []);
+    assert_eq!(names(&world.seen_by(2, |world| use_account(world, 21))), ["user.updated"]);
     let seen = world.seen_by(1, |world| {
         world.propose_as(Principal::Operator, users::Delete { user: user(2) }).expect("a deletion");
     });
@@ -67,7 +69,7 @@ fn a_removed_domain_and_an_ended_membership_stop_later_events() {
     let mut world = with_member();
     world.set_domain(true);
     world.set_domain(false);
-    assert_eq!(world.seen_by(1, |world| use_account(world, 20)), []);
+    assert_eq!(names(&world.seen_by(1, |world| use_account(world, 20))), ["user.updated"]);
     world.set_domain(true);
     world.act(Principal::Operator, RemoveMember { user: user(2) }).expect("a removal");
     let seen = world.seen_by(1, |world| {

@@ -1,0 +1,230 @@
+//! The fields of each resource in the snapshot of an event.
+//!
+//! Invariant: they equal those of the resource's `GET`. `tests/api/event_objects.rs` compares them.
+
+use std::collections::BTreeMap;
+use std::str::FromStr;
+
+use janua_base::error::StorageError;
+use janua_base::timestamp::Timestamp;
+
+use super::Snapshot;
+use crate::capability::api_keys::{ApiKeyKind, Usage};
+use crate::capability::organizations::{Invitation, Member, Organization};
+use crate::capability::roles::{PermissionDefinition, RoleId};
+use crate::capability::scim::ScimGroup;
+use crate::capability::single_sign_on::{Connection, Domain};
+use crate::capability::tenants::Tenant;
+use crate::capability::users::{ManagedUser, Status, User};
+use crate::event::PendingEvent;
+use crate::event_type::Resource;
+use crate::permission::{Permission, Permissions};
+use crate::view::View;
+
+/// The result of a read: `None` if the command has also deleted the resource.
+type Found = Result<Option<Snapshot>, StorageError>;
+
+/// Reads the resource that the type of an event declares.
+pub(super) fn read(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
+    let Some(resource) = event.event_type.resource else { return Ok(event.snapshot.clone()) };
+    match resource {
+        Resource::User => user(view, event, now),
+        Resource::Member => member(view, event),
+        Resource::Organization => organization(view, event),
+        Resource::Role => role(view, event),
+        Resource::Permission => permission(view, event),
+        Resource::Invitation => invitation(view, event),
+        Resource::Group => group(view, event),
+        Resource::Domain => domain(view, event),
+        Resource::Connection => connection(view, event),
+        Resource::ApiKey => api_key(view, event),
+        Resource::Tenant => Ok(view
+            .get::<Tenant>(())?
+            .map(|tenant| Snapshot::default().with("name", tenant.name).with("slug", tenant.slug))),
+    }
+}
+
+/// The id in the detail that identifies the object of an event.
+fn object_id<I: FromStr>(event: &PendingEvent) -> Option<I> {
+    event.text(event.event_type.object)?.parse().ok()
+}
+
+fn names(permissions: &Permissions) -> Vec<&str> {
+    permissions.iter().map(Permission::as_str).collect()
+}
+
+fn status(is_suspended: bool) -> &'static str {
+    if is_suspended { "suspended" } else { "active" }
+}
+
+fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
+    let Some(id) = event.user else { return Ok(None) };
+    let Some(user) = view.get::<User>(id)? else { return Ok(None) };
+    let user = ManagedUser::new(view, user, now)?;
+    let profile = user.profile;
+    let snapshot = Snapshot::default()
+        .with("email", profile.email)
+        .with("firstName", profile.first_name)
+        .with("lastName", profile.last_name)
+        .with("emailVerified", profile.email_verified)
+        .with("phoneNumber", profile.phone_number)
+        .with("phoneVerified", profile.phone_verified)
+        .with("avatar", profile.avatar)
+        .with("hasPassword", user.has_password)
+        .with("mfaEnabled", profile.mfa_enabled)
+        .with("createdAt", profile.created.to_string())
+        .with("lastActiveAt", profile.last_active.to_string())
+        .with_json("metadata", profile.metadata)
+        .with("status", status(user.status == Status::Suspended))
+        .with("lockedUntil", user.locked_until.map(|until| until.to_string()))
+        .with("sessionCount", user.sessions)
+        .with("deviceCount", user.devices)
+        .with("identityCount", user.identities)
+        .with("passkeyCount", user.passkeys)
+        .with("externalId", user.external_id);
+    Ok(Some(match profile.pending_email {
+        Some(pending) => snapshot.with("pendingEmail", pending.address),
+        None => snapshot,
+    }))
+}
+
+/// `roles` and `directPermissions` are additional. A copy computes `permissions` from them after a role has changed.
+fn member(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(key) = event.organization.zip(event.user) else { return Ok(None) };
+    let Some(member) = view.get::<Member>(key)? else { return Ok(None) };
+    let Some(account) = view.account_of(&member)? else { return Ok(None) };
+    let snapshot = Snapshot::default()
+        .with("email", account.profile.email)
+        .with("firstName", account.profile.first_name)
+        .with("lastName", account.profile.last_name)
+        .with("avatar", account.profile.avatar)
+        .with("role", member.role.name())
+        .with("permissions", view.grants(&member)?.expand(&view.known_permissions()?))
+        .with("status", status(member.is_suspended || account.status == Status::Suspended))
+        .with("joinedAt", member.joined.to_string())
+        .with("lastActiveAt", account.profile.last_active.to_string())
+        .with("roles", member.roles().map(RoleId::name).collect::<Vec<_>>())
+        .with("directPermissions", names(&view.definitions()?.effective(member.permissions)));
+    Ok(Some(snapshot))
+}
+
+fn organization(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(id) = event.organization else { return Ok(None) };
+    let Some(organization) = view.get::<Organization>(id)? else { return Ok(None) };
+    let settings = serde_json::json!({
+        "allowedDomains": organization.settings.allowed_domains,
+        "ssoRequired": organization.settings.sso_required,
+        "mfaRequired": organization.settings.mfa_required,
+        "sessionTimeout": organization.settings.session_timeout,
+        "allowedIpRanges": organization.settings.allowed_ip_ranges,
+    });
+    let snapshot = Snapshot::default()
+        .with("name", organization.name)
+        .with("slug", organization.slug)
+        .with("domain", organization.domain)
+        .with("logo", organization.logo)
+        .with("plan", organization.plan)
+        .with("settings", settings)
+        .with("createdAt", organization.created.to_string())
+        .with("memberCount", view.member_counts(id)?.total)
+        .with("subscriptionStatus", organization.subscription_status)
+        .with("externalId", organization.external_id)
+        .with_json("metadata", organization.metadata)
+        .with("maxMembers", organization.max_members);
+    Ok(Some(snapshot))
+}
+
+fn role(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some((organization, id)) = event.organization.zip(object_id(event)) else {
+        return Ok(None);
+    };
+    let counts = view.member_counts(organization)?;
+    Ok(view.role(organization, RoleId::Custom(id))?.map(|role| {
+        Snapshot::default()
+            .with("name", role.name)
+            .with("description", role.description)
+            .with("permissions", names(&role.permissions))
+            .with("isSystem", false)
+            .with("memberCount", counts.with_role(RoleId::Custom(role.id)))
+    }))
+}
+
+fn permission(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(id) = object_id::<String>(event) else { return Ok(None) };
+    Ok(view.get::<PermissionDefinition>(&id)?.map(|definition| {
+        Snapshot::default()
+            .with("name", definition.name)
+            .with("description", definition.description)
+            .with("category", definition.category)
+            .with("roles", definition.roles.iter().map(|role| role.name()).collect::<Vec<_>>())
+    }))
+}
+
+/// The address is a detail of the event.
+fn invitation(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(key) = event.organization.zip(object_id(event)) else { return Ok(None) };
+    Ok(view.get::<Invitation>(key)?.map(|invitation| {
+        Snapshot::default()
+            .with("inviteId", invitation.id.to_string())
+            .with("role", invitation.role.name())
+            .with("permissions", names(&invitation.permissions))
+            .with("message", invitation.message)
+            .with("invitedBy", invitation.invited_by.map(|user| user.to_string()))
+            .with("createdAt", invitation.created.to_string())
+            .with("expiresAt", invitation.expires.to_string())
+    }))
+}
+
+/// A group can have any number of members. The details of the event list their changes.
+fn group(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(id) = object_id(event) else { return Ok(None) };
+    Ok(view.get::<ScimGroup>((event.organization.into(), id))?.map(|group| {
+        Snapshot::default()
+            .with("displayName", group.name)
+            .with("externalId", group.indexed.group_external_id())
+    }))
+}
+
+fn domain(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(key) = event.organization.zip(event.text("domain")) else { return Ok(None) };
+    Ok(view.get::<Domain>(key)?.map(|domain| {
+        Snapshot::default()
+            .with("domain", domain.domain)
+            .with("txtValue", domain.txt_value)
+            .with("verified", domain.verified.is_some())
+    }))
+}
+
+fn connection(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(key) = event.organization.zip(object_id(event)) else { return Ok(None) };
+    Ok(view.get::<Connection>(key)?.map(|connection| {
+        let mapping = connection.role_mapping.into_iter().map(|(group, role)| (group, role.name()));
+        Snapshot::default()
+            .with("type", "oidc")
+            .with("issuer", Some(connection.issuer).filter(|issuer| !issuer.is_empty()))
+            .with("clientId", Some(connection.client_id).filter(|id| !id.is_empty()))
+            .with("trustedAudiences", connection.trusted_audiences)
+            .with("defaultRole", connection.default_role.name())
+            .with("roleMapping", mapping.collect::<BTreeMap<_, _>>())
+            .with("groupsClaim", connection.groups_claim)
+            .with("jitProvisioning", connection.allows_jit_provisioning)
+            .with("enabled", connection.is_enabled)
+            .with("createdAt", connection.created.to_string())
+    }))
+}
+
+fn api_key(view: &View<'_>, event: &PendingEvent) -> Found {
+    let Some(id) = object_id(event) else { return Ok(None) };
+    let usage = view.get::<Usage>(id)?.unwrap_or_default();
+    Ok(view.api_key_by_id(id)?.map(|key| {
+        Snapshot::default()
+            .with("name", key.name)
+            .with("type", if key.kind == ApiKeyKind::Secret { "secret" } else { "publishable" })
+            .with("scopes", names(&key.scopes))
+            .with("prefix", usage.prefix)
+            .with("rateLimit", key.rate_limit)
+            .with("createdAt", key.created.to_string())
+            .with("lastUsedAt", usage.last_used.map(|at| at.to_string()))
+            .with("expiresAt", key.expires.map(|at| at.to_string()))
+    }))
+}

@@ -1,0 +1,62 @@
+//! Snapshots: the resource of an event, as its `GET` returns it at the end of the command.
+//!
+//! Decision: the chain does not cover snapshots, and the audit log does not show them. Their erasure therefore needs no
+//! digests, and exports contain no profiles.
+
+use janua_base::ids::OrganizationId;
+use serde::{Deserialize, Serialize};
+
+/// The fields of an account that the list of members has.
+pub(super) const LISTED_FIELDS: [&str; 6] =
+    ["email", "firstName", "lastName", "avatar", "status", "lastActiveAt"];
+
+/// The fields of a resource at the time of an event.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Snapshot {
+    /// Each name with its value as JSON text. `apply` thus never parses a value.
+    pub(super) fields: Vec<(String, String)>,
+    /// The organizations that may not read the whole account.
+    pub(super) restrictions: Vec<(OrganizationId, Restriction)>,
+}
+
+/// The part of an account that an organization reads if it does not manage the user. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Restriction {
+    /// The fields that the list of members has.
+    Guest,
+    /// The same fields, with the status of the suspended membership.
+    SuspendedGuest,
+    /// Nothing.
+    Hidden,
+}
+
+impl Snapshot {
+    /// Adds a field.
+    pub fn with(self, name: &str, value: impl Serialize) -> Self {
+        // Texts, numbers and their lists always have a JSON form.
+        self.with_json(name, serde_json::to_string(&value).unwrap_or_default())
+    }
+
+    /// Adds a field that is stored as JSON text.
+    pub(super) fn with_json(mut self, name: &str, json: String) -> Self {
+        self.fields.push((name.into(), json));
+        self
+    }
+
+    /// Replaces every value by null.
+    pub(super) fn erase(&mut self) {
+        self.fields.iter_mut().for_each(|(_, value)| *value = "null".into());
+    }
+
+    /// Removes the fields that an organization may not read.
+    pub(super) fn restrict_to(&mut self, reader: OrganizationId, is_guest: bool) {
+        let stored = self.restrictions.iter().find(|(id, _)| *id == reader).map(|(_, one)| *one);
+        let Some(restriction) = stored.or(is_guest.then_some(Restriction::Guest)) else { return };
+        self.fields.retain_mut(|(name, value)| {
+            if restriction == Restriction::SuspendedGuest && name == "status" {
+                *value = "\"suspended\"".into();
+            }
+            restriction != Restriction::Hidden && LISTED_FIELDS.contains(&name.as_str())
+        });
+    }
+}
