@@ -2,6 +2,7 @@
 
 mod backups;
 mod chaos;
+mod copies;
 mod demo;
 mod events;
 mod failover;
