@@ -1,7 +1,7 @@
 //! `data.object` of events: the resource as its `GET` returns it.
 
 use janua_tests::node::answer;
-use janua_tests::{Node, wait};
+use janua_tests::{Node, WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -39,6 +39,12 @@ async fn expect_object(node: &Node, event_type: &str, resource: &Value, absent: 
     }
 }
 
+async fn import(node: &Node, lines: &[Value]) {
+    let body: Vec<_> = lines.iter().map(Value::to_string).collect();
+    let request = node.server(Method::POST, "/users/import").body(body.join("\n"));
+    answer(request.header("Content-Type", "application/x-ndjson")).await.expect_ok(200);
+}
+
 fn id(resource: &Value) -> &str {
     resource["id"].as_str().expect("an id")
 }
@@ -50,8 +56,7 @@ async fn the_events_of_an_account_contain_it_until_it_is_erased() {
         "email": "ada@example.com", "firstName": "Ada", "lastName": "Lovelace", "externalId": "crm-7",
         "metadata": { "team": "engines", "share": 0.1 },
     });
-    let import = node.server(Method::POST, "/users/import").body(line.to_string());
-    answer(import.header("Content-Type", "application/x-ndjson")).await.expect_ok(200);
+    import(&node, &[line]).await;
     let path = format!("/users/{}", id(&last_object(&node, "user.created").await));
     expect_object(&node, "user.created", &get(&node, "", &path).await, &[]).await;
     let changes = json!({ "phoneNumber": "+14155550123", "emailVerified": true });
@@ -81,6 +86,24 @@ async fn the_events_of_an_account_contain_it_until_it_is_erased() {
     bob.session.put("/users/me", json!({ "email": "robert@example.com" })).await.expect_ok(200);
     let pending = json!({ "pendingEmail": get(&node, "", &path).await["pendingEmail"] });
     expect_object(&node, "user.updated", &pending, &[]).await;
+}
+
+#[tokio::test]
+async fn an_event_that_waits_behind_a_failed_delivery_arrives_without_erased_values() {
+    let setup = Node::with("webhooks.allow_private_addresses", true);
+    let node = setup.with("webhooks.retries", "5s").start().await;
+    let receiver = WebhookReceiver::start().await;
+    receiver.will_answer(&[500]);
+    let webhook = json!({ "url": receiver.url(), "events": ["user.created"] });
+    call(&node, "", Method::POST, "/webhooks", webhook).await;
+    let lines = ["ada", "bob"].map(|name| json!({ "email": format!("{name}@example.com") }));
+    import(&node, &lines).await;
+    receiver.call(0).await;
+    let bob = last_object(&node, "user.created").await;
+    call(&node, "", Method::DELETE, &format!("/users/{}", id(&bob)), Value::Null).await;
+    let delivered = receiver.call(2).await;
+    assert_eq!(delivered.body["data"]["object"]["id"], bob["id"]);
+    assert!(!delivered.text.contains("bob@"), "{}", delivered.text);
 }
 
 #[tokio::test]
@@ -138,8 +161,10 @@ async fn the_events_of_a_tenant_contain_its_resources_without_secrets() {
     let node = Node::with("webhooks.allow_private_addresses", true).start().await;
     let key =
         json!({ "name": "CRM", "type": "secret", "scopes": ["users:read"], "rateLimit": "5/min" });
-    let webhook =
-        json!({ "url": "http://127.0.0.1:9/", "events": ["group.*"], "description": "CRM" });
+    let webhook = json!({
+        "url": "http://127.0.0.1:9/", "events": ["group.*"], "description": "CRM",
+        "headers": { "Authorization": "Bearer of-the-receiver" },
+    });
     for (list, kind, body, secret, changes) in [
         ("/api-keys", "api_key", key, "key", json!({ "name": "ERP" })),
         ("/webhooks", "webhook", webhook, "secret", json!({ "ordering": "strict" })),
@@ -150,6 +175,7 @@ async fn the_events_of_a_tenant_contain_its_resources_without_secrets() {
         call(&node, "", Method::PATCH, &path, changes).await;
         expect_object(&node, &format!("{kind}.updated"), &get(&node, "", &path).await, &[]).await;
     }
+    assert!(!Value::from(events(&node, "*").await).to_string().contains("of-the-receiver"));
     let permission = json!({ "id": "invoices:read", "name": "Read invoices", "roles": ["member"] });
     let permission = call(&node, "", Method::POST, "/permissions", permission).await;
     expect_object(&node, "permission.created", &permission, &[]).await;

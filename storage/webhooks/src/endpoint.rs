@@ -201,6 +201,7 @@ impl Webhook {
             .with("url", &self.url)
             .with("events", &self.events)
             .with("description", &self.description)
+            .with("headerNames", self.headers.iter().map(|one| &one.name).collect::<Vec<_>>())
             .with("organizationId", self.organization.map(|id| id.to_string()))
             .with("active", self.is_active)
             .with("disabledAt", self.disabled.map(|at| at.to_string()))
