@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use janua_base::ids::{OrganizationId, RequestId, SessionId, UserId};
+use janua_base::secret::Secret;
 use janua_state::authorization::{Authorization, Principal};
 use janua_state::event::Origin;
 
@@ -23,6 +24,15 @@ pub struct Context {
     pub idempotency: Option<ClientIdempotencyKey>,
     /// Identifies the request within the cluster, if nodes may retry it.
     pub operation: Option<Operation>,
+    /// Set for a login on a hosted page.
+    pub hosted_login: Option<HostedLogin>,
+}
+
+/// A login whose session stays in the browser.
+#[derive(Debug, Clone)]
+pub struct HostedLogin {
+    /// The cookie of the session that the browser has had until now.
+    pub cookie: Option<Secret>,
 }
 
 /// Cluster-wide id of a request: the receiving node, its current run and a sequence number.
@@ -87,6 +97,7 @@ impl Context {
             user_agent: None,
             idempotency: None,
             operation: None,
+            hosted_login: None,
         }
     }
 

@@ -70,6 +70,7 @@ impl Call {
             user_agent: self.headers.get(USER_AGENT).map(text),
             idempotency: self.idempotency.clone(),
             operation: self.operation,
+            hosted_login: None,
         }
     }
 

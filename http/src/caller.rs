@@ -5,6 +5,7 @@
 //! Sources that disagree are an error. Otherwise a proxy or a log could attribute the request to
 //! another tenant than this server does.
 
+mod browser;
 mod claims;
 mod client;
 
@@ -52,7 +53,7 @@ pub struct Caller {
 pub enum Credential {
     /// No credential.
     Anonymous,
-    /// The access token of an active session.
+    /// The access token or the cookie of an active session.
     Session(SessionCaller),
     /// The credential of a client, which the protocol of the endpoint has verified.
     Client(Arc<dyn Client>),
@@ -216,7 +217,10 @@ async fn authenticate(
                 Err(Error::invalid_token().with_message("Send the secret key as X-API-Key: jsk_…"))
             }
             Some(token) => session(app, &claims, token, credentials, endpoint.usage).await,
-            None => anonymous(app, &claims, admitted).await,
+            None => {
+                let caller = anonymous(app, &claims, admitted).await?;
+                browser::authenticate(app, endpoint, claimed.headers, caller).await
+            }
         },
         Access::Client | Access::ClientOr(_) => {
             let (headers, body) = (claimed.headers, claimed.body);

@@ -5,7 +5,10 @@
 //! other bodies belong to the `Input` and `Output` types of the handler.
 
 use futures::future::BoxFuture;
+use http::HeaderMap;
 use http::request::Parts;
+use janua_base::ids::TenantId;
+use janua_base::secret::Secret;
 use utoipa::openapi::ResponseBuilder;
 
 use crate::app::App;
@@ -38,9 +41,19 @@ pub trait Protocol: Sync {
         true
     }
 
-    /// Rewrites the head of a request, for example to convert a cookie into a bearer token. It runs
+    /// Rewrites the head of a request, for example to convert a parameter into a header. It runs
     /// once, on the node that receives the request from the client.
     fn prepare(&self, _app: &App, _endpoint: &Endpoint, _head: &mut Parts) {}
+
+    /// Returns the cookie of a browser's session in a tenant, if the protocol accepts one in place of an access token.
+    fn session_cookie(
+        &self,
+        _app: &App,
+        _headers: &HeaderMap,
+        _tenant: &TenantId,
+    ) -> Option<Secret> {
+        None
+    }
 
     /// True if [`Self::authenticate`] needs the body of the request.
     fn has_credentials_in_body(&self) -> bool {

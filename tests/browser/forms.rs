@@ -43,12 +43,14 @@ async fn a_user_registers_logs_in_and_logs_out() {
     alice.expect_heading("Your account");
     alice.expect_text("You are signed in as alice@example.com.");
     alice.expect_text("This device");
-    let token = alice.cookie("janua-session").expect("a session").to_owned();
-    assert_eq!(node.api.me(&token).await.expect_ok(200).data()["firstName"], "Alice");
+    let mut copy = alice.clone();
+    copy.go_to("/ui/profile").await;
+    copy.expect_text("value=\"Alice\"");
 
     alice.submit("/ui/account", &[("action", "sign-out")]).await;
     alice.expect_heading("You are signed out");
-    node.api.me(&token).await.expect_error(401, "session_revoked");
+    copy.go_to("/ui/account").await;
+    copy.expect_heading("Sign in");
     alice.go_to("/ui/account").await;
     alice.expect_heading("Sign in");
     alice.submit("/ui/sign-in", &[("email", "alice@example.com"), ("password", PASSWORD)]).await;
@@ -93,11 +95,10 @@ async fn a_login_returns_a_single_use_code_to_the_application() {
     let mut visitor = Visitor::open(&node, &start).await;
     visitor.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
     assert!(visitor.redirect_target().ends_with("&state=a%26b"), "{}", visitor.redirect_target());
-    assert_eq!(visitor.cookie("janua-session"), None, "the session is the application's");
     let code = code_of(&visitor);
     let session = session_of(&node, &code).await;
     session.expect_active().await;
-    assert_eq!(session.list().await.len(), 2, "the login and registration, and no third");
+    assert_eq!(session.list().await.len(), 3, "registration, browser and application");
     session.refresh_tokens().await.expect_active().await;
     let again = node.api.post("/auth/oauth/exchange", json!({ "code": code })).await;
     again.expect_error(401, "token_used");
@@ -253,6 +254,7 @@ async fn opening_a_mailed_link_does_not_consume_it() {
     let page = reader.page.clone();
     reader.submit("/ui/magic-link", &[]).await;
     session_of(&node, &code_of(&reader)).await.expect_active().await;
+    reader.expect_signed_in().await;
     reader.page = page;
     reader.post_form("/ui/magic-link", &[]).await;
     assert_eq!(reader.page.status, 401);

@@ -7,6 +7,7 @@ mod invitations;
 mod journeys;
 mod mail;
 mod member_limit;
+mod one_login;
 mod organizations;
 mod other_browser;
 mod ownership;

@@ -52,10 +52,8 @@ async fn a_link_signs_in_its_reader_in_any_browser() {
     let body = json!({ "code": code, "codeVerifier": VERIFIER });
     let exchanged = node.api.post("/auth/oauth/exchange", body).await.expect_ok(200);
     let session = Session::of(&node.api, exchanged.data());
-    assert_eq!(owner.cookie("janua-session"), None, "it is the application's now");
     other_tab.submit("/ui/continue", &[]).await;
-    other_tab.expect_heading("Sign in");
-    assert_eq!(other_tab.cookie("janua-session"), None, "what it knew is worth nothing");
+    assert_ne!(other_tab.redirect_target(), end, "each tab receives its own code");
     session.expect_active().await;
 }
 

@@ -80,7 +80,7 @@ async fn the_application_waits_until_the_new_password_is_set_or_refused() {
         visitor.expect_heading("Choose a new password");
         visitor.post_form(action, &[("password", NEW)]).await;
         assert!(visitor.redirect_target().starts_with(BACK), "{}", visitor.page.text);
-        assert_eq!(visitor.cookie("janua-session"), None, "it is the application's now");
+        visitor.expect_signed_in().await;
         let signed_in = node.api.login(&user.email, NEW).await.status;
         assert_eq!(signed_in, if name == "alice" { 200 } else { 401 });
     }
@@ -142,10 +142,13 @@ async fn the_browser_in_which_the_account_was_registered_confirms_as_the_owner()
     let node = Node::start().await;
     node.configure(json!({ "redirectUrls": [BACK] })).await;
     let email = "alice@example.com";
-    // The session belongs to the application, so the browser does not show any.
     let mut alice = Visitor::open(&node, &format!("/ui/sign-up?redirect_uri={BACK}")).await;
     alice.post_form("/ui/sign-up", &[("email", email), ("password", PASSWORD)]).await;
     assert!(alice.redirect_target().starts_with(BACK));
+    alice.expect_signed_in().await;
+    // Without a session, only the marker in the link identifies the browser.
+    alice.go_to("/ui/account").await;
+    alice.submit("/ui/account", &[("action", "sign-out")]).await;
     let link = link_to(&node, "/ui/verify", email).await;
     alice.go_to(&link).await;
     alice.submit("/ui/verify", &[]).await;

@@ -65,6 +65,7 @@ async fn a_login_by_a_provider_ends_at_the_application() {
     );
     let exchanged = node.api.post("/auth/oauth/exchange", json!({ "code": parameters[0].1 })).await;
     Session::of(&node.api, exchanged.expect_ok(200).data()).expect_active().await;
+    visitor.expect_signed_in().await;
 }
 
 #[tokio::test]

@@ -91,8 +91,7 @@ async fn sensitive_changes_on_pages_require_a_recent_login() {
     let machine = Machine::default();
     let server = machine.server().await;
     server.register("alice@example.com").await;
-    let cookies =
-        format!("janua-session={}; janua-form=f", token(&server.log_in("alice@example.com").await));
+    let cookies = server.sign_in("alice@example.com").await;
     let post = async |path: &str, fields: &str| {
         let request = Request::post(path).header("cookie", &cookies);
         let request = request.header("content-type", "application/x-www-form-urlencoded");

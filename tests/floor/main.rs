@@ -6,6 +6,7 @@ mod administrators;
 mod applications;
 mod back_end;
 mod bounds;
+mod browser_sessions;
 mod clock;
 mod cluster;
 mod cors;

@@ -42,7 +42,8 @@ async fn pages_work_below_a_path() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_page_of_another_tenant_redirects_to_the_login_page() {
     let server = TestServer::new().await;
-    let cookie = format!("janua-session={}", token(&server.register("a@example.com").await));
+    server.register("a@example.com").await;
+    let cookie = server.sign_in("a@example.com").await;
     let create = bearing(Request::post("/admin/tenants"), &server.operator);
     let created = server.send(create, &json!({ "name": "Other", "slug": "other" })).await.json();
     let tenant = created["data"]["id"].as_str().unwrap();
@@ -57,15 +58,14 @@ async fn a_page_of_another_tenant_redirects_to_the_login_page() {
 async fn a_form_that_is_sent_twice_ends_a_session_without_an_error() {
     let server = TestServer::new().await;
     let other = token(&server.register("a@example.com").await);
-    let own = token(&server.log_in("a@example.com").await);
+    let cookies = server.sign_in("a@example.com").await;
     let listed = server.get("/sessions", &other).await.json();
     let sessions = listed["data"]["sessions"].as_array().unwrap();
     let session = sessions.iter().find(|session| session["isCurrent"] == true).unwrap();
     let form = format!("action=end&session={}", session["id"].as_str().unwrap());
     for _ in 0..2 {
         let request = Request::post("/ui/account");
-        let cookies = format!("janua-session={own}; janua-form=f");
-        let answer = submit(&server, request.header("cookie", cookies), &form).await;
+        let answer = submit(&server, request.header("cookie", &cookies), &form).await;
         assert_eq!(answer.header("location"), "/ui/account?done=ended", "{answer:?}");
     }
 }
@@ -114,7 +114,7 @@ async fn only_a_visitor_who_may_change_a_member_sees_the_page_of_the_member() {
     let user = alice["user"]["id"].as_str().unwrap();
     let fields = format!("organization={acme}&user={user}&action=save&role=viewer");
     let request = Request::post("/ui/organization/member");
-    let cookies = format!("janua-session={}; janua-form=f", token(&bob));
+    let cookies = server.sign_in("bob@example.com").await;
     let answer = submit(&server, request.header("cookie", cookies), &fields).await;
     let members = format!("/ui/organization/members?organization={acme}");
     assert_eq!(answer.header("location"), members, "{answer:?}");

@@ -115,6 +115,15 @@ impl TestServer {
         answer.json()["data"].clone()
     }
 
+    /// Signs in on the hosted page. Returns the `Cookie` header of the browser, whose form token is `f`.
+    pub async fn sign_in(&self, email: &str) -> String {
+        let request = Request::post("/ui/sign-in").header("cookie", "janua-form=f");
+        let request = request.header("content-type", "application/x-www-form-urlencoded");
+        let fields = format!("formToken=f&email={email}&password={PASSWORD}");
+        let answer = send(&self.app, request, &fields).await;
+        format!("{}; janua-form=f", answer.header("set-cookie").split(';').next().unwrap())
+    }
+
     pub async fn get(&self, path: &str, token: &str) -> TestResponse {
         send(&self.app, bearing(Request::get(path), token), "").await
     }

@@ -115,6 +115,13 @@ impl Visitor {
         assert_eq!(found, Some(heading), "{} {}", self.page.status, self.page.text);
     }
 
+    /// Asserts that another tab opens the account page without a login.
+    pub async fn expect_signed_in(&self) {
+        let mut tab = self.clone();
+        tab.go_to("/ui/account?lang=en").await;
+        tab.expect_heading("Your account");
+    }
+
     /// Asserts that the page contains `text`.
     #[track_caller]
     pub fn expect_text(&self, text: &str) {

@@ -1,22 +1,23 @@
 //! Sessions: tokens, lists and logout.
 
+mod browser;
+
 use std::ops::ControlFlow;
 
 use janua_base::ids::{DeviceId, SessionId, UserId};
-use janua_base::pkce::Challenge;
 use janua_base::refresh_token::{RefreshToken, TokenSecrets};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
 use janua_state::capability::sessions::{
     AccessGrant, Claims, LogOut, NewSession, Revoke, RevokeOthers, Session, StartedSession,
-    Transfer,
 };
 use janua_state::capability::users::Profile;
 use janua_state::command::Rejection;
 use janua_state::pagination::{Page, PageRequest};
 use sha2::{Digest, Sha256};
 
+pub use self::browser::SessionCookie;
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
 use crate::runtime::{Runtime, SessionCaller};
@@ -43,6 +44,8 @@ pub struct LoggedIn {
     pub device: DeviceId,
     /// Tokens of the session.
     pub tokens: Tokens,
+    /// After a login on a hosted page, the browser receives this cookie in place of the tokens.
+    pub cookie: Option<SessionCookie>,
     /// True if the password was removed, because the address has been verified since it was set.
     pub password_removed: bool,
 }
@@ -60,21 +63,6 @@ impl TenantRef {
         caller: &SessionCaller,
     ) -> Result<(), RequestError> {
         self.propose(&context.by(caller), LogOut { token: None }).await
-    }
-
-    /// Issues a code with which an application continues the session of a page. With a challenge,
-    /// only the client with the verifier can redeem the code.
-    pub async fn issue_transfer_code(
-        &self,
-        context: &Context,
-        user: UserId,
-        session: SessionId,
-        challenge: Option<Challenge>,
-    ) -> Result<Secret, RequestError> {
-        let code = Secret::new(Purpose::Code, self.number(), &self.0.node.clock.random());
-        let context = context.for_step().in_session(user, session);
-        self.propose(&context, Transfer { code: code.hash(), challenge }).await?;
-        Ok(code)
     }
 
     /// Lists the active sessions of a user, oldest first.
@@ -127,6 +115,7 @@ impl TenantRef {
             origin,
             token: TokenSecrets::first(&seed).hashes(),
             connection: None,
+            browser: context.hosted_login.as_ref().map(|login| self.browser_login(login, &seed)),
             access: self.access_grant(settings.tokens.access_ttl),
             ttl_ms: settings.tokens.session_ttl * 1000,
             max: node.sessions_per_user,
@@ -147,7 +136,11 @@ impl TenantRef {
         let refresh_token = RefreshToken { tenant: self.number(), user, session, secrets }.text();
         let access_token = self.access_token(&claims, context.idempotency.is_some()).await?;
         let tokens = Tokens { access_token, refresh_token, expires };
-        Ok(LoggedIn { profile, session, device, tokens, password_removed })
+        let cookie = match context.hosted_login {
+            Some(_) => Some(self.session_cookie(&claims, &seed).await?),
+            None => None,
+        };
+        Ok(LoggedIn { profile, session, device, tokens, cookie, password_removed })
     }
 
     /// Parses a refresh token of this tenant.

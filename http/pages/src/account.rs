@@ -94,6 +94,8 @@ struct SessionRow {
     address: String,
     last_active: Timestamp,
     is_current: bool,
+    /// True if an application has obtained the session through a browser.
+    is_application: bool,
 }
 
 /// Fields of the forms on the account page.
@@ -195,7 +197,7 @@ async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
         _ => {
             caller.tenant.log_out_caller(&context, caller).await?;
             let mut response = page.go_to("/ui/done/signed-out")?;
-            Cookie::Session.clear(&call.app, &mut response);
+            Cookie::Session(page.owner.id()).clear(&call.app, &mut response);
             return Ok(Raw(response));
         }
     }
@@ -220,6 +222,7 @@ impl SessionRow {
             address: session.origin.ip_address.clone().unwrap_or_default(),
             last_active: session.last_active,
             is_current,
+            is_application: session.browser_session().is_some(),
         }
     }
 

@@ -3,17 +3,18 @@
 
 use http::HeaderMap;
 use http::header::SET_COOKIE;
+use janua_base::ids::TenantId;
 use janua_http::app::App;
 use janua_http::cookies;
 use janua_http::output::Response;
 
 /// A cookie of the hosted pages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Cookie {
+pub enum Cookie<'a> {
     /// Binds a form to the browser that received it.
     Form,
-    /// Access token of the session that the account page shows.
-    Session,
+    /// Secret of the browser's session in a tenant.
+    Session(&'a TenantId),
     /// Pending second factor of a login: the temporary token and the accepted methods.
     SecondFactor,
     /// Token of a setup link, while its page redirects the browser.
@@ -24,27 +25,29 @@ pub enum Cookie {
     NewAddress,
 }
 
-impl Cookie {
-    const fn name(self) -> &'static str {
-        match self {
+impl Cookie<'_> {
+    fn name(self, app: &App) -> String {
+        let name = match self {
             Self::Form => "janua-form",
-            Self::Session => "janua-session",
+            Self::Session(tenant) if *tenant == TenantId::default_tenant() => "janua-session",
+            Self::Session(tenant) => &format!("janua-session-{tenant}"),
             Self::SecondFactor => "janua-second-factor",
             Self::Setup => "janua-setup",
             Self::Invitation => "janua-invitation",
             Self::NewAddress => "janua-new-address",
-        }
+        };
+        cookies::name(name, app.settings.is_https())
     }
 
     /// Returns the value of the cookie in a request.
     pub fn of(self, app: &App, headers: &HeaderMap) -> Option<String> {
-        let value = cookies::get(headers, &cookies::name(self.name(), app.settings.is_https()));
+        let value = cookies::get(headers, &self.name(app));
         value.filter(|value| !value.is_empty()).map(str::to_owned)
     }
 
     /// Sets the cookie for the given number of seconds.
     pub fn set(self, app: &App, response: &mut Response, value: &str, seconds: u64) {
-        let name = cookies::name(self.name(), app.settings.is_https());
+        let name = self.name(app);
         if let Some(mut line) = cookies::set(&name, value, seconds, app.settings.is_https()) {
             line.set_sensitive(true);
             response.headers_mut().append(SET_COOKIE, line);

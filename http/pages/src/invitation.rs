@@ -195,10 +195,10 @@ async fn register(
         first_name: optional(&form.first_name.value()?),
         last_name: optional(&form.last_name.value()?),
     };
-    let accepted = page.owner.register_by_invitation(&call.context(), token, new).await?;
+    let accepted = page.owner.register_by_invitation(&page.login_context(call), token, new).await?;
     let response = page.go_to_with("/ui/account", "done=joined")?;
-    Ok(match accepted.session {
-        Some(session) => page.keep_session(call, response, &session.tokens),
+    Ok(match accepted.session.and_then(|session| session.cookie) {
+        Some(cookie) => page.keep_session(call, response, &cookie),
         None => Raw(response),
     })
 }

@@ -70,7 +70,7 @@ async fn follow(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
         return incomplete(&page, PATH);
     }
     let token = Secret::given(&form.token);
-    match page.owner.log_in_with_magic_link(&call.context(), &token).await {
+    match page.owner.log_in_with_magic_link(&page.login_context(&call), &token).await {
         Ok(login_result) => page.continue_login(&call, login_result).await,
         Err(error) => {
             let status = page.add_error(error.into())?;

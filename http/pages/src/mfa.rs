@@ -139,7 +139,7 @@ async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, E
 async fn disown(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
     let Some(pending) = Pending::of(&call) else { return expired(&page, &call) };
-    match page.owner.disown_second_factor(&call.context(), &pending.token).await {
+    match page.owner.disown_second_factor(&page.login_context(&call), &pending.token).await {
         Ok(signed_in) => page.continue_login(&call, LoginResult::LoggedIn(signed_in)).await,
         // A code was accepted in the meantime, or the login has expired.
         Err(RequestError::Rejected(
@@ -165,7 +165,7 @@ async fn complete(
             if is_totp { Factor::Totp(code) } else { Factor::BackupCode(code) }
         }
     };
-    let (context, device) = (call.context(), DeviceInfo::default());
+    let (context, device) = (page.login_context(call), DeviceInfo::default());
     let completing =
         page.owner.log_in_with_second_factor(&context, &pending.token, factor, &device);
     Ok(LoginResult::LoggedIn(completing.await?))

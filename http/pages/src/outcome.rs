@@ -3,12 +3,12 @@
 use http::header::REFRESH;
 use http::{HeaderValue, StatusCode};
 use janua_actors::capability::mfa::{LoginResult, MfaChallenge};
-use janua_actors::capability::sessions::Tokens;
+use janua_actors::capability::sessions::SessionCookie;
 use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::{SessionId, UserId};
 use janua_http::call::Call;
-use janua_http::error::{Code, Error};
+use janua_http::error::Error;
 use janua_http::output::{Raw, Response};
 use janua_state::capability::mfa::SecondFactor;
 use url::Url;
@@ -27,48 +27,45 @@ impl Page {
         login_result: LoginResult,
     ) -> Result<Raw, Error> {
         match login_result {
-            LoginResult::LoggedIn(signed_in) if signed_in.password_removed => {
-                let response = self.go_to_with("/ui/password", "removed=1")?;
-                Ok(self.keep_session(call, response, &signed_in.tokens))
-            }
             LoginResult::LoggedIn(signed_in) => {
-                let user = signed_in.profile.id;
-                self.signed_in(call, user, signed_in.session, &signed_in.tokens).await
+                let cookie = signed_in.cookie.ok_or_else(Error::internal)?;
+                if signed_in.password_removed {
+                    let response = self.go_to_with("/ui/password", "removed=1")?;
+                    return Ok(self.keep_session(call, response, &cookie));
+                }
+                self.signed_in(call, &cookie).await
             }
             LoginResult::MfaRequired(challenge) => self.second_factor_required(call, &challenge),
         }
     }
 
-    /// Continues with a new session.
-    pub async fn signed_in(
-        &self,
-        call: &Call,
-        user: UserId,
-        session: SessionId,
-        tokens: &Tokens,
-    ) -> Result<Raw, Error> {
-        let Some(redirect) = self.redirect_target() else {
-            let response = self.go_to_next_page(call)?;
-            return Ok(self.keep_session(call, response, tokens));
-        };
-        let Raw(mut response) = self.redirect_with_code(call, redirect, user, session).await?;
-        Cookie::SecondFactor.clear(&call.app, &mut response);
-        Ok(Raw(response))
+    /// Continues the flow after a completed login.
+    pub async fn signed_in(&self, call: &Call, cookie: &SessionCookie) -> Result<Raw, Error> {
+        let Raw(response) = self.continue_in_session(call, cookie.user, cookie.session).await?;
+        Ok(self.keep_session(call, response, cookie))
     }
 
-    /// Stores the session in a cookie for the following pages.
-    pub fn keep_session(&self, call: &Call, mut response: Response, tokens: &Tokens) -> Raw {
-        let now = call.app.services.clock.now();
-        let seconds = tokens.expires.since(now).as_secs();
-        Cookie::Session.set(&call.app, &mut response, &tokens.access_token, seconds);
+    /// Stores the cookie of the browser's session.
+    pub fn keep_session(&self, call: &Call, mut response: Response, cookie: &SessionCookie) -> Raw {
+        let (value, seconds) = (cookie.secret.expose(), cookie.lifetime.as_secs());
+        Cookie::Session(self.owner.id()).set(&call.app, &mut response, value, seconds);
         Cookie::SecondFactor.clear(&call.app, &mut response);
         Raw(response)
     }
 
     /// Continues the flow with the session of the browser's cookie.
     pub async fn continue_flow(&self, call: &Call, caller: &SessionCaller) -> Result<Raw, Error> {
+        self.continue_in_session(call, caller.user(), caller.session()).await
+    }
+
+    async fn continue_in_session(
+        &self,
+        call: &Call,
+        user: UserId,
+        session: SessionId,
+    ) -> Result<Raw, Error> {
         match self.redirect_target() {
-            Some(redirect) => self.transfer_session(call, redirect, caller).await,
+            Some(redirect) => self.redirect_with_code(call, redirect, user, session).await,
             None => self.go_to_next_page(call).map(Raw),
         }
     }
@@ -94,7 +91,7 @@ impl Page {
         see_other(&flow.to(path))
     }
 
-    /// Redirects to the application with a single-use code for the session.
+    /// Redirects to the application with a single-use code for a session of its own.
     pub async fn redirect_with_code(
         &self,
         call: &Call,
@@ -108,24 +105,6 @@ impl Page {
         let end = self.frame.flow.end(&code).ok_or_else(Error::internal)?;
         let t = self.frame.t;
         self.redirect_to_site(t.leaving_title, t.leaving_lead, redirect.as_str(), end)
-    }
-
-    /// Transfers the session of the browser's cookie to the application. If an application has
-    /// already received that session, the visitor must sign in again.
-    pub async fn transfer_session(
-        &self,
-        call: &Call,
-        redirect: &ReturnUrl,
-        caller: &SessionCaller,
-    ) -> Result<Raw, Error> {
-        let handed = self.redirect_with_code(call, redirect, caller.user(), caller.session()).await;
-        let mut response = match handed {
-            Ok(Raw(response)) => response,
-            Err(error) if error.code() == Code::InvalidToken => self.go_to("/ui/sign-in")?,
-            Err(error) => return Err(error),
-        };
-        Cookie::Session.clear(&call.app, &mut response);
-        Ok(Raw(response))
     }
 
     /// Redirects the browser to another site. The response is a page with an immediate refresh,

@@ -7,6 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::header::{CONTENT_LANGUAGE, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, LOCATION};
 use http::{HeaderValue, StatusCode};
+use janua_actors::context::{Context, HostedLogin};
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::runtime::SessionCaller;
@@ -130,17 +131,27 @@ impl Page {
         Ok(Self { owner, frame, app: call.app.clone(), has_cookie })
     }
 
-    /// Returns the session of the browser's cookie, if it belongs to the tenant of the page.
+    /// Returns the browser's session in the tenant of the page.
     pub async fn session(&self, call: &Call) -> Result<Option<SessionCaller>, Error> {
-        let Some(token) = Cookie::Session.of(&call.app, &call.headers) else { return Ok(None) };
-        match call.app.runtime()?.authenticate(&token).await {
-            Ok(caller) => Ok(Some(caller).filter(|caller| caller.tenant.id() == self.owner.id())),
+        let Some(cookie) = self.session_cookie(call) else { return Ok(None) };
+        match self.owner.authenticate_browser(&cookie).await {
+            Ok(caller) => Ok(Some(caller)),
             Err(RequestError::Rejected(
                 Rejection::InvalidToken | Rejection::SessionExpired | Rejection::SessionRevoked,
                 _,
             )) => Ok(None),
             Err(error) => Err(error.into()),
         }
+    }
+
+    /// Returns the context of a login, whose session stays in this browser.
+    pub fn login_context(&self, call: &Call) -> Context {
+        let hosted_login = Some(HostedLogin { cookie: self.session_cookie(call) });
+        Context { hosted_login, ..call.context() }
+    }
+
+    fn session_cookie(&self, call: &Call) -> Option<Secret> {
+        Cookie::Session(self.owner.id()).of(&call.app, &call.headers).as_deref().map(Secret::given)
     }
 
     /// Returns the value that binds a redirect flow to this browser.

@@ -121,7 +121,7 @@ async fn log_in(call: Call, Form(form): Form<CredentialForm>) -> Result<Raw, Err
     let mut page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
     let login_result = match signed(&call, &form.credential) {
         Ok(signed) => {
-            let (context, device) = (call.context(), DeviceInfo::default());
+            let (context, device) = (page.login_context(&call), DeviceInfo::default());
             let entering = page.owner.log_in_with_passkey(&context, &signed, &device);
             entering.await.map_err(Error::from)
         }

@@ -1,11 +1,12 @@
 //! The protocol of the hosted pages: credentials in cookies, and errors as HTML.
 
-use http::HeaderValue;
-use http::header::AUTHORIZATION;
 use http::request::Parts;
+use http::{HeaderMap, HeaderValue};
 use janua_actors::capability::upstream::HOSTED_PAGE;
+use janua_base::ids::TenantId;
+use janua_base::secret::Secret;
 use janua_http::app::App;
-use janua_http::endpoint::{Access, Endpoint};
+use janua_http::endpoint::Endpoint;
 use janua_http::error::{Code, Error};
 use janua_http::input::{Schemas, plain_text};
 use janua_http::openapi;
@@ -14,8 +15,9 @@ use janua_http::protocol::{Protocol, Rest};
 use janua_http::request_head::RequestHead;
 use utoipa::openapi::{ContentBuilder, ResponseBuilder};
 
+use super::cookies::Cookie;
 use super::error_page::ErrorPage;
-use super::{PREFIX, cookies, hosted_flow, upstream};
+use super::{PREFIX, hosted_flow, upstream};
 
 /// The protocol of the hosted pages.
 pub struct PageProtocol;
@@ -33,9 +35,8 @@ impl Protocol for PageProtocol {
         false
     }
 
-    /// Converts query parameters and cookies into headers, because a browser navigation cannot set
-    /// headers. Cookies are accepted only for pages, whose forms have CSRF protection (`form`).
-    fn prepare(&self, app: &App, endpoint: &Endpoint, head: &mut Parts) {
+    /// Converts the parameter `tenant` into a header, because a browser navigation cannot set headers.
+    fn prepare(&self, _app: &App, endpoint: &Endpoint, head: &mut Parts) {
         let query = head.uri.query().unwrap_or_default();
         let tenant = hosted_flow::parameter(query, "tenant").or_else(|| {
             // A redirect from a provider has all parameters of the flow in `state`.
@@ -48,14 +49,11 @@ impl Protocol for PageProtocol {
         {
             head.headers.insert("x-tenant-id", tenant);
         }
-        if endpoint.access == Access::Session
-            && !head.headers.contains_key(AUTHORIZATION)
-            && let Some(token) = cookies::Cookie::Session.of(app, &head.headers)
-            && let Ok(mut bearer) = HeaderValue::try_from(format!("Bearer {token}"))
-        {
-            bearer.set_sensitive(true);
-            head.headers.insert(AUTHORIZATION, bearer);
-        }
+    }
+
+    /// Only pages accept the cookie, because their forms have CSRF protection (`form`).
+    fn session_cookie(&self, app: &App, headers: &HeaderMap, tenant: &TenantId) -> Option<Secret> {
+        Cookie::Session(tenant).of(app, headers).as_deref().map(Secret::given)
     }
 
     /// Browsers also open endpoints of the API: the targets of mailed links and of redirects.

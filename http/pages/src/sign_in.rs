@@ -118,13 +118,19 @@ async fn log_in(page: &Page, call: &Call, form: &SignInForm) -> Result<LoginResu
         password: form.password.value()?,
         device: DeviceInfo::default(),
     };
-    Ok(page.owner.log_in(&call.context(), credentials).await?)
+    Ok(page.owner.log_in(&page.login_context(call), credentials).await?)
 }
 
-/// Transfers the existing session of this browser to the application that sent the visitor here.
+/// Continues to the application that sent the visitor here, with the existing session of this browser.
 async fn go_on(call: Call, Form(form): Form<ContinueForm>) -> Result<Raw, Error> {
-    let page = Page::posted(&call, PATH, &form.form_token).await?;
-    page.continue_flow(&call, call.session()?).await
+    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    match page.continue_flow(&call, call.session()?).await {
+        Err(error) if error.code() == Code::SsoRequired => {
+            let status = page.add_error(error)?;
+            render(&page, &call, status, "").await
+        }
+        continued => continued,
+    }
 }
 
 /// Renders the login page.

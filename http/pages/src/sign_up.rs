@@ -65,9 +65,7 @@ async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error>
         return render(&page, StatusCode::FORBIDDEN, &form);
     }
     match register(&page, &call, &form).await {
-        Ok(Registered { profile, session: Some(session), tokens: Some(tokens) }) => {
-            page.signed_in(&call, profile.id, session, &tokens).await
-        }
+        Ok(Registered { cookie: Some(cookie), .. }) => page.signed_in(&call, &cookie).await,
         Ok(_) => page.go_to("/ui/done/check-mail").map(Raw),
         Err(error) => {
             let status = page.add_error(error)?;
@@ -86,7 +84,7 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
         metadata: "{}".into(),
         post_login_redirect: page.redirect_after_registration(),
     };
-    Ok(page.owner.register(&call.context(), registration).await?)
+    Ok(page.owner.register(&page.login_context(call), registration).await?)
 }
 
 fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, Error> {

@@ -150,7 +150,7 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
     page.check_browser(browser_binding)?;
     if let Some(code) = parameter(&call.query, "code") {
         let session = page.session(&call).await?;
-        let (context, code) = (call.context(), Secret::given(&code));
+        let (context, code) = (page.login_context(&call), Secret::given(&code));
         let proof = Proof::Verifier(Challenge::of(&page.verifier()));
         let redeemed = page.owner.redeem(&context, &code, proof, session.as_ref());
         return match redeemed.await {
@@ -178,7 +178,9 @@ async fn linked(page: &mut Page, call: &Call) -> Result<Raw, Error> {
     page.frame.flow.provider = None;
     let session = page.session(call).await?;
     match (&page.frame.flow.redirect, session) {
-        (Some(redirect), Some(caller)) => page.transfer_session(call, redirect, &caller).await,
+        (Some(redirect), Some(caller)) => {
+            page.redirect_with_code(call, redirect, caller.user(), caller.session()).await
+        }
         _ => page.go_to_with("/ui/account", "done=linked").map(Raw),
     }
 }

@@ -27,6 +27,10 @@ pub struct Session {
     ip_address: Option<String>,
     location: Option<Location>,
     is_current: bool,
+    /// The session of the browser in which an application has obtained this one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "sess_01jhmz4w7e8k2r5tq3v6y9b0cd")]
+    browser_session_id: Option<String>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
@@ -45,10 +49,12 @@ impl Session {
         session: sessions::Session,
         current: Option<SessionId>,
     ) -> Result<Self, Error> {
+        let browser_session_id = session.browser_session().map(|id| id.to_string());
         let address = session.origin.ip_address;
         let runtime = call.app.runtime()?;
         Ok(Self {
             is_current: Some(session.id) == current,
+            browser_session_id,
             id: session.id,
             device_id: session.device,
             user_agent: session.origin.user_agent,

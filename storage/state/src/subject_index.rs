@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::UserId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::capability::users::{Profile, User};
 use crate::capability::{self, Capability, Hooks, RecordType};
 use crate::command::ApplyError;
-use crate::one_time_token::{Grant, OneTimeToken};
+use crate::one_time_token::OneTimeToken;
 use crate::outbox::Message;
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
@@ -163,18 +163,6 @@ pub(crate) fn revoke_tokens(
         })?;
     }
     Ok(())
-}
-
-/// Revokes the unused codes that would transfer a session.
-pub(crate) fn revoke_transfers(
-    context: &mut ApplyContext<'_, '_>,
-    user: UserId,
-    session: SessionId,
-) -> Result<(), ApplyError> {
-    let transfer = Grant::Session { user, session };
-    remove_tokens(context, Subject::User(user), |_, token| {
-        Ok(token.used.is_none() && token.grant == transfer)
-    })
 }
 
 /// Removes the text messages to a user that were not sent yet. Mails are listed under their address.

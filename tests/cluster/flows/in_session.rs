@@ -128,4 +128,7 @@ async fn flows_of_sessions_and_pages_continue_at_another_node() {
     pending_login.switch_to(other);
     pending_login.post_form("/ui/mfa", &[("method", "totp"), ("code", &app.code().await)]).await;
     exchange(api, code_of(&pending_login)).await;
+    pending_login.expect_signed_in().await;
+    signed_in.switch_to(other);
+    signed_in.expect_signed_in().await;
 }

@@ -86,7 +86,7 @@ impl TenantRef {
     }
 
     fn has_just_logged_in(&self, caller: &SessionCaller) -> bool {
-        self.0.node.clock.now().distance(caller.active.session.created) < VERIFICATION_TTL
+        self.0.node.clock.now().distance(caller.active.session.authenticated) < VERIFICATION_TTL
     }
 
     /// Rejects a session without a second factor in the last quarter of an hour. Users without a

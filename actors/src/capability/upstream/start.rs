@@ -120,7 +120,7 @@ impl TenantRef {
         if let Some(password) = password.filter(|_| caller.active.user.password.is_some()) {
             return Ok(self.reauthenticate(context, caller, password).await?.permit);
         }
-        let age = self.0.node.clock.now().distance(caller.active.session.created);
+        let age = self.0.node.clock.now().distance(caller.active.session.authenticated);
         if age < self.0.node.fresh_for {
             Ok(None)
         } else {

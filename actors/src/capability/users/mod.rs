@@ -5,7 +5,7 @@ mod import;
 mod managed;
 mod search;
 
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::UserId;
 use janua_state::capability::email_verification::Register;
 use janua_state::capability::users::{
     self as storage, Changes, DeleteOwnAccount, Profile, RegisteredUser, Update,
@@ -21,7 +21,7 @@ use janua_base::email::EmailAddress;
 use janua_services::hashing::Plaintext;
 
 use super::passwords;
-use super::sessions::{LoggedIn, Tokens};
+use super::sessions::{LoggedIn, SessionCookie, Tokens};
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
 use crate::mail::PostLoginRedirect;
@@ -58,10 +58,10 @@ pub struct NewEmail {
 pub struct Registered {
     /// Profile of the user.
     pub profile: Profile,
-    /// First session; `None` if registration starts none.
-    pub session: Option<SessionId>,
-    /// Tokens of that session.
+    /// Tokens of the first session; `None` if registration starts none.
     pub tokens: Option<Tokens>,
+    /// Cookie of the session, after a registration on a hosted page.
+    pub cookie: Option<SessionCookie>,
 }
 
 impl TenantRef {
@@ -111,11 +111,11 @@ impl TenantRef {
         let (registered, seed) = registered.await?.with_secrets()?;
         let RegisteredUser { profile, session, .. } = registered;
         let Some(session) = session else {
-            return Ok(Registered { profile, session: None, tokens: None });
+            return Ok(Registered { profile, tokens: None, cookie: None });
         };
-        let LoggedIn { profile, session, tokens, .. } =
+        let LoggedIn { profile, tokens, cookie, .. } =
             self.login_response(context, session, seed).await?;
-        Ok(Registered { profile, session: Some(session), tokens: Some(tokens) })
+        Ok(Registered { profile, tokens: Some(tokens), cookie })
     }
 
     pub(crate) async fn has_account(&self, email: &str) -> Result<bool, RequestError> {

@@ -85,7 +85,7 @@ async fn delete(call: Call, Form(form): Form<DeleteAccountForm>) -> Result<Raw, 
     match delete_account(&call, &form).await {
         Ok(()) => {
             let mut response = page.go_to("/ui/done/deleted")?;
-            Cookie::Session.clear(&call.app, &mut response);
+            Cookie::Session(page.owner.id()).clear(&call.app, &mut response);
             Ok(Raw(response))
         }
         Err(error) if needs_login(&error) => page.sign_in_again(),

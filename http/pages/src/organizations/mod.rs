@@ -32,7 +32,6 @@ use janua_state::permission::{Permission, Permissions};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::cookies::Cookie;
 use super::form_errors::FormErrors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
@@ -141,11 +140,8 @@ async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Err
             }
         };
     }
-    let token = caller.tenant.switch_organization(&context, caller, organization).await?;
-    let mut response = page.go_to_with(PATH, "done=selected")?;
-    let seconds = token.expires.since(call.app.services.clock.now()).as_secs();
-    Cookie::Session.set(&call.app, &mut response, &token.token, seconds);
-    Ok(Raw(response))
+    caller.tenant.switch_organization(&context, caller, organization).await?;
+    page.go_to_with(PATH, "done=selected").map(Raw)
 }
 
 async fn create(

@@ -160,6 +160,7 @@ pub(super) static TEXTS: Texts = Texts {
     account_sessions: "Where you are signed in",
     this_device: "This device",
     unknown_device: "Unknown device",
+    application_session: "Application",
     last_active: "Last active",
     end_session: "Sign out there",
     end_others: "Sign out everywhere else",

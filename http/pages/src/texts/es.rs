@@ -160,6 +160,7 @@ pub(super) static TEXTS: Texts = Texts {
     account_sessions: "Dónde tienes la sesión abierta",
     this_device: "Este dispositivo",
     unknown_device: "Dispositivo desconocido",
+    application_session: "Aplicación",
     last_active: "Última actividad",
     end_session: "Cerrar esa sesión",
     end_others: "Cerrar todas las demás sesiones",

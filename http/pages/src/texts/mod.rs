@@ -60,6 +60,7 @@ texts! {
     provider_failed provider_taken departing_title departing_lead
     restricted_title restricted_lead restricted_open
     account_title account_lead account_application account_sessions this_device unknown_device
+    application_session
     last_active end_session end_others session_ended sign_out signed_out_title signed_out_lead
     leaving_title leaving_lead
     token_missing_title token_missing_lead

@@ -31,12 +31,12 @@ const BOOKKEEPING: &[(u8, &str)] = &[
 const SILENT: &[(&str, &str)] = &[
     ("expiry.remove_expired", "the end was known at the beginning"),
     ("mfa.enroll", "the second factor is not in use yet"),
-    ("oauth.redeem_code", "a session that is transferred to an application continues"),
     ("organizations.resend_invitation", "the invitation stays the same"),
     ("scim.continue_group", "a step may only read members whose roles stay"),
     ("scim.continue_remapping", "the change of the connection has the event"),
     ("scim.record_request", "requests during a setup"),
     ("sessions.expire", "the end was known at the beginning"),
+    ("sessions.record_visit", "times of the last activity"),
     ("sessions.refresh", "the session continues"),
     ("sessions.select_organization", "the session continues, and the user gains no permission"),
     ("single_sign_on.record_test_login", "result of a test"),

@@ -2,7 +2,7 @@
 //! distinguishes them from tokens that never existed.
 
 use janua_base::error::StorageError;
-use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
+use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::refresh_token::PresentedToken;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -88,7 +88,7 @@ impl Record for EndedSession {
     }
 }
 
-/// Ends a session because its user logs out.
+/// Ends a session because its user logs out. The logout of an application is that of its browser.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogOut {
     /// A refresh token of the session; `None` for the session of the current user.
@@ -101,7 +101,7 @@ pub struct Revoke {
     pub session: SessionId,
 }
 
-/// Ends all other sessions of the current user.
+/// Ends all sessions of the current user, except the current one and its browser's.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeOthers;
 
@@ -163,6 +163,7 @@ impl Command for LogOut {
         let mut user = context.get::<User>(session.user)?.ok_or(Rejection::InvalidToken)?;
         let logged_out = PendingEvent::new(LOGGED_OUT, user.profile.id);
         context.record(logged_out.with("sessionId", session.id.to_string().as_str()));
+        let session = session.read_browser(&context.view())?.unwrap_or(session);
         end(context, &mut user, &session, EndReason::LoggedOut)?;
         Ok(user.save(context)?)
     }
@@ -214,13 +215,17 @@ impl Command for Expire {
     }
 }
 
-/// Ends a session of `user`. The caller saves the user.
+/// Ends a session of `user`, with those that belong to it. The caller saves the user.
 pub(super) fn end(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
     session: &Session,
     reason: EndReason,
 ) -> Result<(), StorageError> {
+    // It may have ended with its browser's session, earlier in this entry.
+    if !context.contains::<Session>((session.user, session.id))? {
+        return Ok(());
+    }
     context.delete::<Session>((session.user, session.id));
     let marker = EndedSession { reason, family: session.token.family, expires: session.expires };
     context.put::<EndedSession>(session.id, &marker)?;
@@ -233,7 +238,11 @@ pub(super) fn end(
                 .with("reason", reason.as_str()),
         );
     }
-    context.end_session(session, reason)
+    context.end_session(session, reason)?;
+    for dependent in session.dependents(&context.view(), reason)? {
+        end(context, user, &dependent, reason)?;
+    }
+    Ok(())
 }
 
 /// Ends all sessions of an account that passes to its owner, and removes their devices.
@@ -246,7 +255,7 @@ pub(super) fn revoke_access(
     Ok(())
 }
 
-/// Ends every session of `user` but `except`, and returns their number. The caller saves the user.
+/// Ends every session of `user` but `except` and its browser's, and returns their number. The caller saves the user.
 ///
 /// Invariant: a change of the address that was requested in one of them is not completed afterwards.
 pub(crate) fn end_all(
@@ -256,9 +265,12 @@ pub(crate) fn end_all(
     reason: EndReason,
 ) -> Result<u32, StorageError> {
     let mut ended = 0;
-    for session in context.list::<Session>(user.profile.id)? {
-        if Some(session.id) != except {
-            end(context, user, &session, reason)?;
+    let sessions = context.list::<Session>(user.profile.id)?;
+    let current = sessions.iter().find(|session| Some(session.id) == except);
+    let spared = [except, current.and_then(Session::browser_session)];
+    for session in &sessions {
+        if !spared.contains(&Some(session.id)) {
+            end(context, user, session, reason)?;
             ended += 1;
         }
     }
@@ -282,31 +294,34 @@ pub(crate) fn end_restricted(
     Ok(())
 }
 
-/// Ends the oldest sessions of `user` until another one is within the limit. `connection` is that of the new login.
+/// Ends the oldest sessions of `user` until `new` is within the limit. The browser's session of `new` remains.
 ///
 /// Invariant: restricted sessions end first, so that the provider of an organization cannot sign a guest out elsewhere.
 pub(super) fn make_room(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
-    connection: Option<(OrganizationId, ConnectionId)>,
+    new: &Session,
     max: u32,
 ) -> Result<(), StorageError> {
     let (view, id) = (context.view(), user.profile.id);
-    let surplus = (user.sessions + 1).saturating_sub(u32::max(max, 1)) as usize;
+    let max = max.max(1);
+    let surplus = (user.sessions + 1).saturating_sub(max) as usize;
     if surplus == 0 {
         return Ok(());
     }
     // Only members have restricted sessions.
-    let candidates = if view.organization_ids(id)?.is_empty() { surplus } else { usize::MAX };
-    let new_restriction = access::restriction(&view, id, connection)?;
+    let candidates = if view.organization_ids(id)?.is_empty() { surplus + 1 } else { usize::MAX };
+    let new_restriction = access::restriction(&view, id, new.connection)?;
     let mut sessions = Vec::new();
     for (_, session) in view.first::<Session>(id, candidates)? {
         let restriction = access::restriction(&view, id, session.connection)?;
         sessions.push(((restriction.is_none(), restriction != new_restriction), session));
     }
     sessions.sort_by_key(|(rank, _)| *rank);
-    for (_, session) in sessions.iter().take(surplus) {
-        end(context, user, session, EndReason::Displaced)?;
+    for (_, session) in &sessions {
+        if user.sessions >= max && new.browser_session() != Some(session.id) {
+            end(context, user, session, EndReason::Displaced)?;
+        }
     }
     Ok(())
 }

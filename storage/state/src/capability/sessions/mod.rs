@@ -1,16 +1,21 @@
 //! Sessions: started by a login, continued by a rotating refresh token, and ended permanently.
 
+mod browser;
 mod end;
 mod refresh;
 mod selection;
+mod start;
 mod transfer;
 
 use serde::{Deserialize, Serialize};
 
+pub use browser::{Browser, BrowserLogin, Holder, PresentedCookie, RecordVisit};
 pub use end::{EndAll, EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
 pub(crate) use end::{end_all, end_restricted};
 pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshedSession, Rotation};
 pub use selection::SelectOrganization;
+pub(crate) use start::start;
+pub use start::{NewSession, StartedSession};
 pub use transfer::{SessionTransfer, Transfer};
 
 use janua_base::error::StorageError;
@@ -20,11 +25,11 @@ use janua_base::timestamp::Timestamp;
 
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::Timeouts;
-use crate::capability::organizations::access::{self, Authentication, SessionRequest};
+use crate::capability::organizations::access::{self, SessionRequest};
 use crate::capability::roles::Grants;
-use crate::capability::users::{Profile, Status, User};
+use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection, Reply};
-use crate::event::{EventType, Origin, PendingEvent};
+use crate::event::{EventType, Origin};
 use crate::event_type::details::{EMAIL, METHOD, PROVIDER, REASON, SESSION_ID, SUCCESS};
 use crate::record::Record;
 use crate::state_machine::ApplyContext;
@@ -41,6 +46,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<EndAll>(),
         CommandType::of::<Transfer>(),
         CommandType::of::<SelectOrganization>(),
+        CommandType::of::<RecordVisit>(),
     ],
     records: &[RecordType::of::<Session>(), RecordType::of::<EndedSession>()],
     tokens: &[TokenType::of::<SessionTransfer>()],
@@ -139,8 +145,10 @@ pub struct Session {
     pub organization: Option<OrganizationId>,
     /// The organizations whose `sessionTimeout` has elapsed between two activities.
     pub timed_out: Vec<OrganizationId>,
-    /// Time of the login.
+    pub holder: Holder,
     pub created: Timestamp,
+    /// Time of the login. A browser may log in again, and an application inherits the login of its browser.
+    pub authenticated: Timestamp,
     /// Time of the last use, with a resolution of some minutes.
     pub last_active: Timestamp,
     /// Time of expiry.
@@ -209,94 +217,6 @@ pub struct AccessGrant {
     pub ttl_ms: u64,
 }
 
-/// A new session: the values that the proposer generates.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NewSession {
-    pub session: SessionId,
-    /// Id of the device, if it is a new one.
-    pub device: DeviceId,
-    /// Digest of the device's fingerprint or, without one, of its user agent.
-    pub fingerprint: [u8; 16],
-    /// Address and user agent of the client.
-    pub origin: Origin,
-    /// Hashes of its first refresh token.
-    pub token: TokenHashes,
-    /// First access token of the session.
-    pub access: AccessGrant,
-    /// The connection of an organization, if the login is a single sign-on.
-    pub connection: Option<ConnectionId>,
-    /// Lifetime in milliseconds.
-    pub ttl_ms: u64,
-    /// Maximum number of active sessions of a user. Above it, the oldest one ends.
-    pub max: u32,
-}
-
-/// A new session, as it is returned to the client.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StartedSession {
-    /// The user who logged in.
-    pub profile: Profile,
-    pub device: DeviceId,
-    /// The claims of the access token.
-    pub claims: Claims,
-    /// True if the owner of the address has taken over the account, which has removed the password.
-    pub password_removed: bool,
-}
-
-impl Reply for StartedSession {
-    fn user(&self) -> Option<UserId> {
-        Some(self.profile.id)
-    }
-}
-
-/// Starts a session of `user`, who has authenticated by `methods`. The caller saves the user.
-///
-/// Invariant: a suspended user has no active session, even with a proof from before the suspension.
-pub(crate) fn start(
-    context: &mut ApplyContext<'_, '_>,
-    user: &mut User,
-    new: NewSession,
-    methods: Vec<Method>,
-) -> Result<StartedSession, ApplyError> {
-    if user.status == Status::Suspended {
-        return Err(Rejection::AccountSuspended.into());
-    }
-    let id = user.profile.id;
-    // The rules read the address of the account, which may be new.
-    user.save(context)?;
-    let connection = context.view().connection_key(new.connection)?;
-    access::accept_login(
-        &context.view(),
-        Authentication { user: id, methods: &methods, connection },
-    )?;
-    end::make_room(context, user, connection, new.max)?;
-    let device = user.device(new.device, new.fingerprint, context.now);
-    let expires = Timestamp(context.now.0.saturating_add(new.ttl_ms));
-    let session = Session {
-        id: new.session,
-        user: id,
-        device,
-        origin: new.origin,
-        methods,
-        connection,
-        organization: connection.map(|(organization, _)| organization),
-        timed_out: Vec::new(),
-        created: context.now,
-        last_active: context.now,
-        expires,
-        token: new.token,
-        rotation: None,
-    };
-    let claims = session.claims(context, &new.access)?;
-    session.save(context)?;
-    user.sessions += 1;
-    user.profile.last_active = context.now;
-    let created = PendingEvent::new(CREATED, id);
-    context.record(created.with("sessionId", session.id.to_string().as_str()));
-    let password_removed = std::mem::take(&mut user.password_removed) && user.password.is_none();
-    Ok(StartedSession { profile: user.profile.clone(), device, claims, password_removed })
-}
-
 /// Rejects a request of a session that has ended.
 pub(crate) fn require_live(
     context: &ApplyContext<'_, '_>,
@@ -344,7 +264,8 @@ impl Session {
     }
 
     fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
-        context.put::<Self>((self.user, self.id), self)
+        context.put::<Self>((self.user, self.id), self)?;
+        self.extend_browser(context)
     }
 
     /// The claims of the next access token, which never outlives the session.
@@ -372,7 +293,7 @@ impl Claims {
             organization: member.map(|member| member.organization),
             grants: grants.unwrap_or_default(),
             methods: session.methods.clone(),
-            authenticated: session.created,
+            authenticated: session.authenticated,
             issued: now,
             expires: Timestamp(now.0.saturating_add(grant.ttl_ms)).min(session.expires),
             token_id: grant.token_id,

@@ -1,22 +1,20 @@
-//! Transfer of a session from a hosted page to an application, by a one-time code. Tokens never travel in a
-//! URL.
+//! Transfer of a browser's login to an application, by a one-time code. Tokens never travel in a URL.
 
-use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::end;
-use super::{EndReason, NewSession, Session, StartedSession};
+use super::{Holder, NewSession, Session, StartedSession, start};
 use crate::capability::upstream::CODE_TTL_MS;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::state_machine::ApplyContext;
-use crate::subject_index::{self, Subject};
+use crate::subject_index::Subject;
 
-/// Issues a code by which an application continues the current session.
+/// Issues a code by which an application obtains a session that belongs to the current one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transfer {
     pub code: SecretHash,
@@ -48,15 +46,12 @@ impl Command for Transfer {
     const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 
-    /// Invariant: a page transfers a session only while no application has it. A page never
-    /// refreshes a session, so a changed refresh token belongs to an application.
+    /// Invariant: only a browser's session issues codes. An access token therefore never yields a refresh token.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (user, session) = context.user_session()?;
-        let present = context.get::<Session>((user, session))?.ok_or(Rejection::InvalidToken)?;
-        if present.rotation.is_some() {
-            return Err(Rejection::InvalidToken.into());
-        }
-        let payload = SessionTransfer { user, session };
+        let session = context.session()?;
+        session.as_browser().ok_or(Rejection::InvalidToken)?;
+        session.require_renewable(&context.view(), context.now)?;
+        let payload = SessionTransfer { user: session.user, session: session.id };
         let (code, challenge) = (self.code, self.challenge);
         OneTimeToken::issue_with_challenge(context, code, &payload, CODE_TTL_MS, challenge)?;
         Ok(())
@@ -64,35 +59,42 @@ impl Command for Transfer {
 }
 
 impl SessionTransfer {
-    /// Ends the session, which no application will continue.
-    pub(crate) fn abandon(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
-        if let Some(session) = context.get::<Session>((self.user, self.session))?
-            && let Some(mut user) = context.get::<User>(self.user)?
-        {
-            end::end(context, &mut user, &session, EndReason::Revoked)?;
-            user.save(context)?;
-        }
-        Ok(())
-    }
-
-    /// Continues the session with the refresh token of `new`. The token of the page counts as used:
-    /// a later use proves that it was stolen.
+    /// Starts the session of the application. It inherits the login of the browser, with its restriction and timeouts.
     pub(crate) fn complete(
         self,
         context: &mut ApplyContext<'_, '_>,
         new: &NewSession,
     ) -> Result<StartedSession, ApplyError> {
-        let Some(mut session) = context.get::<Session>((self.user, self.session))? else {
+        // The code of an application must not yield a cookie.
+        if new.browser.is_some() {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let Some(mut parent) = context.get::<Session>((self.user, self.session))? else {
             return Err(context.view().rejection_of_ended(self.session)?.into());
         };
-        let user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidToken)?;
-        session.require_renewable(&context.view(), context.now)?;
-        subject_index::revoke_transfers(context, self.user, self.session)?;
-        session.token = new.token;
-        session.set_last_active(context, context.now)?;
+        let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidToken)?;
+        let now = context.now;
+        parent.require_renewable(&context.view(), now)?;
+        let mut session = Session {
+            id: new.session,
+            holder: Holder::Application { browser: parent.id },
+            created: now,
+            expires: Timestamp(now.0.saturating_add(new.ttl_ms)).min(parent.expires),
+            token: new.token,
+            rotation: None,
+            ..parent.clone()
+        };
+        session.set_last_active(context, now)?;
+        start::admit(context, &mut user, &session, new.max)?;
+        let siblings = parent.applications(&context.view())?;
+        if let Holder::Browser(browser) = &mut parent.holder {
+            browser.applications = siblings.iter().chain([&session]).map(|one| one.id).collect();
+        }
+        parent.save(context)?;
         session.save(context)?;
-        let claims = session.claims(context, &new.access)?;
-        let device = session.device;
+        user.profile.last_active = now;
+        user.save(context)?;
+        let (claims, device) = (session.claims(context, &new.access)?, session.device);
         Ok(StartedSession { profile: user.profile, device, claims, password_removed: false })
     }
 }

@@ -163,7 +163,7 @@ impl Command for RedeemCode {
     type Reply = FlowOutcome;
 
     /// Decision: the first verifier uses a code up, even if it is invalid. Otherwise it could be
-    /// guessed (RFC 6749 §10.5). A session that the code would have transferred ends.
+    /// guessed (RFC 6749 §10.5).
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         let found = context.get::<OneTimeToken>(self.code)?.ok_or(Rejection::InvalidToken)?;
         let found = found.unused(context.now)?;
@@ -183,14 +183,9 @@ impl Command for RedeemCode {
                 let login = LoginOutcome::Started(Box::new(started));
                 Ok(FlowOutcome::LoggedIn { login, is_new_user: false })
             }
-            Code::Login(code) => {
+            Code::Login(LoginCode { user, .. }) | Code::Transfer(SessionTransfer { user, .. }) => {
                 found.consume(context, self.code)?;
-                Err(wrong_verifier(context, code.user))
-            }
-            Code::Transfer(transfer) => {
-                found.consume(context, self.code)?;
-                transfer.abandon(context)?;
-                Err(wrong_verifier(context, transfer.user))
+                Err(wrong_verifier(context, user))
             }
         }
     }

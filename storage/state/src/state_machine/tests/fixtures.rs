@@ -196,6 +196,7 @@ impl World {
     /// Registers a user for whom everything is pending.
     pub(super) fn with_all_pending(&mut self, number: u8) {
         self.register(number).expect("a session");
+        self.keep_in_browser(number);
         self.must_all(all(number));
         let first_factor = FirstFactor {
             user: user(number),

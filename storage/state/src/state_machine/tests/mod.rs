@@ -2,6 +2,7 @@
 
 mod accounts;
 mod api_keys;
+mod browser_sessions;
 mod cluster;
 mod email_changes;
 mod entry_size;

@@ -1,5 +1,6 @@
 //! Organizations: members, invitations, roles, and the rules for sessions of members.
 
+mod browser_activity;
 mod fairness;
 mod grants;
 mod guests;

@@ -9,9 +9,7 @@ use super::fixtures::{
 use super::*;
 use crate::capability::passkeys::Remove;
 use crate::capability::phones::{PhoneCode, SentCodes};
-use crate::capability::sessions::{
-    EndedSession, Revoke, RevokeOthers, Session, SessionTransfer, Transfer,
-};
+use crate::capability::sessions::{EndedSession, Revoke, RevokeOthers, Session};
 use crate::capability::upstream::{FlowOutcome, RedeemCode, Unlink};
 use crate::capability::users::{Action, Changes, DeleteOwnAccount, EndSessions, Manage, Update};
 use crate::outbox::Channel;
@@ -37,7 +35,7 @@ fn redeem(code: u8, proof: Proof) -> RedeemCode {
 const WRONG: Proof = Proof::Verifier(Challenge([1; 32]));
 
 impl World {
-    /// An application redeems the code that transfers the session.
+    /// An application redeems the code of the browser's session.
     pub(super) fn redeem_transfer(&mut self) -> Result<FlowOutcome, Rejection> {
         self.propose(redeem(TRANSFER, Proof::None))
     }
@@ -99,35 +97,12 @@ fn a_proof_outlives_changes_that_do_not_concern_it() {
 }
 
 #[test]
-fn a_session_ends_with_the_first_wrong_verifier_for_its_code() {
+fn a_wrong_verifier_uses_up_the_code_and_spares_the_browser() {
     let mut world = World::unverified();
     assert_eq!(world.propose(redeem(TRANSFER, WRONG)), Err(Rejection::InvalidToken));
-    assert_eq!((world.count::<Session>(), world.user(1).sessions), (0, 0));
-    assert_eq!(world.refresh(1, 40), Err(Rejection::SessionRevoked));
     assert_eq!(world.redeem_transfer(), Err(Rejection::TokenUsed));
-    assert!(world.has_event("session.revoked") && world.has_event("user.login_failed"));
-}
-
-#[test]
-fn a_session_is_transferred_by_one_code() {
-    let mut world = World::unverified();
-    let transfer = SessionTransfer { user: user(1), session: session(1) };
-    world.issue(secret(1, 41), &transfer);
-    assert!(world.redeem_transfer().is_ok());
-    assert_eq!(world.propose(redeem(41, WRONG)), Err(Rejection::InvalidToken));
-    assert_eq!(world.count::<Session>(), 1, "the first application keeps it");
-}
-
-#[test]
-fn a_transferred_session_is_not_transferred_again() {
-    let mut world = World::unverified();
-    let transfer = |code, challenge| Transfer { code: secret(1, code), challenge };
-    assert_eq!(world.propose_as(acting(1), transfer(41, None)), Ok(()));
-    assert!(world.redeem_transfer().is_ok());
-    for challenge in [None, Some(Challenge([1; 32]))] {
-        let again = world.propose_as(acting(1), transfer(42, challenge));
-        assert_eq!(again, Err(Rejection::InvalidToken));
-    }
+    assert_eq!(world.live_sessions(), [1]);
+    assert!(world.has_event("user.login_failed"));
 }
 
 #[test]

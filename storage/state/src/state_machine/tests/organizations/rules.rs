@@ -171,7 +171,7 @@ fn the_session_of_a_managed_member_ends_without_activity() {
 }
 
 #[test]
-fn an_application_continues_a_session_only_within_the_rules() {
+fn an_application_obtains_a_session_only_within_the_rules() {
     let single_sign_on = |settings: &mut SettingsChanges| settings.sso_required = Some(true);
     let timeout = |settings: &mut SettingsChanges| settings.session_timeout = Some(Some(600));
     let rules: [(fn(&mut SettingsChanges), _); 3] = [
@@ -182,6 +182,7 @@ fn an_application_continues_a_session_only_within_the_rules() {
     for (rule, rejection) in rules {
         let mut world = World::with_organization(&[MEMBER]);
         verify_domain(&mut world);
+        world.keep_in_browser(2);
         let transfer = SessionTransfer { user: user(2), session: session(2) };
         world.issue(secret(2, 1), &transfer);
         configure(&mut world, rule);

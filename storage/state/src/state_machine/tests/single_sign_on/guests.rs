@@ -1,5 +1,6 @@
 //! Logins of guests with the connection of an organization, and their restricted sessions.
 
+use super::super::browser_sessions::browser_login;
 use super::super::fixtures::{enable, enroll};
 use super::*;
 use crate::capability::mfa::{self, VerifySecondFactor};
@@ -95,6 +96,27 @@ fn the_link_and_the_restricted_sessions_end_with_the_membership() {
     assert_eq!(world.user(1).sessions, 1);
     world.add_guest(1);
     assert_eq!(world.enter(7, guest()).err(), Some(Rejection::AddressNotManaged));
+}
+
+#[test]
+fn a_restricted_browser_restricts_new_applications_and_does_not_end_earlier_ones() {
+    let mut world = World::with_linked_guest();
+    world.open_two_applications();
+    let mut new = new_login(4, temporary(4));
+    new.session.browser = browser_login(4, Some((1, 1)));
+    let login = CompleteProviderLogin {
+        account: guest(),
+        new_user: user(4),
+        may_register: false,
+        needs_verified_email: false,
+        notice: notice(),
+        next: NextStep::LogIn(new),
+    };
+    world.propose(login).expect("a login");
+    world.open_application(1, new_session(5));
+    assert_eq!(world.select(restricted(), 2), Err(Rejection::RestrictedSession));
+    world.set_up(1, RemoveMember { user: user(1) });
+    assert_eq!(world.live_sessions(), [2, 3]);
 }
 
 #[test]

@@ -1,0 +1,125 @@
+//! The session of a browser, and its cookie: `bs_<tenant>_<user, session and secret, base64url>`.
+
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::encryption;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::pkce::Challenge;
+use janua_base::secret::{Purpose, Secret, SecretHash};
+use janua_state::capability::sessions::{
+    BrowserLogin, Claims, PresentedCookie, RecordVisit, Session, Transfer,
+};
+use janua_state::command::{ApplyError, Rejection};
+use zeroize::Zeroizing;
+
+use crate::context::{Context, HostedLogin};
+use crate::error::RequestError;
+use crate::runtime::SessionCaller;
+use crate::session::Usage;
+use crate::tenant::TenantRef;
+
+/// The longest lifetime that browsers accept for a cookie (RFC 6265bis §5.5).
+const MAX_COOKIE_LIFETIME: Duration = Duration::from_secs(400 * 24 * 3600);
+
+/// The cookie of a browser's session, after a login.
+#[derive(Debug, Clone)]
+pub struct SessionCookie {
+    pub user: UserId,
+    pub session: SessionId,
+    /// Value of the cookie.
+    pub secret: Secret,
+    pub lifetime: Duration,
+}
+
+impl TenantRef {
+    /// Authenticates a browser by its cookie.
+    pub async fn authenticate_browser(
+        &self,
+        cookie: &Secret,
+    ) -> Result<SessionCaller, RequestError> {
+        let PresentedCookie { user, session, hash } =
+            self.parse_cookie(cookie).ok_or(Rejection::InvalidToken)?;
+        let tokens = &self.settings().await?.tokens;
+        let visit = RecordVisit {
+            sliding_ttl_ms: tokens.sliding_session.then_some(tokens.session_ttl * 1000),
+        };
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let found = view.get::<Session>((user, session))?;
+        let found = found.filter(|found| found.as_browser().is_some_and(|it| it.cookie == hash));
+        let found = found.ok_or(Rejection::InvalidToken)?;
+        let is_due = match visit.is_due(&view, &found, self.0.node.clock.now()) {
+            // The visitor must sign in again, with the connection.
+            Err(ApplyError::Rejected(Rejection::SsoRequired)) => {
+                return Err(Rejection::InvalidToken.into());
+            }
+            is_due => is_due?,
+        };
+        let active = self.check(user, session, Usage::Activity).await?;
+        if is_due {
+            self.propose(&Context::system().in_session(user, session), visit).await?;
+        }
+        Ok(SessionCaller { tenant: self.clone(), active })
+    }
+
+    /// Issues a code with which an application obtains a session that belongs to the browser's. With a challenge, only
+    /// the client with the verifier can redeem the code.
+    pub async fn issue_transfer_code(
+        &self,
+        context: &Context,
+        user: UserId,
+        session: SessionId,
+        challenge: Option<Challenge>,
+    ) -> Result<Secret, RequestError> {
+        let code = Secret::new(Purpose::Code, self.number(), &self.0.node.clock.random());
+        let context = context.for_step().in_session(user, session);
+        self.propose(&context, Transfer { code: code.hash(), challenge }).await?;
+        Ok(code)
+    }
+
+    /// Creates the part of a new session that binds it to the browser.
+    pub(super) fn browser_login(&self, login: &HostedLogin, seed: &Secret) -> BrowserLogin {
+        let presented = login.cookie.as_ref().and_then(|cookie| self.parse_cookie(cookie));
+        BrowserLogin { cookie: SecretHash::of_bytes(&*cookie_secret(seed)), presented }
+    }
+
+    /// Creates the cookie of a login.
+    ///
+    /// Decision: the cookie of a sliding session has the longest lifetime, because an application extends the session
+    /// without a request of the browser.
+    pub(super) async fn session_cookie(
+        &self,
+        claims: &Claims,
+        seed: &Secret,
+    ) -> Result<SessionCookie, RequestError> {
+        let tokens = &self.settings().await?.tokens;
+        let ttl = Duration::from_secs(tokens.session_ttl);
+        let lifetime = if tokens.sliding_session { MAX_COOKIE_LIFETIME } else { ttl };
+        let (user, session, secret) = (claims.user, claims.session, cookie_secret(seed));
+        let parts: [&[u8]; 3] = [user.as_bytes(), session.as_bytes(), &*secret];
+        let mut text = Zeroizing::new(self.cookie_prefix());
+        URL_SAFE_NO_PAD.encode_string(Zeroizing::new(parts.concat()), &mut text);
+        Ok(SessionCookie { user, session, secret: Secret::given(&text), lifetime })
+    }
+
+    fn parse_cookie(&self, cookie: &Secret) -> Option<PresentedCookie> {
+        let text = cookie.expose().strip_prefix(&self.cookie_prefix())?;
+        let bytes = Zeroizing::new(URL_SAFE_NO_PAD.decode(text).ok()?);
+        let (user, rest) = bytes.split_first_chunk()?;
+        let (session, secret) = rest.split_first_chunk()?;
+        let (user, session) = (UserId::from_bytes(*user), SessionId::from_bytes(*session));
+        Some(PresentedCookie { user, session, hash: SecretHash::of_bytes(secret) })
+    }
+
+    fn cookie_prefix(&self) -> String {
+        format!("bs_{}_", self.number())
+    }
+}
+
+/// Derives the secret of a cookie from the recorded secret of its login, so that a retried login sets the same cookie.
+/// The cookie reveals no refresh token.
+fn cookie_secret(seed: &Secret) -> Zeroizing<[u8; 32]> {
+    Zeroizing::new(encryption::mac(seed.expose().as_bytes(), b"janua cookie"))
+}

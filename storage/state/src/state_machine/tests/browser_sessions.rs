@@ -1,0 +1,191 @@
+//! The session of a browser, and the sessions that applications obtain through it.
+
+use janua_base::pkce::Proof;
+
+use super::*;
+use crate::capability::sessions::{
+    Browser, BrowserLogin, EndReason, EndedSession, Holder, LogOut, PresentedCookie, RecordVisit,
+    Revoke, RevokeOthers, Session, Transfer,
+};
+use crate::capability::upstream::{FlowOutcome, RedeemCode};
+
+/// User 1 in a session.
+pub(super) fn within(number: u8) -> Principal {
+    Principal::User { user: user(1), session: session(number) }
+}
+
+/// A login that sets a cookie. The browser presents that of user 1 for a session.
+pub(super) fn browser_login(cookie: u8, presented: Option<(u8, u8)>) -> Option<BrowserLogin> {
+    let presented = presented.map(|(number, cookie)| PresentedCookie {
+        user: user(1),
+        session: session(number),
+        hash: secret(0, cookie),
+    });
+    Some(BrowserLogin { cookie: secret(0, cookie), presented })
+}
+
+impl World {
+    /// Makes the session of a user's registration that of a browser. Its cookie has the number of the user.
+    pub(super) fn keep_in_browser(&mut self, number: u8) {
+        let key = (user(number), session(number));
+        let (cookie, visited) = (secret(0, number), self.now);
+        let browser = Browser { cookie, previous_cookie: None, visited, applications: Vec::new() };
+        let holder = Holder::Browser(Box::new(browser));
+        let kept = Session { holder, ..self.get::<Session>(key).expect("a session") };
+        self.change(|context| Ok(context.put::<Session>(key, &kept)?));
+    }
+
+    /// An application obtains a session through one of user 1.
+    pub(super) fn open_application(&mut self, browser: u8, new: NewSession) -> StartedSession {
+        let code = SecretHash::of(&new.session.to_string());
+        self.must(request(within(browser), &Transfer { code, challenge: None }));
+        let mut login = new_login(0, temporary(0));
+        login.session = new;
+        match self.propose(RedeemCode { code, proof: Proof::None, new: login }) {
+            Ok(FlowOutcome::LoggedIn { login, .. }) => started(Ok::<_, ()>(login)),
+            other => panic!("no session: {other:?}"),
+        }
+    }
+
+    /// User 1 has the browser's session 1 with the applications 2 and 3.
+    pub(super) fn open_two_applications(&mut self) {
+        self.keep_in_browser(1);
+        self.open_application(1, new_session(2));
+        self.open_application(1, new_session(3));
+    }
+
+    /// The numbers of the sessions of user 1.
+    pub(super) fn live_sessions(&self) -> Vec<u8> {
+        let is_live = |number: &u8| self.get::<Session>((user(1), session(*number))).is_some();
+        let live: Vec<_> = (1..=u8::MAX).filter(is_live).collect();
+        assert_eq!(live.len(), self.user(1).sessions as usize);
+        live
+    }
+
+    /// As `open_two_applications`, with session 4 on another device.
+    fn with_browser() -> Self {
+        let mut world = Self::new();
+        world.register(1).expect("a session");
+        world.open_two_applications();
+        started(world.log_in(1, 4, 100));
+        world
+    }
+
+    fn log_in_on_page(&mut self, number: u8, id: u8, presented: (u8, u8)) -> StartedSession {
+        let mut new = new_login(id, temporary(id));
+        new.session.browser = browser_login(id, Some(presented));
+        let log_in = passwords::LogIn { user: user(number), verified: 1, rehashed: None, new };
+        started(self.propose(log_in))
+    }
+}
+
+#[test]
+fn each_end_of_a_session_reaches_exactly_its_dependents() {
+    let revoke = |number| request(within(4), &Revoke { session: session(number) });
+    for (name, end, left) in [
+        ("logout of an application", request(within(2), &LogOut { token: None }), vec![4]),
+        ("logout of the browser", request(within(1), &LogOut { token: None }), vec![4]),
+        ("logout elsewhere", request(within(4), &LogOut { token: None }), vec![1, 2, 3]),
+        ("revoked application", revoke(2), vec![1, 3, 4]),
+        ("revoked browser", revoke(1), vec![4]),
+        ("others of an application", request(within(2), &RevokeOthers), vec![1, 2]),
+        ("others of the browser", request(within(1), &RevokeOthers), vec![1]),
+        ("others of another device", request(within(4), &RevokeOthers), vec![4]),
+    ] {
+        let mut world = World::with_browser();
+        world.must(end);
+        assert_eq!(world.live_sessions(), left, "{name}");
+        assert_eq!(world.count_events("session.revoked"), 4 - left.len(), "{name}");
+    }
+}
+
+#[test]
+fn an_application_inherits_the_login_and_the_expiry_of_the_browser() {
+    let mut world = World::with_browser();
+    world.pass(DAY);
+    let claims = world.open_application(1, new_session(5)).claims;
+    assert_eq!((claims.session, claims.authenticated), (session(5), START));
+    assert_eq!(world.count_events("user.login"), 1, "only that of the other device");
+    world.pass(6 * DAY);
+    world.remove_expired();
+    assert!(world.live_sessions().is_empty());
+}
+
+#[test]
+fn only_the_session_of_a_browser_issues_codes() {
+    let mut world = World::with_browser();
+    for number in [2, 4] {
+        let transfer = Transfer { code: secret(1, 9), challenge: None };
+        assert_eq!(world.propose_as(within(number), transfer), Err(Rejection::InvalidToken));
+    }
+}
+
+#[test]
+fn a_code_of_an_application_sets_no_cookie() {
+    let mut world = World::with_browser();
+    let (code, mut new) = (secret(1, 9), new_login(9, temporary(9)));
+    world.must(request(within(1), &Transfer { code, challenge: None }));
+    new.session.browser = browser_login(9, None);
+    let redeemed = world.propose(RedeemCode { code, proof: Proof::None, new });
+    assert_eq!(redeemed, Err(Rejection::InvalidToken));
+}
+
+#[test]
+fn an_application_never_displaces_its_browser() {
+    let mut world = World::with_browser();
+    world.open_application(1, NewSession { max: 4, ..new_session(5) });
+    assert_eq!(world.live_sessions(), [1, 3, 4, 5]);
+    let browser = world.get::<Session>((user(1), session(1))).expect("a session");
+    assert_eq!(browser.as_browser().expect("a browser").applications, [session(3), session(5)]);
+    started(world.log_in(1, 6, 3));
+    assert_eq!(world.live_sessions(), [4, 6], "the end of the browser makes enough room");
+}
+
+#[test]
+fn a_login_of_the_same_user_keeps_the_session_also_if_its_form_is_sent_twice() {
+    let mut world = World::with_browser();
+    world.pass(HOUR);
+    for id in [5, 6] {
+        let claims = world.log_in_on_page(1, id, (1, 1)).claims;
+        assert_eq!((claims.session, claims.authenticated), (session(1), world.now));
+    }
+    assert_eq!(world.live_sessions(), [1, 2, 3, 4]);
+    assert_eq!(world.count_events("session.created"), 4);
+    world.must(request(within(1), &LogOut { token: None }));
+    assert_eq!(world.live_sessions(), [4]);
+}
+
+#[test]
+fn a_login_of_another_user_ends_the_session_of_a_valid_cookie() {
+    let mut world = World::with_browser();
+    world.register(9).expect("a session");
+    world.log_in_on_page(9, 10, (1, 99));
+    world.log_in_on_page(9, 11, (4, 1));
+    assert_eq!(world.live_sessions(), [1, 2, 3, 4]);
+    world.log_in_on_page(9, 12, (1, 1));
+    assert_eq!(world.live_sessions(), [4]);
+    let marker = world.get::<EndedSession>(session(2)).expect("a marker");
+    assert_eq!(marker.reason, EndReason::LoggedOut);
+}
+
+#[test]
+fn a_visit_extends_the_sliding_sessions_of_the_browser() {
+    let mut world = World::with_browser();
+    world.pass(6 * DAY);
+    world.must(request(within(1), &RecordVisit { sliding_ttl_ms: Some(WEEK_MS) }));
+    world.pass(6 * DAY);
+    world.remove_expired();
+    assert_eq!(world.live_sessions(), [1, 2, 3]);
+}
+
+#[test]
+fn a_logout_ends_the_largest_number_of_applications_in_one_entry() {
+    let mut world = World::with_browser();
+    for number in 5..=500_u16 {
+        let session = janua_base::ids::SessionId::new(1000, number.into());
+        world.open_application(1, NewSession { session, max: 500, ..new_session(5) });
+    }
+    assert_eq!(world.user(1).sessions, 500);
+    world.must(request(within(2), &LogOut { token: None }));
+    assert_eq!(world.live_sessions(), [4]);
+}
