@@ -11,6 +11,7 @@ use janua_state::capability::users::User;
 use janua_state::command::Rejection;
 use serde_json::json;
 
+use super::address;
 use super::error::is_bound;
 use super::members::{WantedMembers, is_members};
 use super::resource::{self, Reader, ResourceId, user_attributes};
@@ -22,9 +23,6 @@ const PASSES: usize = 4;
 
 /// The cost of a member in an operation that reads all members, in values.
 const MEMBER_WEIGHT: usize = 10;
-
-/// The number of hexadecimal digits that Microsoft Entra ID puts in front of the name of a deleted user.
-const DELETION_PREFIX: usize = 32;
 
 /// Computes the change of one operation.
 pub fn compute(
@@ -54,7 +52,7 @@ fn change_user(
     let action = &operation.action;
     if operation.id.is_none() {
         let attributes = new_attributes(reader, action, Attributes::new(), true)?;
-        let email = Some(resource::address(&attributes)?);
+        let email = Some(address::of(&attributes)?);
         let data = UserData { email, password, ..resource::user_data(attributes)? };
         return Ok(Change::CreateUser { id, data, may_register });
     }
@@ -107,13 +105,13 @@ fn update_user(
     stored: Attributes,
 ) -> Result<UserData, RequestError> {
     let attributes = new_attributes(reader, action, stored, present.is_active())?;
-    let (source, address) = resource::address_source(&attributes);
+    let (source, text) = address::source(&attributes);
     let is_inactive = attributes.get("active").is_some_and(|active| *active == false);
-    let is_deleted = without_deletion_prefix(address).is_some_and(|rest| {
+    let is_deleted = address::without_deletion_prefix(text).is_some_and(|rest| {
         is_inactive || rest.eq_ignore_ascii_case(&present.account.profile.email)
     });
     let names_address = action.names(source) || action.names("emails");
-    let email = match resource::address(&attributes) {
+    let email = match address::of(&attributes) {
         _ if is_deleted || !names_address => None,
         Err(_) if action.deactivates() => None,
         address => Some(address?),
@@ -127,12 +125,6 @@ fn update_user(
     }
     let is_active = data.is_active.filter(|_| action.names("active"));
     Ok(UserData { is_active, email, ..data })
-}
-
-/// The former name of a user whom Microsoft Entra ID has deleted softly; `None` for any other name.
-fn without_deletion_prefix(name: &str) -> Option<&str> {
-    let (prefix, rest) = name.split_at_checked(DELETION_PREFIX)?;
-    prefix.bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(rest)
 }
 
 fn keep_name(reader: Reader<'_>, id: UserId, data: &mut UserData) -> Result<(), RequestError> {

@@ -1,5 +1,6 @@
 //! SCIM 2.0: provisioning of users and groups by the directory of a customer. `janua_scim` has its syntax.
 
+mod address;
 mod bulk;
 mod change;
 pub mod error;

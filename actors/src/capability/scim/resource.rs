@@ -2,12 +2,11 @@
 
 use std::ops::ControlFlow;
 
-use janua_base::email::EmailAddress;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_scim::budget::{self, Budget, MAX_RESOURCE_BYTES};
 use janua_scim::error::UNIQUENESS;
-use janua_scim::normalize::{invalid, is_primary};
+use janua_scim::normalize::invalid;
 use janua_scim::path::Attributes;
 use janua_scim::schema::ResourceType;
 use janua_state::capability::scim::{
@@ -19,6 +18,7 @@ use janua_state::view::View;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use super::address::emails;
 use crate::error::{Detail, Problem, RequestError};
 
 /// Maximum length of the name of a group in bytes. The resource of each member contains it.
@@ -305,36 +305,6 @@ pub fn parse(text: &str) -> Result<Attributes, RequestError> {
     serde_json::from_str(text).map_err(|error| RequestError::unavailable(error.to_string()))
 }
 
-/// The values of `emails` that have an address. Microsoft Entra ID removes an address, and leaves its type.
-fn emails(resource: &Attributes) -> impl Iterator<Item = (&str, bool)> {
-    let items = resource.get("emails").and_then(Value::as_array).into_iter().flatten();
-    let items = items.filter_map(|item| Some((item["value"].as_str()?, is_primary(item))));
-    items.filter(|(address, _)| !address.is_empty())
-}
-
-/// The attribute that has the address of a user, and its text: the primary value of `emails`, else the first, else
-/// `userName`.
-pub fn address_source(resource: &Attributes) -> (&'static str, &str) {
-    let primary = emails(resource).find(|(_, is_primary)| *is_primary);
-    match primary.or_else(|| emails(resource).next()) {
-        Some((address, _)) => ("emails", address),
-        None => ("userName", resource.get("userName").and_then(Value::as_str).unwrap_or_default()),
-    }
-}
-
-/// The normalized address of a user.
-pub fn address(resource: &Attributes) -> Result<String, RequestError> {
-    required(resource, "userName")?;
-    let (attribute, text) = address_source(resource);
-    match text.parse::<EmailAddress>() {
-        Ok(address) => Ok(address.as_str().to_owned()),
-        Err(_) if attribute == "emails" => {
-            Err(invalid("emails.value", "must be an email address").into())
-        }
-        Err(_) => Err(invalid("emails", "is required if userName is not an email address").into()),
-    }
-}
-
 /// Extracts the values of a user's attributes that the account and the index need, except the address.
 pub fn user_data(mut resource: Attributes) -> Result<UserData, RequestError> {
     resource.remove("password");
@@ -385,7 +355,7 @@ pub fn keep_equal(attributes: &mut String, stored: &str) -> Result<(), RequestEr
     Ok(())
 }
 
-fn required<'a>(resource: &'a Attributes, name: &str) -> Result<&'a str, RequestError> {
+pub(super) fn required<'a>(resource: &'a Attributes, name: &str) -> Result<&'a str, RequestError> {
     let text = resource.get(name).and_then(Value::as_str).filter(|text| !text.trim().is_empty());
     text.ok_or_else(|| invalid(name, "is required").into())
 }

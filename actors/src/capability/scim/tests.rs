@@ -7,7 +7,7 @@ use janua_scim::path::Attributes;
 use serde_json::{Value, json};
 
 use super::members::WantedMembers;
-use super::resource;
+use super::{address, resource};
 
 fn object(value: Value) -> Attributes {
     value.as_object().expect("an object").clone()
@@ -24,7 +24,7 @@ fn unknown_extensions_are_stored_unchanged() {
 
 #[test]
 fn the_address_of_a_user_is_the_primary_one_or_the_user_name() {
-    let email = |user: Value| resource::address(&object(user));
+    let email = |user: Value| address::of(&object(user));
     let emails = json!([{ "value": "b@b.cd" }, { "value": "C@b.cd", "primary": true }]);
     let found = email(json!({ "userName": "ada", "emails": emails }));
     assert_eq!(found, Ok("c@b.cd".into()));
