@@ -69,6 +69,7 @@ struct IssuerState {
     /// Published id of the signing key, if it differs from the usual one; `None` for no id.
     key_id: Option<Option<&'static str>>,
     signs_userinfo: bool,
+    is_userinfo_down: bool,
     /// Base URL behind a proxy.
     public_base: Option<String>,
     /// Published `authorization_endpoint`, if it differs from the usual one.
@@ -169,6 +170,11 @@ impl Issuer {
         let mut state = self.state();
         state.has_another_key = !state.has_another_key;
         state.key_id = Some(id);
+    }
+
+    /// Responds to requests for userinfo with 503.
+    pub fn set_userinfo_down(&self, is_down: bool) {
+        self.state().is_userinfo_down = is_down;
     }
 
     /// Sends userinfo as a signed token.
@@ -272,6 +278,7 @@ fn answer(base: &str, request: &ReceivedRequest, state: &mut IssuerState, keys: 
             }
             Err(error) => (400, json!({ "error": error })),
         },
+        "GET /userinfo" if state.is_userinfo_down => (503, json!("down")),
         "GET /userinfo" => {
             let token = request.authorization.trim_start_matches("Bearer ");
             let claims = URL_SAFE_NO_PAD.decode(token).expect("a token of ours");

@@ -3,6 +3,7 @@
 use janua_tests::customers::Customer;
 use janua_tests::issuer::Issuer;
 use janua_tests::node::answer;
+use janua_tests::visitor::Visitor;
 use janua_tests::{Node, Response, Session};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -108,6 +109,26 @@ async fn a_login_reads_the_groups_from_the_claim_of_the_connection() {
     acme.issuer.use_userinfo_only(None);
     acme.sign_in(json!({ "realm_access": { "roles": ["Guests"] } })).await.expect("a session");
     assert_eq!(acme.role().await, "viewer");
+}
+
+#[tokio::test]
+async fn neither_an_outage_of_userinfo_nor_the_member_form_changes_the_source_of_a_role() {
+    let acme = Acme::start(json!({ "roleMapping": { "IT": "admin" } })).await;
+    acme.sign_in(json!({ "groups": ["IT"] })).await.expect("a session");
+    acme.issuer.set_userinfo_down(true);
+    acme.sign_in(json!({})).await.expect("a session");
+    assert_eq!(acme.role().await, "admin");
+
+    let (owner, form) = (&acme.customer.owner, "/ui/organization/member");
+    let mut visitor = Visitor::open(&acme.node, "/ui/sign-in").await;
+    visitor.submit("/ui/sign-in", &[("email", &owner.email), ("password", &owner.password)]).await;
+    visitor.go_to(&format!("{form}?user={}", acme.alice)).await;
+    let fields = [("action", "save"), ("role", "admin"), ("permissions", "billing:read")];
+    visitor.submit(form, &fields).await;
+    visitor.expect_text(r#"role="status""#);
+    acme.issuer.set_userinfo_down(false);
+    acme.sign_in(json!({})).await.expect("a session");
+    assert_eq!(acme.role().await, "member");
 }
 
 #[tokio::test]
