@@ -140,18 +140,22 @@ async fn a_lagging_follower_returns_nothing_stale_and_counts_each_request_once()
     let follower = cluster.other_than(&[leader]);
     let alice = cluster.node(leader).register("alice").await;
     let session = alice.session.at(follower);
-    let key = ApiKey::with_rate(&cluster, "100/day").await;
+    let key = ApiKey::with_rate(&cluster, "500/day").await;
     from_replica(follower, async || session.me().await).await.expect_ok(200);
 
     // The leader sends a limited number of messages without an acknowledgement.
     follower.faults().slow_disk(Duration::from_millis(800));
-    for turn in 1..=30 {
+    let (served, mut turn) = (metric(follower, READS).await, 0);
+    wait::until("the follower has forwarded several requests", async || {
+        turn += 1;
         let name = format!("Alice {turn}");
         alice.session.put("/users/me", json!({ "firstName": name })).await.expect_ok(200);
         let me = key.me(&session).await.expect_ok(200);
         assert_eq!(me.text_of("firstName"), name);
-        assert_eq!(me.header("x-ratelimit-remaining"), (100 - turn).to_string());
-    }
+        assert_eq!(me.header("x-ratelimit-remaining"), (500 - turn).to_string());
+        (served + turn >= metric(follower, READS).await + 5).then_some(())
+    })
+    .await;
     follower.faults().clear();
     from_replica(follower, async || session.me().await).await.expect_ok(200);
 }
@@ -190,7 +194,7 @@ async fn a_limit_is_exact_across_the_leader_followers_and_a_node_without_a_repli
     for (number, session) in (1..).zip(&sessions) {
         let node = cluster.node(number);
         if number != leader && voters.contains(&(number as u64)) {
-            from_replica(node, async || key.me(session).await).await.expect_status(429);
+            assert_eq!(from_replica(node, async || key.me(session).await).await.status, 429);
         } else {
             assert_eq!(metric(node, READS).await, 0, "node {number} follows no leader");
         }
