@@ -4,6 +4,7 @@ import asyncio
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
+from threading import Event
 from unittest.mock import Mock
 from uuid import uuid4
 
@@ -102,7 +103,7 @@ def expired_sessions() -> list[SessionTokens]:
     operator = JanuaClient(token=OPERATOR_TOKEN, base_url=URLS)
     operator.admin.tenants.update("default", settings={"tokens": {"access_ttl": 10}})
     server = JanuaClient(api_key=API_KEY, base_url=URLS)
-    sessions = [server.auth.register(email=new_address(), password=PASSWORD).session for _ in range(3)]
+    sessions = [server.auth.register(email=new_address(), password=PASSWORD).session for _ in range(4)]
     operator.admin.tenants.update("default", settings={"tokens": {"access_ttl": 3600}})
     issued = [session for session in sessions if session]
     while is_accepted(server, issued[-1]):
@@ -152,6 +153,36 @@ def test_parallel_tasks_refresh_an_expired_token_once(expired: SessionTokens) ->
             assert refreshed == [user.session]
 
     asyncio.run(run())
+
+
+def test_a_refresh_whose_response_was_lost_succeeds_after_the_grace_period(
+    janua: JanuaClient, expired: SessionTokens
+) -> None:
+    def lose(response: httpx.Response) -> None:
+        if response.url.path == "/auth/refresh":
+            raise httpx.ReadError("reset")
+
+    stored = expired.model_dump_json()
+    http = httpx.Client(event_hooks={"response": [lose]})
+    losing = JanuaClient(api_key=API_KEY, base_url=URLS, max_retries=0, http_client=http)
+    with pytest.raises(APIConnectionError):
+        losing.with_session(expired).users.me.get()
+    # The server accepts the previous token with any key for 10 seconds.
+    time.sleep(10.5)
+    user = janua.with_session(SessionTokens.model_validate_json(stored))
+    user.users.me.get()
+    assert user.session and user.session.refresh_key != expired.refresh_key
+
+
+def test_a_watcher_receives_the_end_of_its_session(janua: JanuaClient) -> None:
+    user, connected = registered(janua), Event()
+    http = httpx.Client(event_hooks={"response": [lambda _: connected.set()]})
+    with ThreadPoolExecutor() as threads:
+        reason = threads.submit(JanuaClient(base_url=URLS, http_client=http).with_session(user.session).sessions.watch)
+        assert connected.wait(30)
+        user.auth.logout()
+        assert reason.result() == "logout"
+    assert user.sessions.watch() == "unknown"
 
 
 def test_the_end_of_a_session_is_reported(janua: JanuaClient, expired: SessionTokens) -> None:
@@ -218,6 +249,13 @@ def test_a_retried_request_has_the_same_idempotency_key_at_the_next_node() -> No
     client.auth.forgot_password(email="ada@example.com")
     assert [request.url.host for request in requests] == ["a", "b", "a"]
     assert len({request.headers["Idempotency-Key"] for request in requests}) == 1
+
+
+def test_a_watcher_continues_after_an_interruption(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("janua._sync.me.sleep", Mock())
+    ended = httpx.Response(200, text='event: session.ended\ndata: {"reason":"expired"}\n\n')
+    client, _ = responding(httpx.Response(200, text=": open\n\n"), ended)
+    assert client.sessions.watch() == "expired"
 
 
 def test_a_request_waits_as_long_as_the_server_demands(monkeypatch: pytest.MonkeyPatch) -> None:

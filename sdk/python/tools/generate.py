@@ -175,6 +175,9 @@ def generate_types(document: dict[str, Any], project: Path) -> None:
     operations = [operation for path in document["paths"].values() for operation in path.values()]
     responses = [operation["responses"].get(status) for operation in operations for status in ("200", "201")]
     generate_module("models.py", selection(schemas, responses), MODELS, project)
+    models = project / PACKAGE / "models.py"
+    text = models.read_text().replace("class SessionTokens(Model)", "class SessionTokens(Refreshable)")
+    models.write_text(text.replace("_model import Model", "_model import Model, Refreshable"))
     requests = selection(schemas, [operation.get("requestBody") for operation in operations])
     requests |= transform(queries(document), without_constraints)
     generate_module("params.py", with_python_names(requests), PARAMS, project)

@@ -54,7 +54,9 @@ export class JanuaClient {
   constructor(options: ClientOptions, parent?: JanuaClient) {
     const isServer = options.apiKey?.startsWith('jsk_');
     const storage = options.storage ?? (isServer ? { get: () => undefined, set: () => {} } : defaultStorage());
-    this.session = new CurrentSession(storage, (refreshToken) => this.auth.refresh({ refreshToken }));
+    this.session = new CurrentSession(storage, (refreshToken, idempotencyKey) =>
+      this.auth.refresh({ refreshToken }, { idempotencyKey }),
+    );
     this.#transport = parent ? parent.#transport : new Transport(options);
     this.#verifier = parent ? parent.#verifier : new TokenVerifier(() => this.#loadKeys());
   }

@@ -4,6 +4,7 @@ export type { ErrorCode } from './generated/operations.gen.js';
 export type * from './generated/types.gen.js';
 export type { List } from './list.js';
 export type { Page, PageQuery } from './resources/auth.js';
+export type { SessionEnd } from './resources/sessions.js';
 export { browserStorage, memoryStorage, type SessionStorage, type StoredSession } from './session.js';
 export type { AccessTokenClaims } from './tokens.js';
 export type { CallOptions } from './transport.js';

@@ -1,11 +1,19 @@
 import { decodeBase64 } from './base64.js';
 import { JanuaError } from './errors.js';
 import type { SessionTokens } from './generated/types.gen.js';
+import { randomKey } from './transport.js';
 
 type Awaitable<T> = T | Promise<T>;
 
 /** Tokens of a session. Without a refresh token, the session ends with its access token. */
-export type StoredSession = Pick<SessionTokens, 'accessToken'> & Partial<SessionTokens>;
+export type StoredSession = Pick<SessionTokens, 'accessToken'> &
+  Partial<SessionTokens> & {
+    /** `Idempotency-Key` of a refresh that has not succeeded yet. */
+    refreshKey?: string;
+  };
+
+/** Exchanges a refresh token. A repeated request with the same key receives the same successor. */
+type RequestTokens = (refreshToken: string, idempotencyKey: string) => Promise<SessionTokens>;
 
 /** Storage of the session. On a server, it may read and write the cookie of the current request. */
 export interface SessionStorage {
@@ -51,11 +59,11 @@ export function defaultStorage(): SessionStorage {
  */
 export class CurrentSession {
   readonly #storage: SessionStorage;
-  readonly #requestTokens: (refreshToken: string) => Promise<SessionTokens>;
+  readonly #requestTokens: RequestTokens;
   /** Running requests, by refresh token. */
-  readonly #refreshes = new Map<string, Promise<SessionTokens>>();
+  readonly #refreshes = new Map<string, { refreshKey: string; request: Promise<SessionTokens> }>();
 
-  constructor(storage: SessionStorage, requestTokens: (refreshToken: string) => Promise<SessionTokens>) {
+  constructor(storage: SessionStorage, requestTokens: RequestTokens) {
     this.#storage = storage;
     this.#requestTokens = requestTokens;
   }
@@ -74,6 +82,12 @@ export class CurrentSession {
   async update(tokens: StoredSession): Promise<void> {
     const current = await this.get();
     if (current && isSameUser(current, tokens)) await this.set({ ...current, ...tokens });
+  }
+
+  /** Removes a session that has ended, unless a login has replaced it. */
+  async remove(ended: StoredSession): Promise<void> {
+    const current = await this.get();
+    if (current && claimOf(current, 'sid') === claimOf(ended, 'sid')) await this.set(undefined);
   }
 
   /** Returns a valid access token for requests to other servers, or `undefined` if nobody is signed in. */
@@ -98,10 +112,13 @@ export class CurrentSession {
     const { refreshToken } = current;
     if (!refreshToken) throw sessionEnded();
     const running = this.#refreshes.get(refreshToken);
-    const request = running ?? this.#requestTokens(refreshToken);
-    this.#refreshes.set(refreshToken, request);
+    // The key is stored first: after a lost response, only a request with the same key receives the successor.
+    const refreshKey = running?.refreshKey ?? current.refreshKey ?? randomKey();
+    const stored = this.set({ ...current, refreshKey });
+    const request = running?.request ?? stored.then(() => this.#requestTokens(refreshToken, refreshKey));
+    this.#refreshes.set(refreshToken, { refreshKey, request });
     try {
-      const session = await request;
+      const [session] = await Promise.all([request, stored]);
       await this.#replace(current, session);
       return session;
     } catch (error) {
@@ -123,13 +140,13 @@ function sessionEnded(): JanuaError {
 }
 
 function isSameUser(one: StoredSession, other: StoredSession): boolean {
-  return userOf(one) === userOf(other);
+  return claimOf(one, 'sub') === claimOf(other, 'sub');
 }
 
-/** Returns the unverified `sub` of an access token. A token of another form stands for itself. */
-function userOf({ accessToken }: StoredSession): string {
+/** Returns an unverified claim of an access token. A token of another form stands for itself. */
+function claimOf({ accessToken }: StoredSession, name: 'sub' | 'sid'): string {
   try {
-    return JSON.parse(new TextDecoder().decode(decodeBase64(accessToken.split('.')[1]!))).sub ?? accessToken;
+    return JSON.parse(new TextDecoder().decode(decodeBase64(accessToken.split('.')[1]!)))[name] ?? accessToken;
   } catch {
     return accessToken;
   }

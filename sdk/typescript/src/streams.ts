@@ -1,3 +1,40 @@
+import { JanuaError } from './errors.js';
+import { Deadline, sleep } from './timing.js';
+
+/** The server sends a comment every 15 seconds. After a longer time without data, the connection is lost. */
+const MAX_SILENCE = 40_000;
+
+/** Delay before a stream connects again. */
+const RECONNECT_DELAY = 1_000;
+
+/** Reads server-sent events without end. It connects again after an interruption, and throws if the server rejects it. */
+export async function* readMessages(
+  open: (signal: AbortSignal) => Promise<ReadableStream<BufferSource>>,
+  signal?: AbortSignal,
+): AsyncGenerator<{ id?: string; data?: string }, never> {
+  for (;;) {
+    const deadline = new Deadline(MAX_SILENCE, signal);
+    try {
+      let message = {};
+      for await (const line of readLines(await open(deadline.signal))) {
+        deadline.restart();
+        const [, name, value] = line.match(/^(id|data): (.*)/) ?? [];
+        if (name) message = { ...message, [name]: value };
+        if (line) continue;
+        yield message;
+        message = {};
+      }
+    } catch (error) {
+      signal?.throwIfAborted();
+      const isPermanent = error instanceof JanuaError && error.status >= 400 && error.status < 500;
+      if (isPermanent) throw error;
+    } finally {
+      deadline.clear();
+    }
+    await sleep(RECONNECT_DELAY, signal);
+  }
+}
+
 /** Reads the lines of a response. */
 export async function* readLines(body: ReadableStream<BufferSource>): AsyncGenerator<string> {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();

@@ -139,6 +139,6 @@ function isTemporary({ status }: JanuaError): boolean {
 }
 
 /** `crypto.randomUUID` exists only on pages with HTTPS. */
-function randomKey(): string {
+export function randomKey(): string {
   return Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join('');
 }

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { JanuaClient, memoryStorage } from '@janua/sdk';
 
 import { baseUrl, createTenant, newEmail, password, server, signUp } from './support/node.js';
+import { startProxy } from './support/proxy.js';
 
 test('after a login, the client sends its requests for the user', async () => {
   const { janua, user } = await signUp();
@@ -85,4 +86,61 @@ test('a refresh does not undo a login or logout that happens meanwhile', async (
     await janua.session.refresh(await janua.session.get());
     assert.deepEqual(await janua.session.get(), next);
   }
+});
+
+test('a refresh whose response was lost succeeds after the grace period, also in a new client', async () => {
+  const storage = memoryStorage();
+  const { user } = await signUp({ storage });
+  const keys = [];
+  const clientThat = (losesResponses) =>
+    new JanuaClient({
+      baseUrl,
+      storage,
+      maxRetries: 0,
+      fetch: async (url, init) => {
+        keys.push(init.headers.get('Idempotency-Key'));
+        assert.equal(storage.get().refreshKey, keys.at(-1));
+        const response = await fetch(url, init);
+        if (losesResponses) throw new TypeError('fetch failed');
+        return response;
+      },
+    });
+  await assert.rejects(clientThat(true).session.refresh(storage.get()), { code: 'connection_failed' });
+  // The server accepts the previous token with any key for 10 seconds.
+  await sleep(10_500);
+  await clientThat(false).session.refresh(storage.get());
+  assert.equal(storage.get().refreshKey, undefined);
+  await clientThat(false).session.refresh(storage.get());
+
+  assert.equal(keys[1], keys[0]);
+  assert.notEqual(keys[2], keys[0]);
+  assert.equal((await new JanuaClient({ baseUrl, storage }).users.me.get()).id, user.id);
+});
+
+test('a watcher continues after an interruption, and receives the end of its session', async (t) => {
+  const proxy = await startProxy(() => undefined);
+  t.after(proxy.close);
+  let connected;
+  const nextStream = () => new Promise((resolve) => (connected = resolve));
+  const reportingFetch = async (url, init) => {
+    const response = await fetch(url, init);
+    if (url.endsWith('/stream')) connected();
+    return response;
+  };
+  const { janua } = await signUp({ baseUrl: proxy.url, fetch: reportingFetch });
+  const session = await janua.session.get();
+  const end = janua.sessions.watch();
+  await nextStream();
+  proxy.breakConnections();
+  await nextStream();
+  await new JanuaClient({ baseUrl, storage: memoryStorage(session) }).auth.logout();
+  assert.deepEqual(await end, { reason: 'logout' });
+  assert.equal(await janua.session.get(), undefined);
+});
+
+test('a watcher of a session that has ended before returns at once', async () => {
+  const { janua, user } = await signUp();
+  await server.users.revokeSessions(user.id);
+  assert.deepEqual(await janua.sessions.watch(), { reason: 'unknown' });
+  await assert.rejects(janua.sessions.watch(), { code: 'authentication_required' });
 });

@@ -3,8 +3,9 @@
 import re
 from collections.abc import Iterable
 from typing import Any
+from uuid import uuid4
 
-from pydantic import BaseModel, ConfigDict
+from pydantic import BaseModel, ConfigDict, Field
 
 SECRET = re.compile(r"token$|secret$|(^|_)key$|backup_codes|qr_code|otpauth_uri")
 
@@ -17,3 +18,10 @@ class Model(BaseModel):
     def __repr_args__(self) -> Iterable[tuple[str | None, Any]]:
         for name, value in super().__repr_args__():
             yield name, "***" if name and value and SECRET.search(name) else value
+
+
+class Refreshable(Model):
+    """A response with a refresh token."""
+
+    refresh_key: str = Field(default_factory=lambda: str(uuid4()), alias="refreshKey")
+    """`Idempotency-Key` for the refresh of these tokens. The client creates it; store it with them."""

@@ -12,6 +12,7 @@ from .errors import APIError, JanuaError, RateLimitError
 
 TEMPORARY_STATUSES = {408, 429, 502, 503, 504}
 MAX_DELAY = 30.0
+RECONNECTION_DELAY = 1.0
 STREAM_TIMEOUT = 45.0
 """An event stream contains a message at least every 15 seconds."""
 

@@ -4,7 +4,7 @@ from typing import Any, Literal
 
 from pydantic import AwareDatetime, Field
 
-from janua._model import Model
+from janua._model import Model, Refreshable
 
 
 class AuditEvent(Model):
@@ -69,7 +69,7 @@ class CheckedPermission(Model):
     reason: str | None = None
     """`insufficient_privileges`, `not_a_member`, `unknown_permission` or `account_suspended`."""
     source: str | None = None
-    """The granting role, or `direct`."""
+    """The granting role, `direct` or `resource`."""
 
 
 class CheckedPermissions(Model):
@@ -98,18 +98,6 @@ class ConsistencyProof(Model):
     to_root_hash: str = Field(..., alias="toRootHash")
 
 
-class CreatedOrganization(Model):
-    """A new organization, or one that the current user has joined."""
-
-    created_at: AwareDatetime = Field(..., alias="createdAt")
-    domain: str | None = Field(...)
-    id: str
-    name: str
-    slug: str
-    user_role: str | None = Field(..., alias="userRole")
-    """Role of the current user, or of the owner whom a server has named."""
-
-
 class DefinedPermission(Model):
     """A permission."""
 
@@ -117,6 +105,8 @@ class DefinedPermission(Model):
     description: str
     id: str
     name: str
+    roles: list[str] | None = None
+    """The system roles that the tenant has named. Absent for the permissions of every tenant."""
 
 
 class DeliveryRequest(Model):
@@ -223,6 +213,10 @@ class Event(Model):
             "role.updated",
             "role.deleted",
             "permission.created",
+            "permission.updated",
+            "permission.deleted",
+            "organization.resource_granted",
+            "organization.resource_revoked",
             "group.created",
             "group.updated",
             "group.deleted",
@@ -456,22 +450,6 @@ class OrganizationSettings(Model):
     """True if members sign in by single sign-on only."""
 
 
-class OrganizationSummary(Model):
-    """An organization in a list."""
-
-    created_at: AwareDatetime = Field(..., alias="createdAt")
-    id: str
-    logo: str | None = Field(...)
-    member_count: int = Field(..., alias="memberCount")
-    name: str
-    plan: str
-    slug: str
-    user_permissions: list[str] | None = Field(..., alias="userPermissions")
-    """Every permission of the current user in the organization. `null` for a server."""
-    user_role: str | None = Field(..., alias="userRole")
-    """Role of the current user: `owner`, `admin`, `member`, `viewer` or the id of a custom role. `null` for a server."""
-
-
 class OutboxMail(Model):
     """A mail in the outbox."""
 
@@ -613,6 +591,19 @@ class Registered(Model):
     verified: bool
 
 
+class Resource(Model):
+    """The permissions of a member for a resource."""
+
+    permissions: list[str]
+    resource_id: str = Field(..., alias="resourceId")
+
+
+class Resources(PageInfo):
+    """A page of the resources for which a member has permissions."""
+
+    resources: list[Resource]
+
+
 class Revoked(Model):
     """Number of sessions that were revoked."""
 
@@ -656,6 +647,16 @@ class SentLink(Model):
     link_id: str = Field(..., alias="linkId")
 
 
+class ServerFields(Model):
+    """The fields of an organization that only a server sets."""
+
+    external_id: str | None = Field(..., alias="externalId")
+    """Id in the tenant's application."""
+    max_members: int | None = Field(..., alias="maxMembers")
+    """Maximum number of members; `null` for no limit."""
+    metadata: dict[str, Any]
+
+
 class Session(Model):
     """An active session."""
 
@@ -670,7 +671,7 @@ class Session(Model):
     user_agent: str | None = Field(..., alias="userAgent")
 
 
-class SessionTokens(Model):
+class SessionTokens(Refreshable):
     """The tokens of a session."""
 
     access_token: str = Field(..., alias="accessToken")
@@ -953,8 +954,12 @@ class Connection(Model):
     created_at: AwareDatetime = Field(..., alias="createdAt")
     default_role: str = Field(..., alias="defaultRole")
     enabled: bool
+    groups_claim: str | None = Field(..., alias="groupsClaim")
+    """Claim with the groups; `null` for `groups` and `roles`."""
     id: str
     issuer: str | None = Field(...)
+    jit_provisioning: bool = Field(..., alias="jitProvisioning")
+    """True if a login adds new members."""
     redirect_uri: str = Field(..., alias="redirectUri")
     """URL to register at the provider."""
     role_mapping: dict[str, str] = Field(..., alias="roleMapping")
@@ -967,6 +972,18 @@ class Connections(PageInfo):
     """The connections of an organization."""
 
     connections: list[Connection]
+
+
+class CreatedOrganization(ServerFields):
+    """A new organization, or one that the current user has joined."""
+
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    domain: str | None = Field(...)
+    id: str
+    name: str
+    slug: str
+    user_role: str | None = Field(..., alias="userRole")
+    """Role of the current user, or of the owner whom a server has named."""
 
 
 class CreationOptions(Model):
@@ -1144,7 +1161,7 @@ class LogIn(Model):
 class ManagedUser(Profile):
     device_count: int = Field(..., alias="deviceCount")
     external_id: str | None = Field(..., alias="externalId")
-    """Id in the system from which the user was imported."""
+    """Id in another system."""
     identity_count: int = Field(..., alias="identityCount")
     locked_until: AwareDatetime | None = Field(..., alias="lockedUntil")
     """End of the lockout after too many wrong passwords. Until then every password is rejected."""
@@ -1167,7 +1184,7 @@ class NewKey(ApiKey):
     """The key itself, returned only in this response."""
 
 
-class Organization(Model):
+class Organization(ServerFields):
     """An organization with its settings."""
 
     created_at: AwareDatetime = Field(..., alias="createdAt")
@@ -1182,6 +1199,22 @@ class Organization(Model):
     subscription_status: str = Field(..., alias="subscriptionStatus")
 
 
+class OrganizationSummary(ServerFields):
+    """An organization in a list."""
+
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    id: str
+    logo: str | None = Field(...)
+    member_count: int = Field(..., alias="memberCount")
+    name: str
+    plan: str
+    slug: str
+    user_permissions: list[str] | None = Field(..., alias="userPermissions")
+    """Every permission of that user in the organization. `null` without a user."""
+    user_role: str | None = Field(..., alias="userRole")
+    """Role of the current user or of `userId`: a system role, or the id of a custom role. `null` without a user."""
+
+
 class Organizations(PageInfo):
     """A page of organizations."""
 
@@ -1192,6 +1225,18 @@ class Outbox(PageInfo):
     """A page of mails."""
 
     mails: list[OutboxMail]
+
+
+class OwnInvitation(ShownInvitation):
+    """An invitation of the current user."""
+
+    invite_id: str = Field(..., alias="inviteId")
+
+
+class OwnInvitations(PageInfo):
+    """A page of the invitations of the current user."""
+
+    invites: list[OwnInvitation]
 
 
 class OwnSessions(Model):
@@ -1274,6 +1319,8 @@ class Webhook(Model):
     disabled_at: AwareDatetime | None = Field(None, alias="disabledAt")
     """Time at which it was switched off, because all deliveries had failed for five days."""
     events: list[str]
+    header_names: list[str] | None = Field(None, alias="headerNames")
+    """Names of the further headers of deliveries. Absent if there are none."""
     id: str
     ordering: Literal["strict", "window", "none"] | str
     """Rule for the events after a failed delivery."""

@@ -124,7 +124,7 @@ class CheckContext(TypedDict):
     organization_id: NotRequired[str | None]
     """The organization. The default is `X-Organization-ID`, then the organization of the session."""
     resource_id: NotRequired[str | None]
-    """Reserved for permissions of single resources. It has no effect yet."""
+    """A resource of the application. The permissions that the user has for it count too."""
 
 
 class CheckPermissionsRequest(TypedDict):
@@ -154,13 +154,20 @@ class ConnectionRequest(TypedDict):
     client_secret: NotRequired[str | None]
     """Client secret at the provider. It is never returned."""
     default_role: NotRequired[str | None]
-    """Role of users who join by their first login; `member` by default."""
+    """Role of users who join by their first login or by SCIM; `member` by default."""
     enabled: NotRequired[bool | None]
     """True if members can sign in with it."""
+    groups_claim: NotRequired[str | None]
+    """Claim with the groups, instead of `groups` and `roles`: its exact name, else a dotted path. `null` restores these."""
     issuer: NotRequired[str | None]
     """Issuer of the OpenID provider. Required, unless `enabled` is false."""
+    jit_provisioning: NotRequired[bool | None]
+    """True if a login adds new members. If false, only members and invited people sign in."""
     role_mapping: NotRequired[dict[str, str] | None]
-    """Role by the group or role that the provider sends. The first entry that applies counts."""
+    """
+    Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
+    applies counts.
+    """
     trusted_audiences: NotRequired[list[str] | None]
     """Audiences that an ID token may have beside the client id."""
     type: NotRequired[Literal["oidc"] | None]
@@ -253,6 +260,8 @@ class CreateUserRequest(TypedDict):
     """Email address"""
     email_verified: NotRequired[bool | None]
     """True if the address is already verified."""
+    external_id: NotRequired[str | None]
+    """Id in another system."""
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
     metadata: NotRequired[dict[str, Any] | None]
@@ -260,6 +269,8 @@ class CreateUserRequest(TypedDict):
     password: NotRequired[str | None]
     """Password. Absent for users who log in by other methods."""
     phone_number: NotRequired[str | None]
+    phone_verified: NotRequired[bool | None]
+    """True if the phone number is already verified."""
 
 
 class CreateWebhookRequest(TypedDict):
@@ -315,6 +326,10 @@ class CreateWebhookRequest(TypedDict):
             "role.updated",
             "role.deleted",
             "permission.created",
+            "permission.updated",
+            "permission.deleted",
+            "organization.resource_granted",
+            "organization.resource_revoked",
             "group.created",
             "group.updated",
             "group.deleted",
@@ -344,12 +359,14 @@ class CreateWebhookRequest(TypedDict):
         | str
     ]
     """Names of events. `*` and `user.*` are wildcards."""
+    headers: NotRequired[dict[str, str] | None]
+    """Further headers of deliveries, for the receiver's own authentication. Their values are never returned."""
     ordering: NotRequired[Literal["strict", "window", "none"] | str | None]
     """Rule for the events after a failed delivery."""
     secret: NotRequired[str | None]
     """The secret that signs deliveries: 8 to 256 printable characters. If it is absent, one is generated."""
     url: str
-    """URL of the endpoint: `https`, and no private address."""
+    """URL of the endpoint: `https` with a public address, or an address in `webhooks.allowed_networks`."""
 
 
 class DefinePermissionRequest(TypedDict):
@@ -361,6 +378,8 @@ class DefinePermissionRequest(TypedDict):
     id: str
     """Resource and action."""
     name: str
+    roles: NotRequired[list[str] | None]
+    """System roles that have the permission in every organization, with the higher ones; `admin` by default."""
 
 
 class DeleteRequest(TypedDict):
@@ -424,6 +443,13 @@ class ForgotPasswordRequest(TypedDict):
 
     email: str
     """Email address"""
+
+
+class GrantResourceRequest(TypedDict):
+    """Request to set the permissions of a member for a resource."""
+
+    permissions: list[str]
+    """They replace the previous ones."""
 
 
 class ImportLine(TypedDict):
@@ -663,7 +689,7 @@ class SignedResponse(TypedDict):
     user_handle: NotRequired[str | None]
     """
     User handle of the passkey's owner, base64url. Required if the login began without an email
-    address.
+    address. An empty one, which Safari sends, counts as absent.
     """
 
 
@@ -816,7 +842,13 @@ class UpdateOrganizationRequest(TypedDict):
     """Changes to an organization: absent fields stay unchanged, `null` clears a field."""
 
     domain: NotRequired[str | None]
+    external_id: NotRequired[str | None]
+    """Id in the tenant's application, unique in the tenant. Only a server changes it."""
     logo: NotRequired[str | None]
+    max_members: NotRequired[int | None]
+    """Maximum number of members; `null` for no limit. Only a server changes it."""
+    metadata: NotRequired[dict[str, Any] | None]
+    """Custom data, which members can read. It replaces the previous object. Only a server changes it."""
     name: NotRequired[str | None]
     plan: NotRequired[str | None]
     """Name of the subscription plan. It is ignored unless a server sends it."""
@@ -824,6 +856,16 @@ class UpdateOrganizationRequest(TypedDict):
     slug: NotRequired[str | None]
     subscription_status: NotRequired[str | None]
     """Status of the subscription. It is ignored unless a server sends it."""
+
+
+class UpdatePermissionRequest(TypedDict):
+    """Changes to a permission: absent fields stay unchanged."""
+
+    category: NotRequired[str | None]
+    description: NotRequired[str | None]
+    name: NotRequired[str | None]
+    roles: NotRequired[list[str] | None]
+    """System roles that have the permission, with the higher ones. An empty list restores the default."""
 
 
 class UpdateRequest(TypedDict):
@@ -863,6 +905,8 @@ class UpdateUserRequest(TypedDict):
     email: NotRequired[str | None]
     """New email address. It is unverified unless `emailVerified` is true."""
     email_verified: NotRequired[bool | None]
+    external_id: NotRequired[str | None]
+    """Id in another system."""
     first_name: NotRequired[str | None]
     last_name: NotRequired[str | None]
     metadata: NotRequired[dict[str, Any] | None]
@@ -928,6 +972,10 @@ class UpdateWebhookRequest(TypedDict):
                 "role.updated",
                 "role.deleted",
                 "permission.created",
+                "permission.updated",
+                "permission.deleted",
+                "organization.resource_granted",
+                "organization.resource_revoked",
                 "group.created",
                 "group.updated",
                 "group.deleted",
@@ -959,12 +1007,14 @@ class UpdateWebhookRequest(TypedDict):
         | None
     ]
     """Names of events. `*` and `user.*` are wildcards."""
+    headers: NotRequired[dict[str, str] | None]
+    """Headers that replace all others; `null` or `{}` removes them."""
     ordering: NotRequired[Literal["strict", "window", "none"] | str | None]
     """Rule for the events after a failed delivery."""
     secret: NotRequired[str | None]
     """A new secret, which replaces the old one at once."""
     url: NotRequired[str | None]
-    """URL of the endpoint."""
+    """URL of the endpoint. Another URL removes the headers, unless the request contains them."""
 
 
 class VerifyEmailRequest(TypedDict):
@@ -1156,17 +1206,18 @@ class OrganizationsQuery(TypedDict):
     The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
     added or removed in the meantime.
     """
+    external_id: NotRequired[str]
+    """Id in the tenant's application."""
     limit: NotRequired[int]
     """Maximum number of items; 50 by default."""
     offset: NotRequired[int]
     """Number of items to skip."""
     role: NotRequired[str]
-    """
-    Role of the member, of the current user or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of
-    a custom role.
-    """
+    """Role of the current user or of `userId`: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     search: NotRequired[str]
-    """The beginning of a name or email address, regardless of case."""
+    """The beginning of a name or slug, regardless of case, or the id of an organization."""
+    user_id: NotRequired[str]
+    """A user whose organizations a server lists."""
 
 
 class ConnectionsQuery(TypedDict):
@@ -1210,12 +1261,9 @@ class InvitesQuery(TypedDict):
     offset: NotRequired[int]
     """Number of items to skip."""
     role: NotRequired[str]
-    """
-    Role of the member, of the current user or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of
-    a custom role.
-    """
+    """Role of the member or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     search: NotRequired[str]
-    """The beginning of a name or email address, regardless of case."""
+    """The beginning of a name or email address, regardless of case, or the id of a member."""
 
 
 class MembersQuery(TypedDict):
@@ -1231,12 +1279,23 @@ class MembersQuery(TypedDict):
     offset: NotRequired[int]
     """Number of items to skip."""
     role: NotRequired[str]
-    """
-    Role of the member, of the current user or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of
-    a custom role.
-    """
+    """Role of the member or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     search: NotRequired[str]
-    """The beginning of a name or email address, regardless of case."""
+    """The beginning of a name or email address, regardless of case, or the id of a member."""
+
+
+class ResourcesQuery(TypedDict):
+    """Parameters of `GET /organizations/{orgId}/members/{userId}/resources`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
 
 
 class ScimGroupsQuery(TypedDict):
@@ -1293,13 +1352,13 @@ class UsersQuery(TypedDict):
     """Exact email address."""
     email_verified: NotRequired[bool]
     external_id: NotRequired[str]
-    """Id in the system from which the user was imported."""
+    """Id in another system."""
     limit: NotRequired[int]
     """Maximum number of items; 50 by default."""
     offset: NotRequired[int]
     """Number of items to skip."""
     search: NotRequired[str]
-    """Part of the email address, name or phone number, regardless of case, or the user's id."""
+    """Part of the email address, name or phone number, regardless of case, or the user's id. A user's whole address finds only that user."""
     status: NotRequired[Literal["active", "suspended"] | str]
     """Status of the account."""
 
@@ -1314,6 +1373,20 @@ class ExportQuery(TypedDict):
     """
     limit: NotRequired[int]
     """Maximum number of events."""
+
+
+class InvitationsQuery(TypedDict):
+    """Parameters of `GET /users/me/invitations`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
 
 
 class SessionsQuery(TypedDict):
@@ -1383,13 +1456,23 @@ class CreateOrganizationRequest(TypedDict):
 
     domain: NotRequired[str | None]
     """Main domain."""
+    external_id: NotRequired[str | None]
+    """Id in the tenant's application, unique in the tenant. Only a server sets it."""
     logo: NotRequired[str | None]
+    max_members: NotRequired[int | None]
+    """Maximum number of members. Only a server sets it."""
+    metadata: NotRequired[dict[str, Any] | None]
+    """Custom data, which members can read. Only a server sets it."""
     name: str
     owner_id: NotRequired[str | None]
     """First owner of an organization that a server creates. It is ignored if a user creates one."""
+    plan: NotRequired[str | None]
+    """Name of the subscription plan. It is ignored unless a server sends it."""
     settings: NotRequired[SettingsRequest | None]
     slug: NotRequired[str | None]
     """Name in URLs, unique in the tenant. It is derived from the name if it is absent."""
+    subscription_status: NotRequired[str | None]
+    """Status of the subscription. It is ignored unless a server sends it."""
 
 
 class CreateTenantRequest(TypedDict):

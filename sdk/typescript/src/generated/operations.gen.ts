@@ -11,9 +11,11 @@ export interface Operations {
   'DELETE /organizations/{orgId}/domains/{domain}': { input: types.DeleteOrganizationsOrgIdDomainsDomainData; output: types.DeleteOrganizationsOrgIdDomainsDomainResponse };
   'DELETE /organizations/{orgId}/invites/{inviteId}': { input: types.DeleteOrganizationsOrgIdInvitesInviteIdData; output: types.DeleteOrganizationsOrgIdInvitesInviteIdResponse };
   'DELETE /organizations/{orgId}/members/{userId}': { input: types.DeleteOrganizationsOrgIdMembersUserIdData; output: types.DeleteOrganizationsOrgIdMembersUserIdResponse };
+  'DELETE /organizations/{orgId}/members/{userId}/resources/{resourceId}': { input: types.DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdData; output: types.DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdResponse };
   'DELETE /organizations/{orgId}/scim/token': { input: types.DeleteOrganizationsOrgIdScimTokenData; output: types.DeleteOrganizationsOrgIdScimTokenResponse };
   'DELETE /organizations/{orgId}/setup-links': { input: types.DeleteOrganizationsOrgIdSetupLinksData; output: types.DeleteOrganizationsOrgIdSetupLinksResponse };
   'DELETE /passkeys/{credentialId}': { input: types.DeletePasskeysCredentialIdData; output: types.DeletePasskeysCredentialIdResponse };
+  'DELETE /permissions/{permissionId}': { input: types.DeletePermissionsPermissionIdData; output: types.DeletePermissionsPermissionIdResponse };
   'DELETE /roles/{roleId}': { input: types.DeleteRolesRoleIdData; output: types.DeleteRolesRoleIdResponse };
   'DELETE /roles/{roleId}/members/{userId}': { input: types.DeleteRolesRoleIdMembersUserIdData; output: types.DeleteRolesRoleIdMembersUserIdResponse };
   'DELETE /scim/v2/Groups/{groupId}': { input: types.DeleteScimV2GroupsGroupIdData; output: types.DeleteScimV2GroupsGroupIdResponse };
@@ -24,6 +26,7 @@ export interface Operations {
   'DELETE /users/me/identities/{provider}': { input: types.DeleteUsersMeIdentitiesProviderData; output: types.DeleteUsersMeIdentitiesProviderResponse };
   'DELETE /users/me/mfa/totp': { input: types.DeleteUsersMeMfaTotpData; output: types.DeleteUsersMeMfaTotpResponse };
   'DELETE /users/{userId}': { input: types.DeleteUsersUserIdData; output: types.DeleteUsersUserIdResponse };
+  'DELETE /users/{userId}/mfa': { input: types.DeleteUsersUserIdMfaData; output: types.DeleteUsersUserIdMfaResponse };
   'DELETE /users/{userId}/sessions': { input: types.DeleteUsersUserIdSessionsData; output: types.DeleteUsersUserIdSessionsResponse };
   'DELETE /webhooks/{webhookId}': { input: types.DeleteWebhooksWebhookIdData; output: types.DeleteWebhooksWebhookIdResponse };
   'GET /.well-known/audit-keys.json': { input: types.GetWellKnownAuditKeysJsonData; output: types.GetWellKnownAuditKeysJsonResponse };
@@ -63,6 +66,8 @@ export interface Operations {
   'GET /organizations/{orgId}/domains': { input: types.GetOrganizationsOrgIdDomainsData; output: types.GetOrganizationsOrgIdDomainsResponse };
   'GET /organizations/{orgId}/invites': { input: types.GetOrganizationsOrgIdInvitesData; output: types.GetOrganizationsOrgIdInvitesResponse };
   'GET /organizations/{orgId}/members': { input: types.GetOrganizationsOrgIdMembersData; output: types.GetOrganizationsOrgIdMembersResponse };
+  'GET /organizations/{orgId}/members/{userId}': { input: types.GetOrganizationsOrgIdMembersUserIdData; output: types.GetOrganizationsOrgIdMembersUserIdResponse };
+  'GET /organizations/{orgId}/members/{userId}/resources': { input: types.GetOrganizationsOrgIdMembersUserIdResourcesData; output: types.GetOrganizationsOrgIdMembersUserIdResourcesResponse };
   'GET /passkeys': { input: types.GetPasskeysData; output: types.GetPasskeysResponse };
   'GET /permissions': { input: types.GetPermissionsData; output: types.GetPermissionsResponse };
   'GET /postman/collection.json': { input: types.GetPostmanCollectionJsonData; output: types.GetPostmanCollectionJsonResponse };
@@ -78,11 +83,13 @@ export interface Operations {
   'GET /scim/v2/Users': { input: types.GetScimV2UsersData; output: types.GetScimV2UsersResponse };
   'GET /scim/v2/Users/{userId}': { input: types.GetScimV2UsersUserIdData; output: types.GetScimV2UsersUserIdResponse };
   'GET /sessions': { input: types.GetSessionsData; output: types.GetSessionsResponse };
+  'GET /sessions/current/stream': { input: types.GetSessionsCurrentStreamData; output: types.GetSessionsCurrentStreamResponse };
   'GET /tenants/{tenantId}/.well-known/jwks.json': { input: types.GetTenantsTenantIdWellKnownJwksJsonData; output: types.GetTenantsTenantIdWellKnownJwksJsonResponse };
   'GET /users': { input: types.GetUsersData; output: types.GetUsersResponse };
   'GET /users/me': { input: types.GetUsersMeData; output: types.GetUsersMeResponse };
   'GET /users/me/export': { input: types.GetUsersMeExportData; output: types.GetUsersMeExportResponse };
   'GET /users/me/identities': { input: types.GetUsersMeIdentitiesData; output: types.GetUsersMeIdentitiesResponse };
+  'GET /users/me/invitations': { input: types.GetUsersMeInvitationsData; output: types.GetUsersMeInvitationsResponse };
   'GET /users/me/mfa': { input: types.GetUsersMeMfaData; output: types.GetUsersMeMfaResponse };
   'GET /users/{userId}': { input: types.GetUsersUserIdData; output: types.GetUsersUserIdResponse };
   'GET /users/{userId}/sessions': { input: types.GetUsersUserIdSessionsData; output: types.GetUsersUserIdSessionsResponse };
@@ -96,6 +103,7 @@ export interface Operations {
   'PATCH /organizations/{orgId}': { input: types.PatchOrganizationsOrgIdData; output: types.PatchOrganizationsOrgIdResponse };
   'PATCH /organizations/{orgId}/connections/{connectionId}': { input: types.PatchOrganizationsOrgIdConnectionsConnectionIdData; output: types.PatchOrganizationsOrgIdConnectionsConnectionIdResponse };
   'PATCH /passkeys/{credentialId}': { input: types.PatchPasskeysCredentialIdData; output: types.PatchPasskeysCredentialIdResponse };
+  'PATCH /permissions/{permissionId}': { input: types.PatchPermissionsPermissionIdData; output: types.PatchPermissionsPermissionIdResponse };
   'PATCH /roles/{roleId}': { input: types.PatchRolesRoleIdData; output: types.PatchRolesRoleIdResponse };
   'PATCH /scim/v2/Groups/{groupId}': { input: types.PatchScimV2GroupsGroupIdData; output: types.PatchScimV2GroupsGroupIdResponse };
   'PATCH /scim/v2/Users/{userId}': { input: types.PatchScimV2UsersUserIdData; output: types.PatchScimV2UsersUserIdResponse };
@@ -175,6 +183,7 @@ export interface Operations {
   'POST /webhooks/{webhookId}/test': { input: types.PostWebhooksWebhookIdTestData; output: types.PostWebhooksWebhookIdTestResponse };
   'PUT /admin/backup/recovery-key': { input: types.PutAdminBackupRecoveryKeyData; output: types.PutAdminBackupRecoveryKeyResponse };
   'PUT /organizations/{orgId}': { input: types.PutOrganizationsOrgIdData; output: types.PutOrganizationsOrgIdResponse };
+  'PUT /organizations/{orgId}/members/{userId}/resources/{resourceId}': { input: types.PutOrganizationsOrgIdMembersUserIdResourcesResourceIdData; output: types.PutOrganizationsOrgIdMembersUserIdResourcesResourceIdResponse };
   'PUT /scim/v2/Groups/{groupId}': { input: types.PutScimV2GroupsGroupIdData; output: types.PutScimV2GroupsGroupIdResponse };
   'PUT /scim/v2/Users/{userId}': { input: types.PutScimV2UsersUserIdData; output: types.PutScimV2UsersUserIdResponse };
   'PUT /users/me': { input: types.PutUsersMeData; output: types.PutUsersMeResponse };
@@ -192,6 +201,7 @@ export type ErrorCode =
   | 'email_already_exists'
   | 'email_domain_not_allowed'
   | 'email_required'
+  | 'external_id_taken'
   | 'headers_too_large'
   | 'idempotency_conflict'
   | 'identity_already_linked'
@@ -204,6 +214,7 @@ export type ErrorCode =
   | 'last_login_method'
   | 'last_owner'
   | 'member_already_exists'
+  | 'member_limit_reached'
   | 'member_provisioned'
   | 'method_not_allowed'
   | 'mfa_required'

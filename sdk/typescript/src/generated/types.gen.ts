@@ -341,7 +341,7 @@ export type CheckContext = {
      */
     organizationId?: string | null;
     /**
-     * Reserved for permissions of single resources. It has no effect yet.
+     * A resource of the application. The permissions that the user has for it count too.
      */
     resourceId?: string | null;
 };
@@ -359,7 +359,7 @@ export type CheckPermissionsRequest = {
          */
         organizationId?: string | null;
         /**
-         * Reserved for permissions of single resources. It has no effect yet.
+         * A resource of the application. The permissions that the user has for it count too.
          */
         resourceId?: string | null;
     } | null;
@@ -377,7 +377,7 @@ export type CheckedPermission = {
      */
     reason?: string;
     /**
-     * The granting role, or `direct`.
+     * The granting role, `direct` or `resource`.
      */
     source?: string;
 };
@@ -577,8 +577,16 @@ export type Connection = {
     createdAt: string;
     defaultRole: string;
     enabled: boolean;
+    /**
+     * Claim with the groups; `null` for `groups` and `roles`.
+     */
+    groupsClaim: string | null;
     id: string;
     issuer: string | null;
+    /**
+     * True if a login adds new members.
+     */
+    jitProvisioning: boolean;
     /**
      * URL to register at the provider.
      */
@@ -603,7 +611,7 @@ export type ConnectionRequest = {
      */
     clientSecret?: string | null;
     /**
-     * Role of users who join by their first login; `member` by default.
+     * Role of users who join by their first login or by SCIM; `member` by default.
      */
     defaultRole?: string | null;
     /**
@@ -611,11 +619,20 @@ export type ConnectionRequest = {
      */
     enabled?: boolean | null;
     /**
+     * Claim with the groups, instead of `groups` and `roles`: its exact name, else a dotted path. `null` restores these.
+     */
+    groupsClaim?: string | null;
+    /**
      * Issuer of the OpenID provider. Required, unless `enabled` is false.
      */
     issuer?: string | null;
     /**
-     * Role by the group or role that the provider sends. The first entry that applies counts.
+     * True if a login adds new members. If false, only members and invited people sign in.
+     */
+    jitProvisioning?: boolean | null;
+    /**
+     * Role by the group that the provider sends, or by the name or `externalId` of a SCIM group. The first entry that
+     * applies counts.
      */
     roleMapping?: {
         [key: string]: string;
@@ -686,12 +703,30 @@ export type CreateOrganizationRequest = {
      * Main domain.
      */
     domain?: string | null;
+    /**
+     * Id in the tenant's application, unique in the tenant. Only a server sets it.
+     */
+    externalId?: string | null;
     logo?: string | null;
+    /**
+     * Maximum number of members. Only a server sets it.
+     */
+    maxMembers?: number | null;
+    /**
+     * Custom data, which members can read. Only a server sets it.
+     */
+    metadata?: {
+        [key: string]: unknown;
+    } | null;
     name: string;
     /**
      * First owner of an organization that a server creates. It is ignored if a user creates one.
      */
     ownerId?: string | null;
+    /**
+     * Name of the subscription plan. It is ignored unless a server sends it.
+     */
+    plan?: string | null;
     /**
      * Changes to the settings of an organization: absent settings stay unchanged.
      */
@@ -715,6 +750,10 @@ export type CreateOrganizationRequest = {
      * Name in URLs, unique in the tenant. It is derived from the name if it is absent.
      */
     slug?: string | null;
+    /**
+     * Status of the subscription. It is ignored unless a server sends it.
+     */
+    subscriptionStatus?: string | null;
 };
 
 /**
@@ -809,6 +848,10 @@ export type CreateUserRequest = {
      * True if the address is already verified.
      */
     emailVerified?: boolean | null;
+    /**
+     * Id in another system.
+     */
+    externalId?: string | null;
     firstName?: string | null;
     lastName?: string | null;
     /**
@@ -822,6 +865,10 @@ export type CreateUserRequest = {
      */
     password?: string | null;
     phoneNumber?: string | null;
+    /**
+     * True if the phone number is already verified.
+     */
+    phoneVerified?: boolean | null;
 };
 
 /**
@@ -839,7 +886,13 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'>;
+    events: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'>;
+    /**
+     * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
+     */
+    headers?: {
+        [key: string]: string;
+    } | null;
     /**
      * Rule for the events after a failed delivery.
      */
@@ -849,7 +902,7 @@ export type CreateWebhookRequest = {
      */
     secret?: string | null;
     /**
-     * URL of the endpoint: `https`, and no private address.
+     * URL of the endpoint: `https` with a public address, or an address in `webhooks.allowed_networks`.
      */
     url: string;
 };
@@ -857,7 +910,7 @@ export type CreateWebhookRequest = {
 /**
  * A new organization, or one that the current user has joined.
  */
-export type CreatedOrganization = {
+export type CreatedOrganization = ServerFields & {
     createdAt: string;
     domain: string | null;
     id: string;
@@ -913,6 +966,10 @@ export type DefinePermissionRequest = {
      */
     id: string;
     name: string;
+    /**
+     * System roles that have the permission in every organization, with the higher ones; `admin` by default.
+     */
+    roles?: Array<string> | null;
 };
 
 /**
@@ -923,6 +980,10 @@ export type DefinedPermission = {
     description: string;
     id: string;
     name: string;
+    /**
+     * The system roles that the tenant has named. Absent for the permissions of every tenant.
+     */
+    roles?: Array<string>;
 };
 
 /**
@@ -1053,7 +1114,7 @@ export type DescribedType = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
     };
     /**
      * Fields of `data.object` besides `id`.
@@ -1212,7 +1273,7 @@ export type Events = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
     }>;
     /**
      * True if there are more events now.
@@ -1356,6 +1417,16 @@ export type ForgotPasswordRequest = {
      * Email address
      */
     email: string;
+};
+
+/**
+ * Request to set the permissions of a member for a resource.
+ */
+export type GrantResourceRequest = {
+    /**
+     * They replace the previous ones.
+     */
+    permissions: Array<string>;
 };
 
 /**
@@ -1701,7 +1772,7 @@ export type LoggedInUser = {
 export type ManagedUser = Profile & {
     deviceCount: number;
     /**
-     * Id in the system from which the user was imported.
+     * Id in another system.
      */
     externalId: string | null;
     identityCount: number;
@@ -1805,7 +1876,7 @@ export type NewUser = {
 /**
  * An organization with its settings.
  */
-export type Organization = {
+export type Organization = ServerFields & {
     createdAt: string;
     domain: string | null;
     id: string;
@@ -1847,7 +1918,7 @@ export type OrganizationSettings = {
 /**
  * An organization in a list.
  */
-export type OrganizationSummary = {
+export type OrganizationSummary = ServerFields & {
     createdAt: string;
     id: string;
     logo: string | null;
@@ -1856,11 +1927,11 @@ export type OrganizationSummary = {
     plan: string;
     slug: string;
     /**
-     * Every permission of the current user in the organization. `null` for a server.
+     * Every permission of that user in the organization. `null` without a user.
      */
     userPermissions: Array<string> | null;
     /**
-     * Role of the current user: `owner`, `admin`, `member`, `viewer` or the id of a custom role. `null` for a server.
+     * Role of the current user or of `userId`: a system role, or the id of a custom role. `null` without a user.
      */
     userRole: string | null;
 };
@@ -1894,6 +1965,20 @@ export type OutboxMail = {
     tenantId: string;
     text: string;
     to: string;
+};
+
+/**
+ * An invitation of the current user.
+ */
+export type OwnInvitation = ShownInvitation & {
+    inviteId: string;
+};
+
+/**
+ * A page of the invitations of the current user.
+ */
+export type OwnInvitations = PageInfo & {
+    invites: Array<OwnInvitation>;
 };
 
 /**
@@ -2197,6 +2282,21 @@ export type ResetPasswordRequest = {
 };
 
 /**
+ * The permissions of a member for a resource.
+ */
+export type Resource = {
+    permissions: Array<string>;
+    resourceId: string;
+};
+
+/**
+ * A page of the resources for which a member has permissions.
+ */
+export type Resources = PageInfo & {
+    resources: Array<Resource>;
+};
+
+/**
  * Number of sessions that were revoked.
  */
 export type Revoked = {
@@ -2356,6 +2456,23 @@ export type SentInvitation = {
 export type SentLink = {
     expiresAt: string;
     linkId: string;
+};
+
+/**
+ * The fields of an organization that only a server sets.
+ */
+export type ServerFields = {
+    /**
+     * Id in the tenant's application.
+     */
+    externalId: string | null;
+    /**
+     * Maximum number of members; `null` for no limit.
+     */
+    maxMembers: number | null;
+    metadata: {
+        [key: string]: unknown;
+    };
 };
 
 /**
@@ -2523,7 +2640,7 @@ export type SignedResponse = {
     signature: string;
     /**
      * User handle of the passkey's owner, base64url. Required if the login began without an email
-     * address.
+     * address. An empty one, which Safari sends, counts as absent.
      */
     userHandle?: string | null;
 };
@@ -2773,7 +2890,21 @@ export type UpdateApiKeyRequest = {
  */
 export type UpdateOrganizationRequest = {
     domain?: string | null;
+    /**
+     * Id in the tenant's application, unique in the tenant. Only a server changes it.
+     */
+    externalId?: string | null;
     logo?: string | null;
+    /**
+     * Maximum number of members; `null` for no limit. Only a server changes it.
+     */
+    maxMembers?: number | null;
+    /**
+     * Custom data, which members can read. It replaces the previous object. Only a server changes it.
+     */
+    metadata?: {
+        [key: string]: unknown;
+    } | null;
     name?: string | null;
     /**
      * Name of the subscription plan. It is ignored unless a server sends it.
@@ -2803,6 +2934,19 @@ export type UpdateOrganizationRequest = {
      * Status of the subscription. It is ignored unless a server sends it.
      */
     subscriptionStatus?: string | null;
+};
+
+/**
+ * Changes to a permission: absent fields stay unchanged.
+ */
+export type UpdatePermissionRequest = {
+    category?: string | null;
+    description?: string | null;
+    name?: string | null;
+    /**
+     * System roles that have the permission, with the higher ones. An empty list restores the default.
+     */
+    roles?: Array<string> | null;
 };
 
 /**
@@ -2853,6 +2997,10 @@ export type UpdateUserRequest = {
      */
     email?: string | null;
     emailVerified?: boolean | null;
+    /**
+     * Id in another system.
+     */
+    externalId?: string | null;
     firstName?: string | null;
     lastName?: string | null;
     /**
@@ -2887,7 +3035,13 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'> | null;
+    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'> | null;
+    /**
+     * Headers that replace all others; `null` or `{}` removes them.
+     */
+    headers?: {
+        [key: string]: string;
+    } | null;
     /**
      * Rule for the events after a failed delivery.
      */
@@ -2897,7 +3051,7 @@ export type UpdateWebhookRequest = {
      */
     secret?: string | null;
     /**
-     * URL of the endpoint.
+     * URL of the endpoint. Another URL removes the headers, unless the request contains them.
      */
     url?: string | null;
 };
@@ -2997,6 +3151,10 @@ export type Webhook = {
      */
     disabledAt?: string;
     events: Array<string>;
+    /**
+     * Names of the further headers of deliveries. Absent if there are none.
+     */
+    headerNames?: Array<string>;
     id: string;
     ordering: WebhookOrdering;
     /**
@@ -4521,6 +4679,10 @@ export type GetOrganizationsData = {
          */
         cursor?: string;
         /**
+         * Id in the tenant's application.
+         */
+        externalId?: string;
+        /**
          * Maximum number of items; 50 by default.
          */
         limit?: number;
@@ -4529,14 +4691,17 @@ export type GetOrganizationsData = {
          */
         offset?: number;
         /**
-         * Role of the member, of the current user or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of
-         * a custom role.
+         * Role of the current user or of `userId`: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
          */
         role?: string;
         /**
-         * The beginning of a name or email address, regardless of case.
+         * The beginning of a name or slug, regardless of case, or the id of an organization.
          */
         search?: string;
+        /**
+         * A user whose organizations a server lists.
+         */
+        userId?: string;
     };
     url: '/organizations';
 };
@@ -4938,12 +5103,11 @@ export type GetOrganizationsOrgIdInvitesData = {
          */
         offset?: number;
         /**
-         * Role of the member, of the current user or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of
-         * a custom role.
+         * Role of the member or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
          */
         role?: string;
         /**
-         * The beginning of a name or email address, regardless of case.
+         * The beginning of a name or email address, regardless of case, or the id of a member.
          */
         search?: string;
     };
@@ -5068,12 +5232,11 @@ export type GetOrganizationsOrgIdMembersData = {
          */
         offset?: number;
         /**
-         * Role of the member, of the current user or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of
-         * a custom role.
+         * Role of the member or of the invited person: `owner`, `admin`, `member`, `viewer` or the id of a custom role.
          */
         role?: string;
         /**
-         * The beginning of a name or email address, regardless of case.
+         * The beginning of a name or email address, regardless of case, or the id of a member.
          */
         search?: string;
     };
@@ -5134,6 +5297,110 @@ export type DeleteOrganizationsOrgIdMembersUserIdResponses = {
 };
 
 export type DeleteOrganizationsOrgIdMembersUserIdResponse = DeleteOrganizationsOrgIdMembersUserIdResponses[keyof DeleteOrganizationsOrgIdMembersUserIdResponses];
+
+export type GetOrganizationsOrgIdMembersUserIdData = {
+    body?: never;
+    path: {
+        orgId: string;
+        userId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/members/{userId}';
+};
+
+export type GetOrganizationsOrgIdMembersUserIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Member;
+        success: boolean;
+    };
+};
+
+export type GetOrganizationsOrgIdMembersUserIdResponse = GetOrganizationsOrgIdMembersUserIdResponses[keyof GetOrganizationsOrgIdMembersUserIdResponses];
+
+export type GetOrganizationsOrgIdMembersUserIdResourcesData = {
+    body?: never;
+    path: {
+        orgId: string;
+        userId: string;
+    };
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/organizations/{orgId}/members/{userId}/resources';
+};
+
+export type GetOrganizationsOrgIdMembersUserIdResourcesResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Resources;
+        success: boolean;
+    };
+};
+
+export type GetOrganizationsOrgIdMembersUserIdResourcesResponse = GetOrganizationsOrgIdMembersUserIdResourcesResponses[keyof GetOrganizationsOrgIdMembersUserIdResourcesResponses];
+
+export type DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdData = {
+    body?: never;
+    path: {
+        orgId: string;
+        userId: string;
+        resourceId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/members/{userId}/resources/{resourceId}';
+};
+
+export type DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdResponse = DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdResponses[keyof DeleteOrganizationsOrgIdMembersUserIdResourcesResourceIdResponses];
+
+export type PutOrganizationsOrgIdMembersUserIdResourcesResourceIdData = {
+    body: GrantResourceRequest;
+    path: {
+        orgId: string;
+        userId: string;
+        resourceId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/members/{userId}/resources/{resourceId}';
+};
+
+export type PutOrganizationsOrgIdMembersUserIdResourcesResourceIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Resource;
+        success: boolean;
+    };
+};
+
+export type PutOrganizationsOrgIdMembersUserIdResourcesResourceIdResponse = PutOrganizationsOrgIdMembersUserIdResourcesResourceIdResponses[keyof PutOrganizationsOrgIdMembersUserIdResourcesResourceIdResponses];
 
 export type PostOrganizationsOrgIdMembersUserIdRoleData = {
     body: MemberRoleRequest;
@@ -5381,6 +5648,48 @@ export type PostPermissionsResponses = {
 };
 
 export type PostPermissionsResponse = PostPermissionsResponses[keyof PostPermissionsResponses];
+
+export type DeletePermissionsPermissionIdData = {
+    body?: never;
+    path: {
+        permissionId: string;
+    };
+    query?: never;
+    url: '/permissions/{permissionId}';
+};
+
+export type DeletePermissionsPermissionIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeletePermissionsPermissionIdResponse = DeletePermissionsPermissionIdResponses[keyof DeletePermissionsPermissionIdResponses];
+
+export type PatchPermissionsPermissionIdData = {
+    body: UpdatePermissionRequest;
+    path: {
+        permissionId: string;
+    };
+    query?: never;
+    url: '/permissions/{permissionId}';
+};
+
+export type PatchPermissionsPermissionIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: DefinedPermission;
+        success: boolean;
+    };
+};
+
+export type PatchPermissionsPermissionIdResponse = PatchPermissionsPermissionIdResponses[keyof PatchPermissionsPermissionIdResponses];
 
 export type GetPostmanCollectionJsonData = {
     body?: never;
@@ -6072,6 +6381,22 @@ export type GetSessionsResponses = {
 
 export type GetSessionsResponse = GetSessionsResponses[keyof GetSessionsResponses];
 
+export type GetSessionsCurrentStreamData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/sessions/current/stream';
+};
+
+export type GetSessionsCurrentStreamResponses = {
+    /**
+     * One event `session.ended` with the data `{"reason": …}`: a reason of `session.revoked`, or `expired`. The stream then closes.
+     */
+    200: string;
+};
+
+export type GetSessionsCurrentStreamResponse = GetSessionsCurrentStreamResponses[keyof GetSessionsCurrentStreamResponses];
+
 export type DeleteSessionsSessionIdData = {
     body?: never;
     path: {
@@ -6141,7 +6466,7 @@ export type GetUsersData = {
         email?: string;
         emailVerified?: boolean;
         /**
-         * Id in the system from which the user was imported.
+         * Id in another system.
          */
         externalId?: string;
         /**
@@ -6153,7 +6478,7 @@ export type GetUsersData = {
          */
         offset?: number;
         /**
-         * Part of the email address, name or phone number, regardless of case, or the user's id.
+         * Part of the email address, name or phone number, regardless of case, or the user's id. A user's whole address finds only that user.
          */
         search?: string;
         /**
@@ -6362,6 +6687,39 @@ export type DeleteUsersMeIdentitiesProviderResponses = {
 };
 
 export type DeleteUsersMeIdentitiesProviderResponse = DeleteUsersMeIdentitiesProviderResponses[keyof DeleteUsersMeIdentitiesProviderResponses];
+
+export type GetUsersMeInvitationsData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/users/me/invitations';
+};
+
+export type GetUsersMeInvitationsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: OwnInvitations;
+        success: boolean;
+    };
+};
+
+export type GetUsersMeInvitationsResponse = GetUsersMeInvitationsResponses[keyof GetUsersMeInvitationsResponses];
 
 export type GetUsersMeMfaData = {
     body?: never;
@@ -6615,6 +6973,27 @@ export type PatchUsersUserIdResponses = {
 };
 
 export type PatchUsersUserIdResponse = PatchUsersUserIdResponses[keyof PatchUsersUserIdResponses];
+
+export type DeleteUsersUserIdMfaData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/mfa';
+};
+
+export type DeleteUsersUserIdMfaResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ManagedUser;
+        success: boolean;
+    };
+};
+
+export type DeleteUsersUserIdMfaResponse = DeleteUsersUserIdMfaResponses[keyof DeleteUsersUserIdMfaResponses];
 
 export type PostUsersUserIdPermissionsCheckData = {
     body: CheckPermissionsRequest;

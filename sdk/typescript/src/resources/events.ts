@@ -1,17 +1,9 @@
 import type { Body, Query } from '../api.js';
-import { JanuaError } from '../errors.js';
 import { list, type Position } from '../list.js';
-import { readLines } from '../streams.js';
-import { Deadline, sleep } from '../timing.js';
+import { readLines, readMessages } from '../streams.js';
 import type { CallOptions } from '../transport.js';
 import type { JanuaEvent } from '../webhooks.js';
 import { Resource } from './resource.js';
-
-/** The server sends a comment every 15 seconds. After a longer time without data, the connection is lost. */
-const MAX_SILENCE = 40_000;
-
-/** Delay before a stream connects again. */
-const RECONNECT_DELAY = 1_000;
 
 /** Events of the tenant or of an organization. */
 export class Events extends Resource {
@@ -25,32 +17,14 @@ export class Events extends Resource {
    */
   async *stream(query: Query<'GET /events/stream'> = {}, options: CallOptions = {}): AsyncGenerator<JanuaEvent> {
     let position = query.after?.toString();
-    for (;;) {
-      const deadline = new Deadline(MAX_SILENCE, options.signal);
+    const open = (signal: AbortSignal) => {
       const headers = { ...options.headers, ...(position && { 'Last-Event-ID': position }) };
-      const connection = { ...options, signal: deadline.signal, headers };
-      try {
-        const body = await this.client.open('GET /events/stream', { query }, connection);
-        let message: { id?: string; data?: string } = {};
-        for await (const line of readLines(body)) {
-          deadline.restart();
-          const [, name, value] = line.match(/^(id|data): (.*)/) ?? [];
-          if (name) message = { ...message, [name]: value };
-          if (line) continue;
-          // The message is complete. The first one has no event, only the position of the stream.
-          const { id, data } = message;
-          message = {};
-          position = id ?? position;
-          if (data) yield JSON.parse(data);
-        }
-      } catch (error) {
-        options.signal?.throwIfAborted();
-        const isPermanent = error instanceof JanuaError && error.status >= 400 && error.status < 500;
-        if (isPermanent) throw error;
-      } finally {
-        deadline.clear();
-      }
-      await sleep(RECONNECT_DELAY, options.signal);
+      return this.client.open('GET /events/stream', { query }, { ...options, signal, headers });
+    };
+    // The first message has no event, only the position of the stream.
+    for await (const { id, data } of readMessages(open, options.signal)) {
+      position = id ?? position;
+      if (data) yield JSON.parse(data);
     }
   }
 }

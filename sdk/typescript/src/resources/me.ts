@@ -29,6 +29,11 @@ export class CurrentUser extends Resource {
     return this.request('GET /users/me/export', { query }, options);
   }
 
+  /** Lists the open invitations of the user's address, once it is verified. */
+  invitations(query: Query<'GET /users/me/invitations'> = {}, options?: CallOptions) {
+    return this.items('GET /users/me/invitations', 'invites', { query }, options);
+  }
+
   sendVerificationEmail(options?: CallOptions) {
     return this.request('POST /users/me/verify-email/send', {}, options);
   }

@@ -50,12 +50,18 @@ export class Organizations extends Resource {
 
 /** Members of an organization. */
 export class Members extends Resource {
+  readonly resources = new ResourceGrants(this.client);
+
   list(orgId: string, query: Query<'GET /organizations/{orgId}/members'> = {}, options?: CallOptions) {
     return this.items('GET /organizations/{orgId}/members', 'members', { path: { orgId }, query }, options);
   }
 
   add(orgId: string, member: Body<'POST /organizations/{orgId}/members'>, options?: CallOptions) {
     return this.request('POST /organizations/{orgId}/members', { path: { orgId }, body: member }, options);
+  }
+
+  get(orgId: string, userId: string, options?: CallOptions) {
+    return this.request('GET /organizations/{orgId}/members/{userId}', { path: { orgId, userId } }, options);
   }
 
   /** Replaces role and permissions of a member. */
@@ -71,6 +77,36 @@ export class Members extends Resource {
 
   remove(orgId: string, userId: string, options?: CallOptions) {
     return this.request('DELETE /organizations/{orgId}/members/{userId}', { path: { orgId, userId } }, options);
+  }
+}
+
+/** Permissions of a member for single resources. A check with `context.resourceId` reads them. */
+export class ResourceGrants extends Resource {
+  list(
+    orgId: string,
+    userId: string,
+    query: Query<'GET /organizations/{orgId}/members/{userId}/resources'> = {},
+    options?: CallOptions,
+  ) {
+    const path = { orgId, userId };
+    return this.items('GET /organizations/{orgId}/members/{userId}/resources', 'resources', { path, query }, options);
+  }
+
+  /** Replaces the permissions for a resource. */
+  set(
+    orgId: string,
+    userId: string,
+    resourceId: string,
+    grant: Body<'PUT /organizations/{orgId}/members/{userId}/resources/{resourceId}'>,
+    options?: CallOptions,
+  ) {
+    const input = { path: { orgId, userId, resourceId }, body: grant };
+    return this.request('PUT /organizations/{orgId}/members/{userId}/resources/{resourceId}', input, options);
+  }
+
+  remove(orgId: string, userId: string, resourceId: string, options?: CallOptions) {
+    const path = { orgId, userId, resourceId };
+    return this.request('DELETE /organizations/{orgId}/members/{userId}/resources/{resourceId}', { path }, options);
   }
 }
 

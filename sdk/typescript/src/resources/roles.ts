@@ -42,4 +42,14 @@ export class Permissions extends Resource {
   create(permission: Body<'POST /permissions'>, options?: CallOptions) {
     return this.request('POST /permissions', { body: permission }, options);
   }
+
+  /** Changes a permission. Its `roles` apply in every organization at once. */
+  update(permissionId: string, changes: Body<'PATCH /permissions/{permissionId}'>, options?: CallOptions) {
+    return this.request('PATCH /permissions/{permissionId}', { path: { permissionId }, body: changes }, options);
+  }
+
+  /** Deletes a permission with all its grants. */
+  delete(permissionId: string, options?: CallOptions) {
+    return this.request('DELETE /permissions/{permissionId}', { path: { permissionId } }, options);
+  }
 }

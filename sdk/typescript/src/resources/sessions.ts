@@ -1,5 +1,13 @@
+import { JanuaError } from '../errors.js';
+import { readMessages } from '../streams.js';
 import type { CallOptions } from '../transport.js';
 import { Resource } from './resource.js';
+
+/** The end of a session. */
+export interface SessionEnd {
+  /** A reason of the event `session.revoked`, or `expired`. It is `unknown` if the end came without a connection. */
+  reason: string;
+}
 
 /** Sessions of the user who is signed in. */
 export class Sessions extends Resource {
@@ -14,5 +22,26 @@ export class Sessions extends Resource {
   /** Revokes all sessions except the current one. */
   revokeOthers(options?: CallOptions) {
     return this.request('DELETE /sessions', {}, options);
+  }
+
+  /** Waits until the current session ends, and removes it from the client. It connects again after an interruption. */
+  async watch(options: CallOptions = {}): Promise<SessionEnd> {
+    let session = await this.client.session.get();
+    const open = async (signal: AbortSignal) => {
+      session = (await this.client.session.get()) ?? session;
+      return this.client.open('GET /sessions/current/stream', {}, { ...options, signal });
+    };
+    let end: SessionEnd = { reason: 'unknown' };
+    try {
+      for await (const { data } of readMessages(open, options.signal)) {
+        if (!data) continue;
+        end = JSON.parse(data);
+        break;
+      }
+    } catch (error) {
+      if (!(session && error instanceof JanuaError && error.status === 401)) throw error;
+    }
+    if (session) await this.client.session.remove(session);
+    return end;
   }
 }

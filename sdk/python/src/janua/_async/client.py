@@ -108,8 +108,13 @@ class AsyncJanuaClient:
         if session is None:
             raise ValueError("there is no session: the login requires a second factor")
         options = self._transport.options
-        refreshing = self._with(replace(options, token=None, organization_id=None, idempotency_key=None), None)
-        return self._with(options, AsyncSession(session, refreshing.auth.refresh, on_refresh))
+
+        async def refresh(tokens: SessionTokens) -> SessionTokens:
+            # After a lost response, only a request with the same key receives the successor.
+            keyed = replace(options, token=None, organization_id=None, idempotency_key=tokens.refresh_key)
+            return await self._with(keyed, None).auth.refresh(refresh_token=tokens.refresh_token)
+
+        return self._with(options, AsyncSession(session, refresh, on_refresh))
 
     @property
     def session(self) -> SessionTokens | None:

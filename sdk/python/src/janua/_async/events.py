@@ -7,12 +7,10 @@ from typing_extensions import Unpack
 
 from .. import models, params
 from .._async_runtime import sleep
-from .._requests import Request
+from .._requests import RECONNECTION_DELAY, Request
 from .._wire import encode, segment
 from ..errors import APIConnectionError, ServerError
 from .resource import AsyncList, AsyncResource
-
-RECONNECTION_DELAY = 1.0
 
 
 class AsyncEvents(AsyncResource):

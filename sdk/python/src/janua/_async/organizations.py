@@ -79,6 +79,10 @@ class AsyncOrganizations(AsyncResource):
 class AsyncMembers(AsyncResource):
     """Members of an organization."""
 
+    def __init__(self, transport: AsyncTransport) -> None:
+        super().__init__(transport)
+        self.resources = AsyncResourceGrants(transport)
+
     def list(
         self, organization_id: str, **query: Unpack[params.MembersQuery]
     ) -> AsyncList[models.Members, models.Member]:
@@ -99,6 +103,12 @@ class AsyncMembers(AsyncResource):
             encode(params.AddMemberRequest, fields),
         )
 
+    async def get(self, organization_id: str, user_id: str) -> models.Member:
+        """Get a member of an organization."""
+        return await self._call(
+            models.Member, "GET", f"/organizations/{segment(organization_id)}/members/{segment(user_id)}"
+        )
+
     async def update_role(
         self, organization_id: str, user_id: str, **fields: Unpack[params.MemberRoleRequest]
     ) -> models.Member:
@@ -113,6 +123,32 @@ class AsyncMembers(AsyncResource):
     async def remove(self, organization_id: str, user_id: str) -> None:
         """Remove a member from an organization."""
         await self._run("DELETE", f"/organizations/{segment(organization_id)}/members/{segment(user_id)}")
+
+
+class AsyncResourceGrants(AsyncResource):
+    """Permissions of a member for single resources. A check with `resource_id` in its context reads them."""
+
+    def list(
+        self, organization_id: str, user_id: str, **query: Unpack[params.ResourcesQuery]
+    ) -> AsyncList[models.Resources, models.Resource]:
+        """List the permissions of a member for single resources."""
+        path = self._path(organization_id, user_id)
+        return self._list(models.Resources, "resources", path, encode(params.ResourcesQuery, query))
+
+    async def set(
+        self, organization_id: str, user_id: str, resource_id: str, **fields: Unpack[params.GrantResourceRequest]
+    ) -> models.Resource:
+        """Replace the permissions of a member for a resource."""
+        path = f"{self._path(organization_id, user_id)}/{segment(resource_id)}"
+        return await self._call(models.Resource, "PUT", path, encode(params.GrantResourceRequest, fields))
+
+    async def remove(self, organization_id: str, user_id: str, resource_id: str) -> None:
+        """Remove the permissions of a member for a resource."""
+        await self._run("DELETE", f"{self._path(organization_id, user_id)}/{segment(resource_id)}")
+
+    @staticmethod
+    def _path(organization_id: str, user_id: str) -> str:
+        return f"/organizations/{segment(organization_id)}/members/{segment(user_id)}/resources"
 
 
 class AsyncInvites(AsyncResource):

@@ -55,3 +55,14 @@ class AsyncPermissions(AsyncResource):
         return await self._call(
             models.DefinedPermission, "POST", "/permissions", encode(params.DefinePermissionRequest, fields)
         )
+
+    async def update(
+        self, permission_id: str, **fields: Unpack[params.UpdatePermissionRequest]
+    ) -> models.DefinedPermission:
+        """Change a permission; its roles apply in every organization at once."""
+        path = f"/permissions/{segment(permission_id)}"
+        return await self._call(models.DefinedPermission, "PATCH", path, encode(params.UpdatePermissionRequest, fields))
+
+    async def delete(self, permission_id: str) -> None:
+        """Delete a permission; all its grants end at once."""
+        await self._run("DELETE", f"/permissions/{segment(permission_id)}")

@@ -9,9 +9,9 @@ from ..models import SessionTokens
 
 
 class AsyncRefresh(Protocol):
-    """Exchange of a refresh token, `auth.refresh` of a client."""
+    """Exchange of tokens for their successors."""
 
-    async def __call__(self, *, refresh_token: str) -> SessionTokens: ...
+    async def __call__(self, tokens: SessionTokens) -> SessionTokens: ...
 
 
 class AsyncSession:
@@ -35,7 +35,7 @@ class AsyncSession:
                 raise self._end
             if self.tokens.access_token == expired:
                 try:
-                    self.tokens = await self._refresh(refresh_token=self.tokens.refresh_token)
+                    self.tokens = await self._refresh(self.tokens)
                 except AuthenticationError as error:
                     self._end = error
                     raise

@@ -54,6 +54,10 @@ class AsyncUsers(AsyncResource):
         """Unlock a user after failed logins."""
         return await self._call(models.ManagedUser, "POST", f"/users/{segment(user_id)}/unlock")
 
+    async def reset_mfa(self, user_id: str) -> models.ManagedUser:
+        """Remove the authenticator app and the backup codes of a user, and end all sessions."""
+        return await self._call(models.ManagedUser, "DELETE", f"/users/{segment(user_id)}/mfa")
+
     def sessions(
         self, user_id: str, **query: Unpack[params.SessionsQuery]
     ) -> AsyncList[models.Sessions, models.Session]:

@@ -6,13 +6,11 @@ from contextlib import closing
 from typing_extensions import Unpack
 
 from .. import models, params
-from .._requests import Request
+from .._requests import RECONNECTION_DELAY, Request
 from .._sync_runtime import sleep
 from .._wire import encode, segment
 from ..errors import APIConnectionError, ServerError
 from .resource import List, Resource
-
-RECONNECTION_DELAY = 1.0
 
 
 class Events(Resource):

@@ -1,9 +1,15 @@
 """The current user, with sessions and login methods."""
 
+import json
+from contextlib import closing
+
 from typing_extensions import Unpack
 
 from .. import models, params
+from .._requests import RECONNECTION_DELAY, Request
+from .._sync_runtime import sleep
 from .._wire import encode, segment
+from ..errors import APIConnectionError, AuthenticationError, ServerError
 from .resource import List, Resource
 from .transport import Transport
 
@@ -37,6 +43,14 @@ class CurrentUser(Resource):
     def export(self, **query: Unpack[params.ExportQuery]) -> models.Exported:
         """Export all data about the current user."""
         return self._call(models.Exported, "GET", "/users/me/export", query=encode(params.ExportQuery, query))
+
+    def invitations(
+        self, **query: Unpack[params.InvitationsQuery]
+    ) -> List[models.OwnInvitations, models.OwnInvitation]:
+        """List the invitations of the current user; none until the address is verified."""
+        return self._list(
+            models.OwnInvitations, "invites", "/users/me/invitations", encode(params.InvitationsQuery, query)
+        )
 
     def send_verification_email(self) -> None:
         """Send a verification mail to the current user."""
@@ -131,3 +145,24 @@ class Sessions(Resource):
     def revoke_others(self) -> models.Revoked:
         """Revoke all other sessions of the current user."""
         return self._call(models.Revoked, "DELETE", "/sessions")
+
+    def watch(self) -> str:
+        """Wait until the current session ends. The request continues after an interruption.
+
+        The result is a reason of the event `session.revoked`, or `expired`. It is `unknown` if the session has ended
+        while there was no connection.
+        """
+        request = Request("GET", "/sessions/current/stream", is_stream=True)
+        while True:
+            try:
+                with closing(self._transport.lines(request)) as lines:
+                    for line in lines:
+                        if line.startswith("data: "):
+                            return str(json.loads(line.removeprefix("data: "))["reason"])
+            except AuthenticationError as error:
+                if error.code == "authentication_required":
+                    raise
+                return "unknown"
+            except (APIConnectionError, ServerError):
+                pass
+            sleep(RECONNECTION_DELAY)

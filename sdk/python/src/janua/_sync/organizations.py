@@ -77,6 +77,10 @@ class Organizations(Resource):
 class Members(Resource):
     """Members of an organization."""
 
+    def __init__(self, transport: Transport) -> None:
+        super().__init__(transport)
+        self.resources = ResourceGrants(transport)
+
     def list(self, organization_id: str, **query: Unpack[params.MembersQuery]) -> List[models.Members, models.Member]:
         """List the members of an organization."""
         return self._list(
@@ -95,6 +99,10 @@ class Members(Resource):
             encode(params.AddMemberRequest, fields),
         )
 
+    def get(self, organization_id: str, user_id: str) -> models.Member:
+        """Get a member of an organization."""
+        return self._call(models.Member, "GET", f"/organizations/{segment(organization_id)}/members/{segment(user_id)}")
+
     def update_role(
         self, organization_id: str, user_id: str, **fields: Unpack[params.MemberRoleRequest]
     ) -> models.Member:
@@ -109,6 +117,32 @@ class Members(Resource):
     def remove(self, organization_id: str, user_id: str) -> None:
         """Remove a member from an organization."""
         self._run("DELETE", f"/organizations/{segment(organization_id)}/members/{segment(user_id)}")
+
+
+class ResourceGrants(Resource):
+    """Permissions of a member for single resources. A check with `resource_id` in its context reads them."""
+
+    def list(
+        self, organization_id: str, user_id: str, **query: Unpack[params.ResourcesQuery]
+    ) -> List[models.Resources, models.Resource]:
+        """List the permissions of a member for single resources."""
+        path = self._path(organization_id, user_id)
+        return self._list(models.Resources, "resources", path, encode(params.ResourcesQuery, query))
+
+    def set(
+        self, organization_id: str, user_id: str, resource_id: str, **fields: Unpack[params.GrantResourceRequest]
+    ) -> models.Resource:
+        """Replace the permissions of a member for a resource."""
+        path = f"{self._path(organization_id, user_id)}/{segment(resource_id)}"
+        return self._call(models.Resource, "PUT", path, encode(params.GrantResourceRequest, fields))
+
+    def remove(self, organization_id: str, user_id: str, resource_id: str) -> None:
+        """Remove the permissions of a member for a resource."""
+        self._run("DELETE", f"{self._path(organization_id, user_id)}/{segment(resource_id)}")
+
+    @staticmethod
+    def _path(organization_id: str, user_id: str) -> str:
+        return f"/organizations/{segment(organization_id)}/members/{segment(user_id)}/resources"
 
 
 class Invites(Resource):

@@ -53,3 +53,12 @@ class Permissions(Resource):
         return self._call(
             models.DefinedPermission, "POST", "/permissions", encode(params.DefinePermissionRequest, fields)
         )
+
+    def update(self, permission_id: str, **fields: Unpack[params.UpdatePermissionRequest]) -> models.DefinedPermission:
+        """Change a permission; its roles apply in every organization at once."""
+        path = f"/permissions/{segment(permission_id)}"
+        return self._call(models.DefinedPermission, "PATCH", path, encode(params.UpdatePermissionRequest, fields))
+
+    def delete(self, permission_id: str) -> None:
+        """Delete a permission; all its grants end at once."""
+        self._run("DELETE", f"/permissions/{segment(permission_id)}")

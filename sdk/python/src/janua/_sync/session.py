@@ -9,9 +9,9 @@ from ..models import SessionTokens
 
 
 class Refresh(Protocol):
-    """Exchange of a refresh token, `auth.refresh` of a client."""
+    """Exchange of tokens for their successors."""
 
-    def __call__(self, *, refresh_token: str) -> SessionTokens: ...
+    def __call__(self, tokens: SessionTokens) -> SessionTokens: ...
 
 
 class Session:
@@ -35,7 +35,7 @@ class Session:
                 raise self._end
             if self.tokens.access_token == expired:
                 try:
-                    self.tokens = self._refresh(refresh_token=self.tokens.refresh_token)
+                    self.tokens = self._refresh(self.tokens)
                 except AuthenticationError as error:
                     self._end = error
                     raise

@@ -54,6 +54,10 @@ class Users(Resource):
         """Unlock a user after failed logins."""
         return self._call(models.ManagedUser, "POST", f"/users/{segment(user_id)}/unlock")
 
+    def reset_mfa(self, user_id: str) -> models.ManagedUser:
+        """Remove the authenticator app and the backup codes of a user, and end all sessions."""
+        return self._call(models.ManagedUser, "DELETE", f"/users/{segment(user_id)}/mfa")
+
     def sessions(self, user_id: str, **query: Unpack[params.SessionsQuery]) -> List[models.Sessions, models.Session]:
         """List the sessions of a user."""
         path = f"/users/{segment(user_id)}/sessions"

@@ -1,0 +1,65 @@
+"""Organizations and permissions, as the back end of a product uses them."""
+
+from collections.abc import Iterator
+from uuid import uuid4
+
+import pytest
+from conftest import PASSWORD, URLS, new_address
+
+from janua import ConflictError, JanuaClient, PermissionDeniedError
+from janua.models import CheckedPermission
+
+
+@pytest.fixture
+def server(operator: JanuaClient) -> Iterator[JanuaClient]:
+    """A client with the secret key of a new tenant."""
+    tenant = operator.admin.tenants.create(slug=f"tenant-{uuid4().hex[:8]}")
+    with JanuaClient(api_key=tenant.secret_key, base_url=URLS) as client:
+        yield client
+
+
+def new_member(server: JanuaClient, organization_id: str) -> str:
+    user_id = server.users.create(email=new_address()).id
+    server.organizations.members.add(organization_id, user_id=user_id, role="member")
+    return user_id
+
+
+def test_a_server_finds_an_organization_by_its_external_id_and_by_a_member(server: JanuaClient) -> None:
+    acme = server.organizations.create(name="Acme", external_id="crm-1", metadata={"sales_tier": 2}, max_members=1)
+    server.organizations.create(name="Other")
+    user_id = new_member(server, acme.id)
+    assert [one.metadata for one in server.organizations.list(external_id="crm-1")] == [{"sales_tier": 2}]
+    assert [(one.id, one.user_role) for one in server.organizations.list(user_id=user_id)] == [(acme.id, "member")]
+    assert server.organizations.members.get(acme.id, user_id).role == "member"
+    with pytest.raises(ConflictError, match="member_limit_reached"):
+        new_member(server, acme.id)
+
+
+def test_a_permission_is_granted_for_one_resource_and_to_a_role_and_deleted(server: JanuaClient) -> None:
+    acme = server.organizations.create(name="Acme").id
+    user_id, resources = new_member(server, acme), server.organizations.members.resources
+
+    def check() -> CheckedPermission:
+        return server.users.check_permissions(
+            user_id, permissions=["files:edit"], context={"organization_id": acme, "resource_id": "a/b"}
+        ).results[0]
+
+    server.permissions.create(id="files:edit", name="Edit files", roles=["admin"])
+    resources.set(acme, user_id, "a/b", permissions=["files:edit"])
+    assert check().source == "resource"
+    assert [one.resource_id for one in resources.list(acme, user_id)] == ["a/b"]
+    resources.remove(acme, user_id, "a/b")
+    assert not check().granted
+    server.permissions.update("files:edit", roles=["member"])
+    assert check().granted
+    server.permissions.delete("files:edit")
+    assert check().reason == "unknown_permission"
+
+
+def test_a_user_lists_invitations_and_only_a_server_resets_the_second_factor(server: JanuaClient) -> None:
+    registered = server.auth.register(email=new_address(), password=PASSWORD)
+    user = server.with_options(api_key=None).with_session(registered.session)
+    assert list(user.users.me.invitations(limit=1)) == []
+    with pytest.raises(PermissionDeniedError):
+        user.users.reset_mfa(registered.user.id)
+    assert not server.users.reset_mfa(registered.user.id).mfa_enabled

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import { JanuaClient } from '@janua/sdk';
+
+import { baseUrl, createTenant, newEmail, server, signUp } from './support/node.js';
+
+/** Creates an organization with one member, in a tenant of its own. */
+async function createMember(fields) {
+  const backEnd = new JanuaClient({ baseUrl, apiKey: (await createTenant()).secretKey });
+  const { id: orgId } = await backEnd.organizations.create({ name: 'Acme', ...fields });
+  const { id: userId } = await backEnd.users.create({ email: newEmail() });
+  await backEnd.organizations.members.add(orgId, { userId, role: 'member' });
+  return { backEnd, orgId, userId };
+}
+
+test('a server finds an organization by its external id and by a member', async () => {
+  const { backEnd, orgId, userId } = await createMember({ externalId: 'crm-1', metadata: { tier: 2 }, maxMembers: 1 });
+  await backEnd.organizations.create({ name: 'Other' });
+  const found = async (query) =>
+    (await backEnd.organizations.list(query)).organizations.map(({ id, metadata }) => [id, metadata]);
+  assert.deepEqual(await found({ externalId: 'crm-1' }), [[orgId, { tier: 2 }]]);
+  assert.deepEqual(await found({ userId }), [[orgId, { tier: 2 }]]);
+  assert.equal((await backEnd.organizations.members.get(orgId, userId)).role, 'member');
+
+  const second = await backEnd.users.create({ email: newEmail() });
+  await assert.rejects(backEnd.organizations.members.add(orgId, { userId: second.id }), {
+    code: 'member_limit_reached',
+  });
+});
+
+test('a permission is granted for one resource and to a role, and deleted', async () => {
+  const { backEnd, orgId, userId } = await createMember();
+  const { resources } = backEnd.organizations.members;
+  const permissions = ['files:edit'];
+  const check = async () => {
+    const context = { organizationId: orgId, resourceId: 'a/b' };
+    return (await backEnd.users.checkPermissions(userId, { permissions, context })).results[0];
+  };
+  await backEnd.permissions.create({ id: 'files:edit', name: 'Edit files', roles: ['admin'] });
+  await resources.set(orgId, userId, 'a/b', { permissions });
+  assert.equal((await check()).source, 'resource');
+  assert.deepEqual((await resources.list(orgId, userId)).resources, [{ resourceId: 'a/b', permissions }]);
+  await resources.remove(orgId, userId, 'a/b');
+  assert.equal((await check()).granted, false);
+  await backEnd.permissions.update('files:edit', { roles: ['member'] });
+  assert.equal((await check()).granted, true);
+  await backEnd.permissions.delete('files:edit');
+  assert.equal((await check()).reason, 'unknown_permission');
+});
+
+test('a user lists invitations, and only a server resets the second factor', async () => {
+  const { janua, user } = await signUp();
+  assert.deepEqual((await janua.users.me.invitations({ limit: 1 })).invites, []);
+  await assert.rejects(janua.users.resetMfa(user.id), { status: 403 });
+  assert.equal((await server.users.resetMfa(user.id)).mfaEnabled, false);
+});
