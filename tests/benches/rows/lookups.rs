@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::Full;
+use hyper::header::HOST;
 use hyper::{Method, Request};
 use janua_tests::Node;
 use serde_json::json;
@@ -12,7 +13,7 @@ use serde_json::json;
 use super::clients::Requests;
 use super::{CONNECTIONS, UNTIL_DONE, cheap_logins, import, run_at};
 use crate::Effort;
-use crate::load::{Answer, Client, by_server, get, post};
+use crate::load::{Answer, Client, by_server, post};
 use crate::table::Table;
 
 const FEW: usize = 1000;
@@ -82,7 +83,9 @@ impl Entries {
     }
 
     fn search(&self, number: usize) -> Request<Full<Bytes>> {
-        get(&format!("/users?search=user-{number}%40example.com"), &self.key)
+        let path = format!("/users?search=user-{number}%40example.com");
+        let request = Request::get(path).header(HOST, "localhost").body(Full::default());
+        by_server(request.expect("a request"), &self.key)
     }
 
     fn check(&self, number: usize) -> Request<Full<Bytes>> {

@@ -18,7 +18,7 @@ use super::super::streams::{open, read_until};
 use super::super::{CONNECTIONS, UNTIL_DONE, cheap_logins, run_at};
 use super::SHARDS;
 use crate::Effort;
-use crate::load::{Answer, Client, by_user, histogram, post};
+use crate::load::{Answer, Client, Pace, by_user, histogram, post, run};
 use crate::table::{Table, median, spread};
 
 const PATH: &str = "/sessions/current/stream";
@@ -54,7 +54,8 @@ impl Client for LogOut {
 async fn register(node: &Node, round: usize, count: usize) -> Vec<Vec<Tokens>> {
     let share = count.div_ceil(CONNECTIONS);
     let clients = (0..CONNECTIONS).map(|number| Register::new(round * CONNECTIONS + number, share));
-    let (_, clients) = run_at(node, clients.collect(), UNTIL_DONE).await;
+    let (address, process) = (node.api.address(), node.process_id());
+    let (_, clients) = run(&address, process, clients.collect(), UNTIL_DONE, Pace::Flat).await;
     clients.into_iter().map(|client| client.tokens).collect()
 }
 
