@@ -134,7 +134,7 @@ class DescribedField(Model):
     description: str
     name: str
     type: str
-    """JSON type: `string`, `integer` or `boolean`."""
+    """JSON type: `string`, `integer`, `boolean` or `array`."""
 
 
 class Descriptor(Model):
@@ -205,6 +205,8 @@ class Event(Model):
             "organization.deleted",
             "organization.member_added",
             "organization.member_removed",
+            "organization.member_suspended",
+            "organization.member_reactivated",
             "organization.role_changed",
             "organization.invite_created",
             "organization.invite_accepted",
@@ -224,6 +226,7 @@ class Event(Model):
             "organization.connection_created",
             "organization.connection_updated",
             "organization.connection_deleted",
+            "organization.domain_added",
             "organization.domain_verified",
             "organization.domain_removed",
             "organization.setup_link_created",
@@ -660,6 +663,8 @@ class ServerFields(Model):
 class Session(Model):
     """An active session."""
 
+    browser_session_id: str | None = Field(None, alias="browserSessionId")
+    """The session of the browser in which an application has obtained this one."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
     device_id: str = Field(..., alias="deviceId")
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
@@ -1031,7 +1036,7 @@ class DescribedType(Model):
     description: str
     example: Event
     fields: list[DescribedField]
-    """Fields of `data.object` besides `id`."""
+    """Fields of `data.object` besides `id` and those of the resource."""
     type: str
     """Name in webhooks, `/events` and event streams."""
 
