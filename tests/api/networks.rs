@@ -103,7 +103,7 @@ async fn headers_are_sent_and_their_values_appear_nowhere_else() {
     let delivery = deliver(&node, &echo.base, headers).await;
     assert_eq!(delivery["response"]["status"], 401);
     let mut outputs = vec![created.text.clone(), delivery.to_string()];
-    for path in ["/webhooks", &path, &format!("{path}/deliveries"), "/audit/events"] {
+    for path in ["/webhooks", &path, &format!("{path}/deliveries"), "/events"] {
         outputs.push(answer(node.server(Method::GET, path)).await.expect_ok(200).text.clone());
     }
     node.stop().await;
@@ -133,7 +133,7 @@ async fn a_header_cannot_redirect_split_or_sign_a_delivery() {
     let many = (0..21).map(|number| (format!("x-{number}"), json!(TOKEN))).collect();
     for headers in names.chain([
         json!({ "a": format!("{TOKEN}\r\nHost: elsewhere") }),
-        json!({ "a": format!("{TOKEN}\0") }),
+        json!({ "a": format!("{TOKEN}\u{7f}") }),
         json!({ "a": TOKEN.repeat(400) }),
         json!({ "a": TOKEN, "A": TOKEN }),
         json!({ "a": [TOKEN] }),
