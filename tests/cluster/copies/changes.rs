@@ -1,5 +1,7 @@
 //! Random changes of users, organizations, members and roles through every path.
 
+use std::collections::BTreeMap;
+
 use janua_tests::Browser;
 use janua_tests::browser::{location, parameter};
 use janua_tests::cluster::OPERATOR_TOKEN;
@@ -120,6 +122,8 @@ pub struct Changes {
     issuer: Issuer,
     random: SeededRandom,
     customers: Vec<Customer>,
+    /// The last known length of each list, by its path.
+    lengths: BTreeMap<String, u64>,
     /// Number of attempts so far, which makes names unique.
     attempts: u64,
 }
@@ -137,7 +141,15 @@ impl Changes {
         let settings = json!({ "settings": { "redirectUrls": [PAGE] } });
         send(request.bearer_auth(OPERATOR_TOKEN), settings).await.expect("settings");
         let (issuer, random) = (Issuer::start().await, SeededRandom::from_seed(SEED));
-        Self { api: api.clone(), key, issuer, random, customers: Vec::new(), attempts: 0 }
+        Self {
+            api: api.clone(),
+            key,
+            issuer,
+            random,
+            customers: Vec::new(),
+            lengths: BTreeMap::new(),
+            attempts: 0,
+        }
     }
 
     /// Sends a request of a server, in an organization unless its id is empty.
@@ -203,14 +215,11 @@ impl Changes {
 
     /// Returns the id of a random item of a list with pages.
     async fn any(&mut self, path: &str) -> Option<String> {
-        let page = async |client: &Self, offset: u64| {
-            client
-                .send("", Method::GET, &format!("{path}?limit=1&offset={offset}"), Value::Null)
-                .await
-        };
-        let total = page(self, 0).await?["totalCount"].as_u64()?;
-        let offset = self.random.below(total);
-        page(self, offset).await?[path.rsplit('/').next()?].get(0).map(id)
+        let offset = self.random.below(self.lengths.get(path).copied().unwrap_or_default());
+        let query = format!("{path}?limit=1&offset={offset}");
+        let page = self.send("", Method::GET, &query, Value::Null).await?;
+        self.lengths.insert(path.into(), page["totalCount"].as_u64()?);
+        page[path.rsplit('/').next()?].get(0).map(id)
     }
 
     async fn any_custom_role(&mut self, organization: &str) -> Option<String> {
@@ -262,8 +271,10 @@ impl Changes {
         customer: &Customer,
     ) -> Option<Value> {
         use OrganizationChange as O;
-        let any = self.any("/organizations").await?;
-        let organization = self.choose(&[customer.id.clone(), any])?;
+        let organization = match self.random.below(2) {
+            0 => customer.id.clone(),
+            _ => self.any("/organizations").await?,
+        };
         let (base, name) = (format!("/organizations/{organization}"), self.names().0);
         let members = format!("{base}/members");
         let permission = self.choose(&["content:read", "billing:*", "analytics:read"])?;
