@@ -190,6 +190,11 @@ impl Error {
         self.0.code
     }
 
+    /// Returns the message for the client.
+    pub(crate) fn message(&self) -> &str {
+        &self.0.message
+    }
+
     /// Returns the details about fields.
     pub fn details(&self) -> &[Detail] {
         &self.0.details

@@ -199,6 +199,14 @@ async fn a_limit_is_exact_across_the_leader_followers_and_a_node_without_a_repli
             assert_eq!(metric(node, READS).await, 0, "node {number} follows no leader");
         }
     }
+    // Every node repeats the leader's advice for a secret key.
+    let body = json!({ "type": "secret", "scopes": ["users:read"], "rateLimit": "1/day" });
+    let secret_key = ApiKey::create(&cluster, body).await;
+    secret_key.me(&alice.session).await.expect_ok(200);
+    for session in &sessions {
+        let rejected = secret_key.me(session).await.expect_error(429, "rate_limit_exceeded");
+        assert!(rejected.text.contains(&secret_key.path), "{}", rejected.text);
+    }
     // The session is rejected before its limit.
     alice.session.log_out().await;
     for session in &sessions {

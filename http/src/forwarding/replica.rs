@@ -7,7 +7,6 @@
 
 use std::pin::pin;
 use std::sync::Arc;
-use std::time::Duration;
 
 use http::HeaderValue;
 use janua_actors::replica_reads::ReplicaRead;
@@ -37,27 +36,27 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
         let subject = self.rate_limit_subject(endpoint, &read).await?;
         let index = read.request_index(remote::encode_count(endpoint.limit, &subject)?).await?;
         let verdict = app.limits.decode_verdict(index.verdict.as_ref()?)?;
+        let is_rejected = verdict.rejection.is_some();
         // A rejected request has used nothing of its limit. If it is forwarded, the leader decides again.
-        self.context.counted = verdict.retry_after.is_none().then_some(verdict.status);
+        self.context.counted = (!is_rejected).then_some(verdict.status);
 
         let was_behind = read.is_behind(&index);
         read.catch_up(&index).await?;
-        if (was_behind || verdict.retry_after.is_some())
-            && self.rate_limit_subject(endpoint, &read).await? != subject
+        if (was_behind || is_rejected) && self.rate_limit_subject(endpoint, &read).await? != subject
         {
             // The API key has a new rate, whose counter lacks this request.
             self.context.counted = None;
             return None;
         }
-        let mut response = match verdict.retry_after {
+        let mut response = match verdict.rejection {
             None => self.accept(&read).await?,
-            Some(wait) => self.reject(endpoint, wait),
+            Some(error) => self.reject(endpoint, error),
         };
         read.finish().await?;
 
         let headers = response.headers_mut();
         headers.insert(response_headers::NODE, HeaderValue::from_maybe_shared(index.leader).ok()?);
-        if verdict.retry_after.is_some() {
+        if is_rejected {
             response_headers::rate_limit(headers, verdict.status);
         }
         Some(response)
@@ -90,8 +89,7 @@ impl<'a, B: Stream> LeaderForwarder<'_, 'a, B> {
     }
 
     /// Returns the response for an exhausted rate limit.
-    fn reject(&self, endpoint: &Endpoint, wait: Duration) -> Response {
-        let error = Error::rate_limited(wait);
+    fn reject(&self, endpoint: &Endpoint, error: Error) -> Response {
         let mut response = self.app.protocols.error_response(Some(endpoint), self.request, error);
         cors::add_replica_headers(self.app, self.request, response.headers_mut());
         response

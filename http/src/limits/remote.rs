@@ -9,13 +9,14 @@ use serde::{Deserialize, Serialize};
 
 use super::{Limits, RateLimitStatus, RateLimitSubject};
 use crate::endpoint::Limit;
+use crate::error::Error;
 
 /// Result of a count at the leader.
 pub(crate) struct Verdict {
     /// Status for the response headers; `None` if the limit is off.
     pub status: Option<RateLimitStatus>,
-    /// Time until the next request is possible, if the limit has rejected this one.
-    pub retry_after: Option<Duration>,
+    /// The error, if the limit has rejected the request.
+    pub rejection: Option<Error>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -26,7 +27,13 @@ struct EncodedStatus {
     reset: u64,
 }
 
-type EncodedVerdict = (Option<EncodedStatus>, Option<Duration>);
+#[derive(Serialize, Deserialize)]
+struct EncodedRejection {
+    message: String,
+    retry_after: Duration,
+}
+
+type EncodedVerdict = (Option<EncodedStatus>, Option<EncodedRejection>);
 
 /// Encodes the count of a request.
 pub(crate) fn encode_count(limit: Limit, subject: &RateLimitSubject) -> Option<Vec<u8>> {
@@ -41,17 +48,23 @@ impl Limits {
         let status = status.map(|RateLimitStatus { bucket, limit, remaining, reset }| {
             EncodedStatus { bucket: bucket.into(), limit, remaining, reset }
         });
-        let retry_after = taken.err().map(|error| error.retry_after().unwrap_or_default());
-        codec::encode::<EncodedVerdict>(&(status, retry_after)).ok()
+        let rejection = taken.err().map(|error| EncodedRejection {
+            message: error.message().into(),
+            retry_after: error.retry_after().unwrap_or_default(),
+        });
+        codec::encode::<EncodedVerdict>(&(status, rejection)).ok()
     }
 
     /// Decodes a result of `judge`.
     pub(crate) fn decode_verdict(&self, verdict: &[u8]) -> Option<Verdict> {
-        let (status, retry_after): EncodedVerdict = codec::decode(verdict).ok()?;
+        let (status, rejection): EncodedVerdict = codec::decode(verdict).ok()?;
         let status = status.map(|EncodedStatus { bucket, limit, remaining, reset }| {
             let known = self.bucket_names.iter().copied().find(|name| *name == bucket);
             RateLimitStatus { bucket: known.unwrap_or("api"), limit, remaining, reset }
         });
-        Some(Verdict { status, retry_after })
+        let rejection = rejection.map(|EncodedRejection { message, retry_after }| {
+            Error::rate_limited(retry_after).with_message(message)
+        });
+        Some(Verdict { status, rejection })
     }
 }
