@@ -57,6 +57,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::ResourceNotFound,
                 Code::SsoRequired,
                 Code::EmailDomainNotAllowed,
+                Code::MemberLimitReached,
             ]),
     ];
     endpoints.extend(profile::endpoints());
