@@ -89,6 +89,35 @@ async fn the_events_of_an_account_contain_it_until_it_is_erased() {
 }
 
 #[tokio::test]
+async fn a_provisioned_account_has_the_external_id_of_its_directory() {
+    let node = Node::start().await;
+    let acme = call(&node, "", Method::POST, "/organizations", json!({ "name": "Acme" })).await;
+    // The organization would end with its only member.
+    call(&node, id(&acme), Method::POST, "/scim/v2/Users", json!({ "userName": "b@example.com" }))
+        .await;
+    for (org, deletion) in [("", "/users"), (id(&acme), "/users"), (id(&acme), "/scim/v2/Users")] {
+        let resource = json!({ "userName": "ada@example.com", "externalId": "okta-1" });
+        let user = call(&node, org, Method::POST, "/scim/v2/Users", resource).await;
+        let account = get(&node, "", &format!("/users/{}", id(&user))).await;
+        assert_eq!(account["externalId"], "okta-1");
+        expect_object(&node, "user.created", &account, &[]).await;
+        let resource = json!({ "userName": "ada@example.com", "externalId": "okta-2" });
+        call(&node, org, Method::PUT, &format!("/scim/v2/Users/{}", id(&user)), resource).await;
+        assert_eq!(last_object(&node, "user.updated").await["externalId"], "okta-2");
+
+        let (path, scope) =
+            (format!("{deletion}/{}", id(&user)), if deletion == "/users" { "" } else { org });
+        call(&node, scope, Method::DELETE, &path, Value::Null).await;
+        for reader in ["", org] {
+            let page = get(&node, reader, "/events?types=user.deleted").await;
+            let last = page["events"].as_array().and_then(|all| all.last()).expect("an event");
+            let object = &last["data"]["object"];
+            assert_eq!((&object["id"], &object["externalId"]), (&user["id"], &json!("okta-2")));
+        }
+    }
+}
+
+#[tokio::test]
 async fn an_event_that_waits_behind_a_failed_delivery_arrives_without_erased_values() {
     let setup = Node::with("webhooks.allow_private_addresses", true);
     let node = setup.with("webhooks.retries", "5s").start().await;
@@ -104,6 +133,24 @@ async fn an_event_that_waits_behind_a_failed_delivery_arrives_without_erased_val
     let delivered = receiver.call(2).await;
     assert_eq!(delivered.body["data"]["object"]["id"], bob["id"]);
     assert!(!delivered.text.contains("bob@"), "{}", delivered.text);
+}
+
+#[tokio::test]
+async fn a_response_that_quotes_an_erased_event_is_not_shown() {
+    let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+    let receiver = WebhookReceiver::start().await;
+    receiver.will_quote();
+    let webhook = json!({ "url": receiver.url(), "events": ["user.created"] });
+    let webhook = call(&node, "", Method::POST, "/webhooks", webhook).await;
+    let ada = call(&node, "", Method::POST, "/users", json!({ "email": "ada@example.com" })).await;
+    let path = format!("/webhooks/{}/deliveries", id(&webhook));
+    let is_quoted = async || {
+        let page = get(&node, "", &path).await;
+        page["deliveries"][0]["response"]["body"].as_str().map(|body| !body.is_empty())
+    };
+    assert!(wait::until("the delivery is listed", async || is_quoted().await).await);
+    call(&node, "", Method::DELETE, &format!("/users/{}", id(&ada)), Value::Null).await;
+    wait::until("the quote is gone", async || is_quoted().await.filter(|quoted| !quoted)).await;
 }
 
 #[tokio::test]

@@ -96,6 +96,11 @@ impl WebhookReceiver {
         self.answers.lock().expect("no holder panics").extend(statuses);
     }
 
+    /// Lets the next response quote the body of its request.
+    pub fn will_quote(&self) {
+        self.will_answer(&[QUOTE]);
+    }
+
     /// Returns all received requests.
     pub fn received(&self) -> Vec<Received> {
         self.received.lock().expect("no holder panics").clone()
@@ -106,6 +111,9 @@ impl WebhookReceiver {
         wait::until("the call has come", async || self.received().get(number).cloned()).await
     }
 }
+
+/// The status of a response that quotes its request.
+const QUOTE: u16 = 203;
 
 async fn receive(
     request: Request<Incoming>,
@@ -123,13 +131,14 @@ async fn receive(
     let body = request.into_body().collect().await?.to_bytes();
     let text = String::from_utf8_lossy(&body).into_owned();
     let body = serde_json::from_str(&text).unwrap_or_default();
+    let quote = Full::from(text.clone());
     let received = Received { path, headers, signature, timestamp, text, body };
     calls.lock().expect("no holder panics").push(received);
     let status = statuses.lock().expect("no holder panics").pop_front().unwrap_or(200);
     if status == NO_RESPONSE {
         return std::future::pending().await;
     }
-    let mut answer = Response::new(Full::default());
+    let mut answer = Response::new(if status == QUOTE { quote } else { Full::default() });
     *answer.status_mut() = status.try_into().expect("a status");
     if (300..400).contains(&status) {
         let elsewhere = hyper::header::HeaderValue::from_static("/elsewhere");

@@ -211,22 +211,19 @@ impl Webhooks {
         let position = |delivery: &Delivery| delivery.id.as_bytes().map(|byte| !byte);
         let shows_events = may_read_history(&view, &context.authorization, self.now())?;
         Page::of(Delivery::recent(&view, id)?, request, position).try_filter_map(|mut delivery| {
-            let body = match &*delivery.event_type {
-                TEST => Some(test_event(&webhook, delivery.event)),
-                _ if shows_events => {
-                    let event = view.get::<Event>(delivery.sequence)?;
-                    let shown = event.and_then(|event| event.shown_to(webhook.organization));
-                    shown.as_ref().map(audit::to_payload)
-                }
-                _ => {
-                    // The response may quote the event.
-                    if let AttemptResult::Response { body, .. } = &mut delivery.last_attempt.result
-                    {
-                        body.clear();
-                    }
-                    None
-                }
-            };
+            if delivery.event_type == TEST {
+                let body = test_event(&webhook, delivery.event);
+                return Ok(Some((delivery, Some(body))));
+            }
+            let event = if shows_events { view.get::<Event>(delivery.sequence)? } else { None };
+            // The response may quote the event as it was sent.
+            if event.as_ref().is_none_or(Event::is_erased)
+                && let AttemptResult::Response { body, .. } = &mut delivery.last_attempt.result
+            {
+                body.clear();
+            }
+            let shown = event.and_then(|event| event.shown_to(webhook.organization));
+            let body = shown.as_ref().map(audit::to_payload);
             Ok(Some((delivery, body)))
         })
     }

@@ -289,7 +289,7 @@ pub struct DeliveryRequest {
 pub struct DeliveryResponse {
     #[schema(example = 200)]
     status: u16,
-    /// The first 500 characters of the body; empty without `audit:read`.
+    /// The first 500 characters of the body; empty without `audit:read`, and if the event was erased or has expired.
     #[schema(example = "OK")]
     body: String,
 }

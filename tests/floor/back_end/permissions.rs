@@ -144,3 +144,29 @@ async fn a_grant_for_a_resource_counts_only_in_checks_with_its_id() {
     product.must(&format!("POST /users/{}/suspend", bob.id), json!({})).await;
     assert_eq!(product.check(bob, "audit:read", Some("a/b")).await, "account_suspended");
 }
+
+#[tokio::test]
+async fn a_permission_of_the_product_opens_no_endpoint() {
+    let product = Product::new().await;
+    let define = async |id: &str| {
+        let definition = json!({ "id": id, "name": "Support", "roles": ["member"] });
+        product.call("POST /permissions", definition).await
+    };
+    for id in ["users:write", "webhooks:write"] {
+        assert_eq!(define(id).await.status, 409, "{id}");
+    }
+    data(define("users:support").await);
+    let reset = format!("DELETE /users/{}/mfa", product.alice.id);
+    assert_eq!(product.send(&product.bob.token, &reset, json!({})).await.status, 403);
+}
+
+#[tokio::test]
+async fn a_token_beside_a_secret_key_changes_no_management_of_accounts() {
+    let Product { server, alice, bob, .. } = Product::new().await;
+    for (method, action) in [("POST", "unlock"), ("DELETE", "mfa")] {
+        let path = format!("/users/{}/{action}", bob.id);
+        let request = http::Request::builder().method(method).uri(path);
+        let request = super::bearing(request, &alice.token).header("x-api-key", &*server.secret);
+        data(server.send(request, &json!({})).await);
+    }
+}

@@ -2,6 +2,9 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+/// The endpoint by which a virtual machine in Azure reaches its host. It is in a public range.
+const AZURE_HOST: Ipv4Addr = Ipv4Addr::new(168, 63, 129, 16);
+
 /// True if an address belongs to the public Internet (IANA special-purpose registries, RFC 6890).
 pub(crate) fn is_public(address: IpAddr) -> bool {
     match address {
@@ -18,6 +21,7 @@ fn is_public_v4(address: Ipv4Addr) -> bool {
         || address.is_broadcast()
         || address.is_documentation()
         || address.is_multicast()
+        || address == AZURE_HOST
         || a == 0
         || a >= 240
         || a == 100 && b & 0xc0 == 64
@@ -56,6 +60,8 @@ mod tests {
             "100.64.0.1",
             "100.127.255.255",
             "127.0.0.1",
+            "168.63.129.16",
+            "::ffff:168.63.129.16",
             "169.254.169.254",
             "172.16.0.1",
             "192.0.0.1",

@@ -23,8 +23,9 @@ const CONNECT: Duration = Duration::from_secs(3);
 /// Maximum time to resolve a name for a check.
 const LOOKUP: Duration = Duration::from_secs(2);
 
-/// Domains that are reserved for private networks.
-const PRIVATE_DOMAINS: [&str; 4] = [".localhost", ".local", ".internal", ".home.arpa"];
+/// Top-level domains that are reserved for private networks, or common in them (RFC 6762, appendix G).
+const PRIVATE_DOMAINS: &str = "arpa cluster consul corp docker domain home internal intra intranet lan local \
+    localdomain localhost localnet mshome novalocal openstacklocal pod priv private svc";
 
 /// The rule that a rejected URL breaks.
 const RULE: &str =
@@ -150,8 +151,8 @@ impl OutboundSettings {
 
 /// True for a name that no public name server resolves.
 fn is_private_name(name: &str) -> bool {
-    let name = name.trim_end_matches('.');
-    !name.contains('.') || PRIVATE_DOMAINS.iter().any(|domain| name.ends_with(domain))
+    let labels = name.trim_end_matches('.').rsplit_once('.');
+    labels.is_none_or(|(_, last)| PRIVATE_DOMAINS.split(' ').any(|domain| domain == last))
 }
 
 /// The root cause of an error: the outer errors are generic and contain the URL.
@@ -204,6 +205,25 @@ mod tests {
         let lenient = OutboundSettings { allows_private_addresses: true, ..strict };
         assert_eq!(reach(&lenient, "http://keycloak:8080/x", false), Some(Reach::Any));
         assert_eq!(reach(&lenient, "ftp://issuer.example/x", true), None);
+    }
+
+    #[test]
+    fn names_of_private_networks_are_distinguished_from_public_ones() {
+        for name in [
+            "vault",
+            "vault.",
+            "kubernetes.default.svc",
+            "vault.corp.",
+            "db.lan",
+            "localhost.localdomain",
+            "db.service.consul",
+            "router.home.arpa",
+        ] {
+            assert!(is_private_name(name), "{name}");
+        }
+        for name in ["hooks.example.com", "receiver.test", "a.invalid", "corp.example", "a.milan"] {
+            assert!(!is_private_name(name), "{name}");
+        }
     }
 
     #[test]

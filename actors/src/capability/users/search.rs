@@ -158,6 +158,7 @@ mod tests {
             owner_verified: false,
             password_removed: false,
             external_id: None,
+            directory_id: None,
         }
     }
 

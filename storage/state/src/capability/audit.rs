@@ -218,6 +218,12 @@ pub(crate) fn erase(
 }
 
 impl Event {
+    /// True if the event has lost values by an erasure.
+    pub fn is_erased(&self) -> bool {
+        self.personal_values().any(|value| matches!(value, Personal::Erased(_)))
+            || self.snapshot.as_ref().is_some_and(Snapshot::is_erased)
+    }
+
     fn erase(&mut self) {
         let Some(salt) = self.salt.take() else { return };
         let details = self.details.iter_mut().filter_map(|(_, detail)| match detail {

@@ -60,6 +60,7 @@ fn status(is_suspended: bool) -> &'static str {
 fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
     let Some(id) = event.user else { return Ok(None) };
     let Some(user) = view.get::<User>(id)? else { return Ok(None) };
+    let owner = user.external_id_owner();
     let user = ManagedUser::new(view, user, now)?;
     let profile = user.profile;
     let snapshot = Snapshot::default()
@@ -81,7 +82,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
         .with("deviceCount", user.devices)
         .with("identityCount", user.identities)
         .with("passkeyCount", user.passkeys)
-        .with("externalId", user.external_id);
+        .with_external_id(user.external_id.as_deref(), owner);
     Ok(Some(match profile.pending_email {
         Some(pending) => snapshot.with("pendingEmail", pending.address),
         None => snapshot,

@@ -17,6 +17,8 @@ pub struct Snapshot {
     pub(super) fields: Vec<(String, String)>,
     /// The organizations that may not read the whole account.
     pub(super) restrictions: Vec<(OrganizationId, Restriction)>,
+    /// The organization whose directory has chosen `externalId`. No other one reads it.
+    external_id_owner: Option<OrganizationId>,
 }
 
 /// The part of an account that an organization reads if it does not manage the user. Append-only.
@@ -43,13 +45,28 @@ impl Snapshot {
         self
     }
 
+    /// Adds the `externalId` of an account.
+    pub(crate) fn with_external_id(self, id: Option<&str>, owner: Option<OrganizationId>) -> Self {
+        Self { external_id_owner: owner, ..self }.with("externalId", id)
+    }
+
     /// Replaces every value by null.
     pub(super) fn erase(&mut self) {
         self.fields.iter_mut().for_each(|(_, value)| *value = "null".into());
     }
 
+    pub(super) fn is_erased(&self) -> bool {
+        self.fields.iter().all(|(_, value)| value == "null")
+    }
+
     /// Removes the fields that an organization may not read.
     pub(super) fn restrict_to(&mut self, reader: OrganizationId, is_guest: bool) {
+        if self.external_id_owner.is_some_and(|owner| owner != reader) {
+            let ids = self.fields.iter_mut().filter(|(name, _)| name == "externalId");
+            ids.for_each(|(_, value)| *value = "null".into());
+        }
+        // Only a deletion has no stored restriction for a guest, and it has no other field.
+        let is_guest = is_guest && self.external_id_owner != Some(reader);
         let stored = self.restrictions.iter().find(|(id, _)| *id == reader).map(|(_, one)| *one);
         let Some(restriction) = stored.or(is_guest.then_some(Restriction::Guest)) else { return };
         self.fields.retain_mut(|(name, value)| {

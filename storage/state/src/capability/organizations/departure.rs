@@ -42,7 +42,7 @@ impl Record for Departure {
             if let Some(organization) = context.get::<Organization>(id)?
                 && context.view().member_counts(id)?.total == 0
             {
-                lifecycle::delete(context, &organization)?;
+                lifecycle::delete(context, &organization, Some(user))?;
             }
         }
         context.delete::<Self>(user);

@@ -243,14 +243,17 @@ impl Command for Delete {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let organization = context.organization()?;
-        delete(context, &organization)
+        delete(context, &organization, None)
     }
 }
 
 /// Deletes an organization. Nobody can act in it afterwards; the records that belong to it follow in steps.
+///
+/// `departed` is the only member, if the organization ends with that account.
 pub(super) fn delete(
     context: &mut ApplyContext<'_, '_>,
     organization: &Organization,
+    departed: Option<UserId>,
 ) -> Result<(), ApplyError> {
     context.delete::<SlugOwner>(&organization.slug);
     if let Some(id) = &organization.external_id {
@@ -259,8 +262,10 @@ pub(super) fn delete(
     context.delete::<Organization>(organization.id);
     scim::revoke_tokens(context, organization.id)?;
     let members = context.view().first::<Member>(organization.id, MAX_LISTED_MEMBERS)?;
-    let members: Vec<_> = members.into_iter().map(|(_, member)| member.user).collect();
-    let count = context.view().member_counts(organization.id)?.total;
+    let members: Vec<_> =
+        members.into_iter().map(|(_, member)| member.user).chain(departed).collect();
+    let count =
+        context.view().member_counts(organization.id)?.total + u32::from(departed.is_some());
     let deleted = event(DELETED, None, organization.id);
     context.record(deleted.with("memberIds", &*members).with("memberCount", count));
     Removal::start(context, organization.id)

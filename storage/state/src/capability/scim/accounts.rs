@@ -2,7 +2,7 @@
 
 use janua_base::ids::UserId;
 
-use super::{Scope, UserData, authority};
+use super::{IndexedAttribute, Scope, UserData, authority};
 use crate::capability::email_verification;
 use crate::capability::users::{Changes, EmailOwner, NewUser, Profile, UpdateAccount, User};
 use crate::command::{ApplyError, Command, Rejection};
@@ -11,6 +11,9 @@ use crate::state_machine::ApplyContext;
 
 /// The scope of a secret key that sets passwords and addresses.
 const WRITE_USERS: Permission = Permission::new("users:write");
+
+/// Maximum size of a directory's id that an account keeps, in bytes.
+const MAX_DIRECTORY_ID: usize = 255;
 
 /// Rejects an address that the directory may not give to an account.
 pub(super) fn require_address(
@@ -138,6 +141,28 @@ pub(super) fn update(
     };
     update_account.apply(context)?;
     Ok(has_password)
+}
+
+/// Keeps the `externalId` of a directory in an account that it reaches. Returns true if that is a change.
+///
+/// The id of another directory stays, unless this one has verified the domain.
+pub(super) fn keep_directory_id(
+    context: &mut ApplyContext<'_, '_>,
+    scope: Scope,
+    user: UserId,
+    data: &UserData,
+) -> Result<bool, ApplyError> {
+    let Some(mut account) = context.get::<User>(user)? else { return Ok(false) };
+    let id = data.indexed.first(IndexedAttribute::UserExternalId);
+    let id = id.filter(|id| id.len() <= MAX_DIRECTORY_ID).map(|id| (scope, id.to_owned()));
+    let is_change = id != account.directory_id
+        && (account.directory_id.as_ref().is_none_or(|(owner, _)| *owner == scope)
+            || id.is_some() && authority::owns_domain(context, scope, &account.profile.email)?);
+    if is_change {
+        account.directory_id = id;
+        account.save(context)?;
+    }
+    Ok(is_change)
 }
 
 fn require_new_address(

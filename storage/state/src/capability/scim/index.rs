@@ -35,7 +35,11 @@ pub struct IndexedValues(pub Vec<(IndexedAttribute, String)>);
 impl IndexedValues {
     /// The `externalId`, if these are the values of a group that has one.
     pub(crate) fn group_external_id(&self) -> Option<&str> {
-        let found = self.0.iter().find(|(name, _)| *name == IndexedAttribute::GroupExternalId);
+        self.first(IndexedAttribute::GroupExternalId)
+    }
+
+    pub(super) fn first(&self, attribute: IndexedAttribute) -> Option<&str> {
+        let found = self.0.iter().find(|(name, _)| *name == attribute);
         found.map(|(_, value)| value.as_str())
     }
 }

@@ -146,6 +146,7 @@ pub(super) fn create(
         }
         None => None,
     };
+    let joins = account.is_some() && member.is_none();
     let profile = match account {
         Some(account) if member.is_some() => account.profile,
         Some(account) => accounts::adopt(context, scope, account)?,
@@ -167,6 +168,9 @@ pub(super) fn create(
             authority::require_removable(context, &member)?;
         }
         member.add(context, &profile)?;
+    }
+    if accounts::keep_directory_id(context, scope, profile.id, &data)? && joins {
+        context.record(scope.event(UPDATED, Some(profile.id)).with("fields", "scimAttributes"));
     }
     let mut record = ScimUser::new(profile.id, context.now);
     (record.attributes, record.version) = (data.attributes, 1);
@@ -200,6 +204,7 @@ pub(super) fn update(
     let mut is_change = record.attributes != data.attributes;
     if authority::reaches_account(context, scope, &account.profile.email)? {
         is_change |= accounts::update(context, scope, &account, &data)?;
+        is_change |= accounts::keep_directory_id(context, scope, user, &data)?;
     }
     if let Some(is_active) = data.is_active {
         is_change |= set_active(context, scope, user, is_active)?;

@@ -118,7 +118,7 @@ pub struct ManagedUser {
     pub identities: u32,
     /// The number of passkeys.
     pub passkeys: u32,
-    /// Id in the system from which the user was imported.
+    /// Id in another system, or in the directory that has provisioned the account.
     pub external_id: Option<String>,
 }
 
@@ -133,6 +133,7 @@ impl ManagedUser {
     pub fn new(view: &View<'_>, mut user: User, now: Timestamp) -> Result<Self, StorageError> {
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
         let id = user.profile.id;
+        let external_id = user.shown_external_id().map(String::from);
         let lockout = view.get::<Lockout>(&user.profile.email)?;
         user.profile.pending_email.take_if(|pending| pending.expires <= now);
         Ok(Self {
@@ -143,7 +144,7 @@ impl ManagedUser {
             devices: count(user.devices.len()),
             identities: count(view.identities_of(id)?.len()),
             passkeys: count(view.list::<Passkey>(id)?.len()),
-            external_id: user.external_id,
+            external_id,
             profile: user.profile,
         })
     }

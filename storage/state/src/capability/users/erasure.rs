@@ -173,8 +173,8 @@ pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Resu
     user.clone().set_external_id(context, None)?;
     context.delete::<User>(id);
     // The erasure leaves this id, by which receivers find their copy. An id that contains an address is omitted.
-    let external_id = user.external_id.filter(|id| !id.contains('@'));
-    let snapshot = Snapshot::default().with("externalId", external_id);
+    let external_id = user.shown_external_id().filter(|id| !id.contains('@'));
+    let snapshot = Snapshot::default().with_external_id(external_id, user.external_id_owner());
     context.record(PendingEvent::new(DELETED, id).with_snapshot(snapshot));
     // Last: it counts the events of this command.
     let last = context.last_sequence()?;

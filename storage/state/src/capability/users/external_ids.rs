@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
+use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::User;
@@ -23,6 +23,16 @@ impl Record for ExternalIdHolder {
 }
 
 impl User {
+    /// The account's own external id, else that of its directory.
+    pub(crate) fn shown_external_id(&self) -> Option<&str> {
+        self.external_id.as_deref().or(self.directory_id.as_ref().map(|(_, id)| id.as_str()))
+    }
+
+    /// The organization whose directory has chosen the shown external id.
+    pub(crate) fn external_id_owner(&self) -> Option<OrganizationId> {
+        self.directory_id.as_ref().filter(|_| self.external_id.is_none())?.0.organization()
+    }
+
     /// Changes the external id and its index. The caller saves the user.
     pub(super) fn set_external_id(
         &mut self,

@@ -172,6 +172,8 @@ pub struct User {
     pub password_removed: bool,
     /// Id in another system.
     pub external_id: Option<String>,
+    /// The directory that has provisioned the account, and its id of the user.
+    pub directory_id: Option<(super::scim::Scope, String)>,
 }
 
 impl Record for User {

@@ -115,6 +115,7 @@ impl NewUser {
             owner_verified: self.email_verified,
             password_removed: false,
             external_id: None,
+            directory_id: None,
             profile: self.profile(context.now),
         };
         user.set_external_id(context, external_id)?;

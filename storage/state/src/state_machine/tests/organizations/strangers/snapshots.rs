@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::*;
-use crate::capability::scim::{Change, UserData, Write};
+use crate::capability::scim::{Change, IndexedAttribute, IndexedValues, UserData, Write};
 use crate::capability::sessions::{AccessGrant, SelectOrganization};
 
 /// The objects of the events with this name.
@@ -28,7 +28,7 @@ impl World {
     fn write_resource(&mut self, by: Principal, number: u8, is_active: Option<bool>) {
         let data = UserData {
             attributes: "{\"title\":\"Dr\"}".into(),
-            indexed: Default::default(),
+            indexed: IndexedValues(vec![(IndexedAttribute::UserExternalId, "dir-1".into())]),
             email: None,
             first_name: None,
             last_name: None,
@@ -148,4 +148,36 @@ fn an_erasure_spares_the_account_that_an_import_has_given_the_same_id() {
     world.finish_steps();
     let created = objects(&world.all_events(), "user.created").pop().expect("an event");
     assert_eq!(created["email"], email(3));
+}
+
+#[test]
+fn only_a_directory_that_reaches_an_account_gives_it_an_external_id() {
+    for (by, expected) in [(acting(1), Value::Null), (Principal::Operator, json!("dir-1"))] {
+        let mut world = World::with_organization(&[MEMBER]);
+        world.write_resource(by, 2, None);
+        let seen = world.seen_by(1, |world| world.remove_account(user(2)));
+        assert_eq!(objects(&seen, "user.deleted")[0]["externalId"], expected);
+        assert_eq!(objects(&world.all_events(), "user.deleted")[0]["externalId"], expected);
+    }
+}
+
+#[test]
+fn no_organization_reads_the_id_of_the_directory_of_another() {
+    let mut world = World::with_organization(&[MEMBER]);
+    world.write_resource(Principal::Operator, 2, None);
+    let mut event = world.all_events().pop().expect("an event");
+    let other = janua_base::ids::OrganizationId::from_bytes([0xee; 16]);
+    assert_eq!(audit::to_payload(&event)["data"]["object"]["externalId"], "dir-1");
+    event.audience.push((other, audit::Visibility::Full));
+    let shown = event.shown_to(Some(other)).expect("an event");
+    assert_eq!(audit::to_payload(&shown)["data"]["object"]["externalId"], Value::Null);
+}
+
+#[test]
+fn an_organization_that_ends_with_its_only_member_lists_that_member() {
+    let mut world = World::with_organization(&[]);
+    world.remove_account(user(1));
+    let deleted = &objects(&world.all_events(), "organization.deleted")[0];
+    assert_eq!(deleted["memberIds"], json!([user(1).to_string()]));
+    assert_eq!(deleted["memberCount"], 1);
 }
