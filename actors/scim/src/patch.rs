@@ -47,8 +47,8 @@ pub struct PatchOperation {
     pub value: Option<Value>,
 }
 
-/// Reads the operations of a request.
-pub fn parse(mut body: Attributes) -> Result<Vec<PatchOperation>, ScimError> {
+/// Reads the operations of a request. Each one may be malformed.
+pub fn parse(mut body: Attributes) -> Result<Vec<Result<PatchOperation, ScimError>>, ScimError> {
     let invalid = |message: &str| ScimError::new(INVALID_SYNTAX, "Operations", message);
     let Some(Value::Array(operations)) = path::take(&mut body, "Operations") else {
         return Err(invalid("must be a list of operations"));
@@ -75,7 +75,7 @@ pub fn parse(mut body: Attributes) -> Result<Vec<PatchOperation>, ScimError> {
         }
         Ok(PatchOperation { operator, path: path.filter(|path| !path.is_empty()), value })
     });
-    parsed.collect()
+    Ok(parsed.collect())
 }
 
 /// Parses the path of an operation.

@@ -93,6 +93,7 @@ fn a_malformed_filter_is_rejected() {
 
 fn patched(resource: Attributes, operations: Value) -> Result<Attributes, ScimError> {
     let operations = patch::parse(object(json!({ "Operations": operations })))?;
+    let operations = operations.into_iter().collect::<Result<Vec<_>, _>>()?;
     patch::apply(ResourceType::User, resource, &operations, &Budget::default())
 }
 

@@ -42,6 +42,7 @@ fn requests_that_name_single_members_are_recognized() {
     let (one, other) = (UserId::new(1, 1), UserId::new(1, 2));
     let named = |operations: Value| {
         let operations = patch::parse(object(json!({ "Operations": operations })));
+        let operations: Result<Vec<_>, _> = operations.expect("a list").into_iter().collect();
         let split = WantedMembers::split(&operations.expect("operations"), &Budget::default());
         let (wanted, _) =
             split.expect("valid operations").filter(|(wanted, _)| !wanted.is_complete)?;

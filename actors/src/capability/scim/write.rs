@@ -14,7 +14,7 @@ use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_scim::budget::{self, Budget, Size};
 use janua_scim::normalize;
-use janua_scim::patch::{Operator, PatchOperation};
+use janua_scim::patch::{self, Operator, PatchOperation};
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_state::authorization::Authorization;
@@ -63,6 +63,26 @@ pub enum Action {
 }
 
 impl Action {
+    /// Reads a PATCH request. Beside a malformed operation, only the deactivation of a user applies.
+    pub fn patch(resource_type: ResourceType, body: Attributes) -> Result<Self, RequestError> {
+        let (mut operations, mut malformed) = (Vec::new(), None);
+        for operation in patch::parse(body)? {
+            match operation {
+                Ok(operation) => operations.push(operation),
+                Err(error) => malformed = malformed.or(Some(error)),
+            }
+        }
+        let action = Self::Patch(operations);
+        match malformed {
+            None => Ok(action),
+            Some(_) if resource_type == ResourceType::User && action.deactivates() => {
+                let (path, value) = (Some("active".into()), Some(false.into()));
+                Ok(Self::Patch(vec![PatchOperation { operator: Operator::Replace, path, value }]))
+            }
+            Some(error) => Err(error.into()),
+        }
+    }
+
     /// True if the request has a value for an attribute, or for a part of it.
     pub(super) fn names(&self, attribute: &str) -> bool {
         let is_named = |path: &String| {

@@ -5,12 +5,11 @@
 use http::StatusCode;
 use janua_actors::capability::scim::error::scim_error;
 use janua_actors::capability::scim::write::{Action, BulkOutcome, Operation};
-use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
 use janua_scim::error::{INVALID_SYNTAX, INVALID_VALUE};
+use janua_scim::path;
 use janua_scim::schema::ResourceType;
-use janua_scim::{patch, path};
 use serde_json::{Value, json};
 
 use super::message::{Scim, ScimBody};
@@ -132,7 +131,7 @@ impl<'a> Request<'a> {
                 return Err(invalid("bulkId", "is required").into());
             }
             ("POST", None) | ("PUT", Some(_)) => Action::Put(data?),
-            ("PATCH", Some(_)) => Action::Patch(patch::parse(data?).map_err(RequestError::from)?),
+            ("PATCH", Some(_)) => Action::patch(resource_type, data?)?,
             ("DELETE", Some(_)) => Action::Delete,
             _ => return Err(invalid("method", "does not fit the path").into()),
         };

@@ -16,7 +16,6 @@ use http::header::{ETAG, HeaderName, IF_MATCH, IF_NONE_MATCH};
 use janua_actors::capability::scim::resource::ResourceId;
 use janua_actors::capability::scim::write::{Action, Operation, is_same_version};
 use janua_actors::capability::scim::{SERVICE_PATH, ScimService};
-use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{self, Access, Endpoint, Limit};
@@ -27,7 +26,6 @@ use janua_http::limits::rate::Rate;
 use janua_http::openapi::Tag;
 use janua_http::output::Response;
 use janua_http::query::Query;
-use janua_scim::patch;
 use janua_scim::projection::Projection;
 use janua_scim::schema::ResourceType;
 use janua_state::permission::Permission;
@@ -238,7 +236,7 @@ async fn change(
     ScimBody(body): ScimBody,
     resource_type: ResourceType,
 ) -> Result<Scim<200>, Error> {
-    let action = Action::Patch(patch::parse(body).map_err(RequestError::from)?);
+    let action = Action::patch(resource_type, body)?;
     write(&call, existing(&call, resource_type, action)?).await
 }
 
