@@ -12,6 +12,7 @@ use super::members::OWNER;
 use super::withdrawal::Withdrawal;
 use super::{Invitation, InvitationId, Member};
 use crate::authorization::Principal;
+use crate::capability::roles::Grants;
 use crate::capability::scim::ScimToken;
 use crate::capability::single_sign_on::SetupLink;
 use crate::capability::users::{Status, User};
@@ -90,16 +91,28 @@ impl View<'_> {
         Ok(self.is_backed(Credential::Invitation(&found))?.then_some(found))
     }
 
-    /// True if a server has issued the credential, or if its author is an active member with the permissions for it.
-    pub fn is_backed(&self, credential: Credential<'_>) -> Result<bool, StorageError> {
-        let (organization, Some(author)) = credential.source() else { return Ok(true) };
-        let Some(member) = self.get::<Member>((organization, author))? else { return Ok(false) };
+    /// The membership and the permissions of an author who can act in the organization now.
+    pub(crate) fn active_author(
+        &self,
+        organization: OrganizationId,
+        author: UserId,
+    ) -> Result<Option<(Member, Grants)>, StorageError> {
+        let Some(member) = self.get::<Member>((organization, author))? else { return Ok(None) };
         let is_active = !member.is_suspended
             && self.get::<User>(author)?.is_some_and(|user| user.status == Status::Active);
         if !is_active || Withdrawal::is_pending_for(self, organization, author)? {
-            return Ok(false);
+            return Ok(None);
         }
         let held = self.grants(&member)?;
+        Ok(Some((member, held)))
+    }
+
+    /// True if a server has issued the credential, or if its author is an active member with the permissions for it.
+    pub fn is_backed(&self, credential: Credential<'_>) -> Result<bool, StorageError> {
+        let (organization, Some(author)) = credential.source() else { return Ok(true) };
+        let Some((member, held)) = self.active_author(organization, author)? else {
+            return Ok(false);
+        };
         Ok(match credential {
             Credential::Invitation(Invitation { role, permissions, .. }) => {
                 held.include(&Permission::new("invites:write"))

@@ -37,7 +37,7 @@ pub(super) fn key(email: &str, organization: OrganizationId) -> ([u8; 17], Organ
 }
 
 /// Revokes the invitation of an address, if it has one.
-pub(super) fn revoke(
+pub(crate) fn revoke(
     context: &mut ApplyContext<'_, '_>,
     email: &str,
     organization: OrganizationId,

@@ -138,6 +138,7 @@ impl Member {
             self.admission = Admission::ByServer;
         }
         self.resume_suspension(context)?;
+        self.resume_demotion(context)?;
         self.save(context, None)?;
         let added = event(MEMBER_ADDED, self.user, self.organization);
         context.record(added.with("role", self.role.name().as_str()));
@@ -208,6 +209,7 @@ impl Member {
         let has_origin = !context.view().is_hidden(self)?;
         self.delete(context)?;
         self.retain_suspension(context)?;
+        self.retain_demotion(context)?;
         let removed = event(MEMBER_REMOVED, self.user, self.organization);
         context.record(PendingEvent { has_origin, ..removed });
         if let Some(user) = context.get::<User>(self.user)? {

@@ -32,6 +32,7 @@ pub use invitations::{
     AcceptInvitation, AcceptedInvitation, Invitation, InvitationToken, Invite,
     RegisterByInvitation, ResendInvitation, RevokeInvitation,
 };
+pub(crate) use invitees::revoke as revoke_invitation;
 pub use invitees::{AcceptListedInvitation, Invitee};
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_changes::{AddMember, Leave, RemoveMember, SetRole, Transfer};
@@ -82,6 +83,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<RoleHolder>(),
         RecordType::of::<SearchEntry>(),
         RecordType::of::<FrozenAccount>(),
+        RecordType::of::<role_sources::RetainedDemotion>(),
         RecordType::of::<Invitation>(),
         RecordType::of::<Invitee>(),
         RecordType::of::<authors::AuthoredInvitation>(),

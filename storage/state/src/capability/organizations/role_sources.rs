@@ -3,12 +3,14 @@
 //! Invariant: each writer changes only its own source, and [`Member::with_sources`] alone computes the roles. A login
 //! therefore takes no role away that a directory or a person has given.
 
-use janua_base::ids::ConnectionId;
+use janua_base::error::StorageError;
+use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::Member;
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::command::{ApplyError, Rejection};
+use crate::record::Record;
 use crate::state_machine::ApplyContext;
 
 /// The roles of a member by their source.
@@ -22,7 +24,7 @@ pub struct RoleSources {
     pub invitation: Option<RoleId>,
     /// The roles of the SCIM groups.
     pub scim: Vec<RoleId>,
-    /// The mapped group of the last login with each connection.
+    /// The mapped groups of the last login with each connection, by connection and in the order of its mapping.
     pub logins: Vec<LoginGroup>,
     /// Roles of groups that were taken away by hand. An entry ends when no group gives its role.
     pub overruled: Vec<RoleId>,
@@ -38,15 +40,38 @@ pub struct LoginGroup {
     pub role: RoleId,
 }
 
+/// What was set by hand for a member who has left an organization with single sign-on.
+///
+/// Invariant: leaving undoes no demotion, although a login makes the user a member again.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RetainedDemotion {
+    by_hand: Option<RoleId>,
+    /// The groups whose roles were taken away.
+    overruled: Vec<LoginGroup>,
+}
+
+impl Record for RetainedDemotion {
+    const KIND: u8 = 126;
+    const OF_ORGANIZATION: bool = true;
+    type Key<'a> = (OrganizationId, UserId);
+}
+
 impl RoleSources {
+    /// The roles of all groups, also of those that do not count.
     fn of_groups(&self) -> impl Iterator<Item = RoleId> {
         self.scim.iter().copied().chain(self.logins.iter().map(|group| group.role))
+    }
+
+    /// The role of the first group of each connection.
+    fn of_logins(&self) -> impl Iterator<Item = RoleId> {
+        let logins = self.logins.chunk_by(|one, next| one.connection == next.connection);
+        logins.filter_map(|groups| Some(groups.first()?.role))
     }
 
     /// The roles of groups that can be the main role. A custom role of a SCIM group is always a further one.
     fn main_of_groups(&self) -> impl Iterator<Item = RoleId> {
         let system = self.scim.iter().copied().filter(|role| matches!(role, RoleId::System(_)));
-        system.chain(self.logins.iter().map(|group| group.role))
+        system.chain(self.of_logins())
     }
 }
 
@@ -71,7 +96,8 @@ impl Member {
         let role = highest.or(sources.default).unwrap_or(RoleId::System(SystemRole::Member));
         let mut further_roles = Vec::new();
         let others = sources.further.iter().copied().chain(assigned);
-        for other in others.chain(sources.of_groups().filter(is_valid)) {
+        let of_groups = sources.scim.iter().copied().chain(sources.of_logins());
+        for other in others.chain(of_groups.filter(is_valid)) {
             let is_custom = matches!(other, RoleId::Custom(_));
             if is_custom && other != role && !further_roles.contains(&other) {
                 further_roles.push(other);
@@ -85,9 +111,9 @@ impl Member {
         let mut sources = self.sources.clone();
         (sources.by_hand, sources.invitation) = (Some(role), None);
         sources.further.retain(|other| *other != role);
-        sources
-            .overruled
-            .extend(self.sources.main_of_groups().filter(|one| rank(*one) > rank(role)));
+        let given =
+            self.sources.main_of_groups().chain(self.sources.logins.iter().map(|one| one.role));
+        sources.overruled.extend(given.filter(|one| rank(*one) > rank(role)));
         self.with_sources(sources)
     }
 
@@ -111,6 +137,47 @@ impl Member {
             sources.by_hand = Some(RoleId::System(SystemRole::Viewer));
         }
         self.with_sources(sources)
+    }
+
+    /// Keeps the demotion of a member who ends the own membership.
+    pub(super) fn retain_demotion(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        let (by_hand, mut overruled) = (self.sources.by_hand, self.sources.logins.clone());
+        overruled.retain(|group| self.sources.overruled.contains(&group.role));
+        if (by_hand.is_some() || !overruled.is_empty())
+            && context.user_session().is_ok_and(|(user, _)| user == self.user)
+            && !context.view().connections_of(self.organization)?.is_empty()
+        {
+            let retained = RetainedDemotion { by_hand, overruled };
+            context.put::<RetainedDemotion>((self.organization, self.user), &retained)?;
+        }
+        Ok(())
+    }
+
+    /// Continues the demotion of an earlier membership. The role from then returns only instead of a higher one.
+    pub(super) fn resume_demotion(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        let key = (self.organization, self.user);
+        let Some(retained) = context.get::<RetainedDemotion>(key)? else { return Ok(()) };
+        context.delete::<RetainedDemotion>(key);
+        let mut sources = self.sources.clone();
+        if let Some(role) = retained.by_hand.filter(|role| rank(*role) < rank(self.role))
+            && sources.by_hand.or(sources.invitation).is_none()
+        {
+            let exists = context.view().has_role(self.organization, role)?;
+            sources.by_hand = Some(if exists { role } else { RoleId::System(SystemRole::Viewer) });
+        }
+        sources.overruled.extend(retained.overruled.iter().map(|group| group.role));
+        sources.logins.extend(
+            retained.overruled.into_iter().filter(|one| !self.sources.logins.contains(one)),
+        );
+        sources.logins.sort_by_key(|group| group.connection);
+        *self = self.with_sources(sources);
+        Ok(())
     }
 
     /// Stores other roles of groups. `default` is the present default role, if there is one.

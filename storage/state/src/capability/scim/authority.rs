@@ -91,7 +91,7 @@ pub(super) fn require_scope(
 }
 
 /// The member on whose behalf the principal acts; `None` for a server and for its tokens.
-fn author(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyError> {
+pub(super) fn author(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyError> {
     match context.principal {
         Principal::User { user, .. } => Ok(Some(user)),
         Principal::ScimClient { token } => Ok(find_token(context, token)?.author),

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::group_members::GroupUpdate;
 use super::index::{self, IndexedValues};
 use super::roles::GroupRoles;
-use super::{GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope, roles};
+use super::{GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope, authority, roles};
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::command::{ApplyError, Rejection};
 use crate::event::{EventType, PendingEvent};
@@ -33,6 +33,8 @@ pub struct ScimGroup {
     pub role: Option<RoleId>,
     /// The role of the last writer, which limits the role that a later mapping assigns. `None` is below `admin`.
     pub authority: Option<SystemRole>,
+    /// The member on whose behalf the last writer has acted; `None` for a server.
+    pub author: Option<UserId>,
     /// The number of changes.
     pub version: u32,
     /// Time of creation.
@@ -97,6 +99,7 @@ pub(super) fn save(
         id,
         role,
         authority: roles::authority(context, scope)?,
+        author: authority::author(context)?,
         name: data.name,
         attributes: data.attributes,
         indexed: data.indexed,

@@ -78,7 +78,7 @@ impl Remapping {
         context.put::<Self>(organization, &remapping)
     }
 
-    /// Invariant: a group receives only a role that its last writer could assign. That party has chosen its members.
+    /// Invariant: a group receives only a role that its last writer can still assign. That party has chosen its members.
     fn update_groups(
         &self,
         context: &mut ApplyContext<'_, '_>,
@@ -96,8 +96,8 @@ impl Remapping {
             if role == group.role {
                 continue;
             }
-            let is_permitted = match role.zip(group.authority) {
-                Some((role, held)) => roles::is_within(&context.view(), organization, role, held)?,
+            let is_permitted = match role {
+                Some(role) => roles::could_assign(&context.view(), organization, &group, role)?,
                 None => false,
             };
             role.take_if(|_| !is_permitted);
@@ -123,6 +123,7 @@ impl Remapping {
             if !context.has_room() {
                 break;
             }
+            context.reads += member.sources.logins.len();
             let sources = RoleSources {
                 logins: single_sign_on::remap(&context.view(), &connections, &member)?,
                 ..roles::sources(context, &member)?

@@ -6,7 +6,7 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 
-use super::{IndexedValues, Scope};
+use super::{IndexedValues, ScimGroup, Scope};
 use crate::capability::organizations::{Member, RoleSources};
 use crate::capability::roles::{self, DELETE_ORGANIZATION, Grants, Role, RoleId, SystemRole};
 use crate::command::ApplyError;
@@ -91,8 +91,25 @@ pub(super) fn authority(
     Ok(None)
 }
 
+/// True if the last writer of a group could assign a role by it, then and now.
+pub(super) fn could_assign(
+    view: &View<'_>,
+    organization: OrganizationId,
+    group: &ScimGroup,
+    role: RoleId,
+) -> Result<bool, StorageError> {
+    if let Some(author) = group.author {
+        let Some((_, held)) = view.active_author(organization, author)? else { return Ok(false) };
+        let (required, none) = ([RoleId::System(SystemRole::Admin), role], Permissions::default());
+        if view.missing_permission(&held, organization, required, &none)?.is_some() {
+            return Ok(false);
+        }
+    }
+    group.authority.map_or(Ok(false), |held| is_within(view, organization, role, held))
+}
+
 /// True if a role exists, and the system role `held` has all its permissions.
-pub(super) fn is_within(
+fn is_within(
     view: &View<'_>,
     organization: OrganizationId,
     role: RoleId,

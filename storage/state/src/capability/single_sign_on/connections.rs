@@ -213,18 +213,21 @@ impl Connection {
     }
 
     /// Rejects roles that do not exist, and those that the principal could not give to a member.
+    /// Another `groupsClaim` gives all mapped roles anew.
     fn require_roles(
         &self,
         context: &ApplyContext<'_, '_>,
         before: Option<&Self>,
     ) -> Result<(), ApplyError> {
-        for grant in self.grants() {
-            let (_, role) = grant;
+        let has_same_claim = before.is_some_and(|before| before.groups_claim == self.groups_claim);
+        for grant @ (group, role) in self.grants() {
             let is_known = before.is_some_and(|before| before.grants().any(|known| known == grant));
-            if is_known || role == BASIC_ROLE {
+            if role == BASIC_ROLE || (is_known && (has_same_claim || group.is_none())) {
                 continue;
             }
-            roles::require_role(context, self.organization, role)?;
+            if !is_known {
+                roles::require_role(context, self.organization, role)?;
+            }
             let none = Permissions::default();
             roles::require_grantable(context, self.organization, [role], &none)?;
         }

@@ -34,9 +34,13 @@ pub(crate) fn remap(
     member: &Member,
 ) -> Result<Vec<LoginGroup>, StorageError> {
     let mut groups = Vec::new();
-    for group in &member.sources.logins {
-        if let Some(connection) = connections.iter().find(|one| one.id == group.connection) {
-            groups.extend(connection.mapped_group(view, |name| *name == group.name)?);
+    for login in member.sources.logins.chunk_by(|one, next| one.connection == next.connection) {
+        let id = login.first().map(|group| group.connection);
+        if let Some(connection) = connections.iter().find(|one| Some(one.id) == id) {
+            groups.extend(
+                connection
+                    .mapped_groups(view, |name| login.iter().any(|group| group.name == *name))?,
+            );
         }
     }
     Ok(groups)
@@ -54,22 +58,19 @@ impl Connection {
         Ok(())
     }
 
-    /// The first entry of the mapping with a group of the user. An entry whose role was deleted does not count.
-    fn mapped_group(
+    /// The entries of the mapping with a group of the user. An entry whose role was deleted does not count.
+    fn mapped_groups(
         &self,
         view: &View<'_>,
         has_group: impl Fn(&String) -> bool,
-    ) -> Result<Option<LoginGroup>, StorageError> {
+    ) -> Result<Vec<LoginGroup>, StorageError> {
+        let mut groups = Vec::new();
         for (name, role) in self.role_mapping.iter().filter(|(name, _)| has_group(name)) {
             if view.has_role(self.organization, *role)? {
-                return Ok(Some(LoginGroup {
-                    connection: self.id,
-                    name: name.clone(),
-                    role: *role,
-                }));
+                groups.push(LoginGroup { connection: self.id, name: name.clone(), role: *role });
             }
         }
-        Ok(None)
+        Ok(groups)
     }
 
     /// The default role; `member` if it was deleted.
@@ -80,22 +81,24 @@ impl Connection {
 
     /// The role with which a user with these groups joins.
     pub(super) fn role(&self, view: &View<'_>, groups: &[String]) -> Result<RoleId, StorageError> {
-        let mapped = self.mapped_group(view, |name| groups.contains(name))?;
-        mapped.map_or_else(|| self.existing_default_role(view), |group| Ok(group.role))
+        let mapped = self.mapped_groups(view, |name| groups.contains(name))?;
+        mapped.first().map_or_else(|| self.existing_default_role(view), |group| Ok(group.role))
     }
 
-    /// The sources with the group of a login. If the provider has omitted groups, that of the last login counts too.
+    /// The sources with the groups of a login. If the provider has omitted groups, those of the last login count too.
     fn sources_after(
         &self,
         view: &View<'_>,
         mut sources: RoleSources,
         account: &Account,
     ) -> Result<RoleSources, StorageError> {
-        let last = sources.logins.extract_if(.., |group| group.connection == self.id).next();
-        let last = last.filter(|_| account.has_more_groups).map(|group| group.name);
-        let has_group =
-            |name: &String| account.groups.contains(name) || Some(name) == last.as_ref();
-        sources.logins.extend(self.mapped_group(view, has_group)?);
+        let last: Vec<_> =
+            sources.logins.extract_if(.., |group| group.connection == self.id).collect();
+        let has_group = |name: &String| {
+            account.groups.contains(name)
+                || (account.has_more_groups && last.iter().any(|group| group.name == *name))
+        };
+        sources.logins.extend(self.mapped_groups(view, has_group)?);
         sources.logins.sort_by_key(|group| group.connection);
         Ok(sources)
     }

@@ -3,7 +3,7 @@
 use janua_base::upstream_account::Account;
 
 use super::Connection;
-use crate::capability::organizations;
+use crate::capability::organizations::{self, Member};
 use crate::capability::scim::{ScimUser, Scope};
 use crate::capability::upstream::Identity;
 use crate::capability::users::{Changes, EmailOwner, UpdateAccount, User};
@@ -47,6 +47,11 @@ impl Connection {
         }
         if first_name.is_none() && last_name.is_none() && email.is_none() {
             return Ok(user);
+        }
+        if let Some(new) = &email
+            && context.contains::<Member>((self.organization, profile.id))?
+        {
+            organizations::revoke_invitation(context, new, self.organization)?;
         }
         user.save(context)?;
         let (first_name, last_name) = (first_name.map(Some), last_name.map(Some));

@@ -65,6 +65,11 @@ impl IdentityOwner {
         let digest = account.digest();
         let Some(Self(user)) = context.get(digest)? else { return Ok(None) };
         let Some(owner) = context.get::<User>(user)? else { return Ok(None) };
+        if let Some(identity) = context.get::<Identity>((user, &account.provider))?
+            && identity.may_be_another_person(&context.view(), account)?
+        {
+            identity.unlink(context);
+        }
         unlink_former_organizations(context, &owner.profile)?;
         Ok(context.contains::<Self>(digest)?.then_some(user))
     }
@@ -117,6 +122,20 @@ impl Identity {
         let has_other_subject =
             self.client_id.as_deref() != client_id && self.account.subject != account.subject;
         client_id.is_some() && (self.account.issuer != account.issuer || has_other_subject)
+    }
+
+    /// True if the connection has another client than at the last login, and the subject has another address. The
+    /// provider may have given it to somebody else.
+    fn may_be_another_person(
+        &self,
+        view: &View<'_>,
+        account: &Account,
+    ) -> Result<bool, StorageError> {
+        let Some(id) = account.connection() else { return Ok(false) };
+        let has_same_address = account.email.is_some()
+            && account.email == self.account.email
+            && (account.email_verified || !self.account.email_verified);
+        Ok(!has_same_address && view.connection(id)?.map(|one| one.client_id) != self.client_id)
     }
 
     /// True if the link to a connection has ended.

@@ -41,9 +41,14 @@ fn connection(number: u8) -> ConnectionId {
 }
 
 fn authorization(principal: Principal, number: u8) -> Authorization {
+    let is_directory = matches!(principal, Principal::ScimClient { .. });
     Authorization {
         principal,
-        permission: Some(Permission::new("settings:write")),
+        permission: Some(Permission::new(if is_directory {
+            "scim:write"
+        } else {
+            "settings:write"
+        })),
         organization: Some(organization(number)),
     }
 }

@@ -100,3 +100,23 @@ fn the_token_of_a_setup_link_has_the_scopes_of_the_key_that_created_the_link() {
     let scopes = world.get::<ScimToken>(token(9)).expect("a token").scopes;
     assert!(!scopes.covers(&Permission::new("users:delete")));
 }
+
+#[test]
+fn another_groups_claim_needs_the_authority_for_the_mapped_roles() {
+    for (mapped, is_allowed) in [(OWNER, false), (MEMBER, true)] {
+        let mut world = World::with_member(OWNER);
+        let role_mapping = Some(vec![("board".into(), mapped)]);
+        world.change_connection(ConnectionChanges { role_mapping, ..Default::default() });
+        world.set_up(1, create_link());
+        let key = world.secret_key(&["settings:write", "users:write"]);
+        let link = Principal::SetupLink(SETUP);
+        for (by, claim, is_allowed) in
+            [(key, "a", is_allowed), (link, "b", is_allowed), (acting(1), "c", true)]
+        {
+            let changes =
+                ConnectionChanges { groups_claim: Some(Some(claim.into())), ..Default::default() };
+            let changed = world.act_in(by, 1, UpdateConnection { id: connection(1), changes });
+            assert_eq!(changed.is_ok(), is_allowed, "{mapped:?}, {claim}");
+        }
+    }
+}

@@ -61,3 +61,14 @@ fn without_jit_provisioning_only_a_valid_invitation_admits() {
     world.enter(5, employee(1, "alice")).expect("a session");
     assert_eq!(world.role_in(1, 5), Some(VIEWER));
 }
+
+#[test]
+fn a_member_who_moves_to_an_invited_address_ends_its_invitation() {
+    let mut world = World::with_connections();
+    world.enter(5, employee(1, "alice")).expect("a session");
+    world.invite_employee(1, "smith", ADMIN, 50);
+    world.invite_employee(2, "smith", ADMIN, 51);
+    let moved = Account { subject: "alice".into(), ..employee(1, "smith") };
+    world.enter(6, moved).expect("a session");
+    assert_eq!((world.role_in(1, 5), world.count::<Invitation>()), (Some(MEMBER), 1));
+}

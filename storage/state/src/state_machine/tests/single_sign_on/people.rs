@@ -115,3 +115,20 @@ fn a_login_selects_the_organization_of_its_connection() {
     let session = world.enter(6, employee(1, "alice")).expect("a session");
     assert_eq!(session.claims.organization, Some(organization(1)));
 }
+
+#[test]
+fn a_subject_of_an_earlier_client_does_not_sign_in_another_person() {
+    let mut world = World::with_connections();
+    world.enter(5, employee(1, "alice")).expect("a session");
+    world.enter(6, employee(1, "bob")).expect("a session");
+    world.change_connection(ConnectionChanges {
+        client_id: Some("new".into()),
+        ..Default::default()
+    });
+    let unverified = Account { email_verified: false, ..employee(1, "alice") };
+    assert_eq!(world.enter(7, unverified).err(), Some(Rejection::AddressNotManaged));
+    for (session, name, subject, number) in [(7, "bob", "alice", 6), (8, "alice", "bob", 5)] {
+        let account = Account { subject: subject.into(), ..employee(1, name) };
+        assert_eq!(world.enter(session, account).expect("a session").profile.id, user(number));
+    }
+}

@@ -1,11 +1,11 @@
 //! Roles that are set by hand, and roles of SCIM groups and of the groups of logins.
 
 use super::*;
-use crate::capability::organizations::SetRole;
+use crate::capability::organizations::{AddMember, Leave, RemoveMember, SetRole};
 use crate::capability::roles::{AssignRole, CreateRole, CustomRoleId, DeleteRole, Role};
 use crate::capability::scim::{
     Change, ContinueRemapping, GroupData, GroupId, GroupMember, IndexedAttribute, IndexedValues,
-    ScimGroup, Scope, UserData, Write,
+    IssueToken, RevokeToken, ScimGroup, Scope, UserData, Write,
 };
 
 const OWNER: RoleId = RoleId::System(SystemRole::Owner);
@@ -221,4 +221,60 @@ fn a_directory_assigns_the_default_role_within_its_authority() {
         world.push_group(Principal::Operator, "admin", false);
         assert_eq!(world.role_in(1, 5), Some(of_operator), "after the last group");
     }
+}
+
+#[test]
+fn leaving_undoes_no_demotion_and_keeps_no_promotion() {
+    for (groups, by_hand, after) in
+        [(&["IT"][..], VIEWER, VIEWER), (&[], VIEWER, VIEWER), (&[], ADMIN, MEMBER)]
+    {
+        let mut world = World::with_connections();
+        world.map(&[("IT", ADMIN)]);
+        world.role_after_login(alice(groups));
+        world.set_by_hand(by_hand);
+        world.propose_as(acting(5), Leave { organization: organization(1) }).expect("an end");
+        let omitted = Account { has_more_groups: true, ..alice(&[]) };
+        assert_eq!(world.role_after_login(omitted), Some(after));
+        assert_eq!(world.role_after_login(alice(groups)), Some(after));
+        world.set_up(1, RemoveMember { user: user(5) });
+        assert_eq!(world.role_after_login(alice(&["IT"])), Some(ADMIN), "after a removal");
+    }
+}
+
+#[test]
+fn a_mapping_gives_a_role_only_while_the_author_of_the_group_could_assign_it() {
+    for (of_author, role) in [(ADMIN, ADMIN), (VIEWER, MEMBER)] {
+        let mut world = World::with_mapping(&[]);
+        world.register(1).expect("a user");
+        world.set_up(1, AddMember { user: user(1), role: ADMIN, permissions: Default::default() });
+        world.act_in(acting(1), 1, IssueToken { token: token(9), grace_ms: 0 }).expect("a token");
+        world.push_group(Principal::ScimClient { token: token(9) }, "IT", true);
+        world.set_up(1, RevokeToken);
+        world.set_up(1, SetRole { user: user(1), role: Some(of_author), permissions: None });
+        world.map(&[("IT", ADMIN)]);
+        assert_eq!(world.role_in(1, 5), Some(role));
+    }
+}
+
+#[test]
+fn a_changed_mapping_applies_to_all_groups_of_the_last_login() {
+    let mut world = World::with_mapping(&[("IT", ADMIN), ("guests", VIEWER)]);
+    assert_eq!(world.role_after_login(alice(&["guests", "IT"])), Some(ADMIN));
+    for (entries, role) in [
+        (&[("guests", VIEWER), ("IT", ADMIN)][..], VIEWER),
+        (&[("IT", ADMIN), ("guests", VIEWER)], ADMIN),
+        (&[("guests", VIEWER)], VIEWER),
+    ] {
+        world.map(entries);
+        assert_eq!(world.role_in(1, 5), Some(role), "{entries:?}");
+    }
+}
+
+#[test]
+fn a_demotion_overrules_all_higher_groups_of_a_login() {
+    let mut world = World::with_mapping(&[("IT", ADMIN), ("staff", MEMBER)]);
+    world.role_after_login(alice(&["IT", "staff"]));
+    world.set_by_hand(VIEWER);
+    world.map(&[("staff", MEMBER)]);
+    assert_eq!(world.role_in(1, 5), Some(VIEWER));
 }
