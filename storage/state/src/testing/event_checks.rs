@@ -7,7 +7,6 @@ use crate::event::{ACTOR, EventType};
 
 /// Records whose changes need no event, by their kind.
 const BOOKKEEPING: &[(u8, &str)] = &[
-    (21, "refresh token"),
     (24, "last use of an API key"),
     (34, "counter of failed logins"),
     (35, "erasure that follows a deletion"),
