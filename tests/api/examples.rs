@@ -7,22 +7,6 @@ use janua_tests::shell::run_commands;
 use janua_tests::{Authenticator, Node, Session};
 use serde_json::{Value, json};
 
-/// Additional fields of responses, each with its reason.
-const BEYOND: &[(&str, &str)] = &[
-    (".data.excludeCredentials", "WebAuthn §5.4.3: an authenticator makes no second passkey"),
-    (".data.authenticatorSelection", "WebAuthn §5.4.4: what the request asked for"),
-    (".data.ordering", "how later events wait can be chosen"),
-    (".data.organizationId", "a user creates webhooks of an organization"),
-    (".data.hasPassword", "a password may have been removed"),
-    (".data.passwordRemoved", "the address of the example was never verified before"),
-    (".data.externalId", "a server sets it for an organization"),
-    (".data.metadata is not in", "a server sets it for an organization"),
-    (".data.maxMembers", "a server sets it for an organization"),
-    (".data.organizations[0].externalId", "as for one organization"),
-    (".data.organizations[0].metadata", "as for one organization"),
-    (".data.organizations[0].maxMembers", "as for one organization"),
-];
-
 /// Returns the user of an example, who is registered unless the example is the registration.
 async fn signed_in(node: &Node, section: &Section) -> Option<Session> {
     if section.path == "/auth/register" {
@@ -147,9 +131,7 @@ async fn try_example(section: &Section) -> Vec<String> {
     if answer.status != *status {
         return vec![format!("{} instead of {status}: {}", answer.status, answer.body)];
     }
-    let mut wrong = differences(example, &answer.body, "");
-    let beyond = |what: &String| BEYOND.iter().any(|(field, _)| what.starts_with(field));
-    wrong.retain(|what| !beyond(what));
+    let mut wrong = differences(example, &answer.body);
     if let Some(message) =
         example.get("message").filter(|message| **message != answer.body["message"])
     {

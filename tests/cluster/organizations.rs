@@ -45,7 +45,8 @@ async fn the_examples_of_the_reference_hold_at_a_node_that_does_not_lead_the_ten
         let status = section.response.as_ref().map_or(200, |(status, _)| *status);
         let response = response.expect_ok(status);
         if let Some((_, example)) = section.response {
-            wrong.extend(differences(&example, &response.body, &title));
+            let found = differences(&example, &response.body);
+            wrong.extend(found.iter().map(|what| format!("{title}: {what}")));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));

@@ -272,3 +272,17 @@ async fn required_single_sign_on_ends_the_use_of_a_cookie_from_a_password() {
     machine.pass(301_000);
     assert_eq!(browser.status("/ui/account").await, 401);
 }
+
+#[tokio::test]
+async fn a_page_without_a_rate_limit_writes_nothing() {
+    let machine = Machine::default();
+    let server = server(&machine).await;
+    let (mut browser, ..) = with_two_applications(&server).await;
+    machine.pass(600_000);
+    assert_eq!(browser.status(&format!("/ui/sign-in?{APPLICATION}")).await, 200);
+    let login = server.log_in(ALICE).await;
+    let listed = server.get("/sessions", login["session"]["accessToken"].as_str().unwrap()).await;
+    for session in listed.json()["data"]["sessions"].as_array().unwrap() {
+        assert_eq!(session["lastActiveAt"], session["createdAt"]);
+    }
+}

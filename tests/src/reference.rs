@@ -65,9 +65,31 @@ fn example<'a>(body: &'a str, label: &str) -> Option<(&'a str, Value)> {
     Some((after, serde_json::from_str(json).expect("the example is JSON")))
 }
 
+/// Additional fields of responses, each with its reason.
+const BEYOND: &[(&str, &str)] = &[
+    (".data.excludeCredentials", "WebAuthn §5.4.3: an authenticator makes no second passkey"),
+    (".data.authenticatorSelection", "WebAuthn §5.4.4: what the request asked for"),
+    (".data.ordering", "how later events wait can be chosen"),
+    (".data.organizationId", "a user creates webhooks of an organization"),
+    (".data.hasPassword", "a password may have been removed"),
+    (".data.passwordRemoved", "the address of the example was never verified before"),
+    (".data.externalId", "a server sets it for an organization"),
+    (".data.metadata is not in", "a server sets it for an organization"),
+    (".data.maxMembers", "a server sets it for an organization"),
+    (".data.organizations[0].externalId", "as for one organization"),
+    (".data.organizations[0].metadata", "as for one organization"),
+    (".data.organizations[0].maxMembers", "as for one organization"),
+];
+
 /// Compares a response with an example: the same fields at every depth, and values of the same
 /// type. A value of the response may be null.
-pub fn differences(example: &Value, answer: &Value, at: &str) -> Vec<String> {
+pub fn differences(example: &Value, answer: &Value) -> Vec<String> {
+    let mut wrong = differences_at(example, answer, "");
+    wrong.retain(|what| !BEYOND.iter().any(|(field, _)| what.starts_with(field)));
+    wrong
+}
+
+fn differences_at(example: &Value, answer: &Value, at: &str) -> Vec<String> {
     match (example, answer) {
         (Value::Object(wanted), Value::Object(found)) => {
             let missing = wanted.keys().filter(|key| !found.contains_key(*key));
@@ -77,13 +99,14 @@ pub fn differences(example: &Value, answer: &Value, at: &str) -> Vec<String> {
             let inside =
                 wanted.iter().filter(|(key, _)| *key != "metadata").flat_map(|(key, value)| {
                     let answer = found.get(key);
-                    answer
-                        .map_or(vec![], |answer| differences(value, answer, &format!("{at}.{key}")))
+                    answer.map_or(vec![], |answer| {
+                        differences_at(value, answer, &format!("{at}.{key}"))
+                    })
                 });
             missing.chain(extra).chain(inside).collect()
         }
         (Value::Array(wanted), Value::Array(found)) => match (wanted.first(), found.first()) {
-            (Some(wanted), Some(found)) => differences(wanted, found, &format!("{at}[0]")),
+            (Some(wanted), Some(found)) => differences_at(wanted, found, &format!("{at}[0]")),
             _ => vec![],
         },
         (_, Value::Null) => vec![],

@@ -93,9 +93,10 @@ impl Workload {
     /// Revokes the sessions of some users. The first one remains, because replicas answer only for
     /// valid sessions.
     pub async fn revoke_some(&mut self, nodes: &[Api], random: &mut SeededRandom) {
-        for user_state in self.users.iter().skip(1).cloned() {
+        for user_state in self.users.iter().skip(1) {
             if random.below(2) == 0 {
                 let node = nodes[random.below(nodes.len() as u64) as usize].over_new_connections();
+                let user_state = user_state.clone();
                 self.tasks.spawn(async move {
                     user_state.revoke(&node).await;
                     TaskReport::default()

@@ -1,12 +1,12 @@
 //! Rotation of refresh tokens.
 
 use janua_base::refresh_token::RefreshToken;
-use janua_base::secret::Secret;
+use janua_base::secret::{Secret, SecretHash};
 use janua_state::capability::sessions::{Claims, Refresh};
 
 use super::registry::Demand;
 use crate::capability::sessions::Tokens;
-use crate::context::{ClientIdempotencyKey, Context};
+use crate::context::Context;
 use crate::error::RequestError;
 use crate::tenant::TenantRef;
 use crate::tokens::key_of;
@@ -26,6 +26,7 @@ pub(super) struct RefreshRequest {
 /// and a new access token. A deterministic signature would make every refresh slower.
 pub(super) struct LastResponse {
     idempotency_key: [u8; 32],
+    claims: Claims,
     tokens: Tokens,
 }
 
@@ -38,7 +39,7 @@ impl TenantRef {
         let request = || RefreshRequest {
             context: context.for_step(),
             token: token.clone(),
-            idempotency_key: context.idempotency.as_ref().map(ClientIdempotencyKey::digest),
+            idempotency_key: context.idempotency.as_ref().map(|sent| SecretHash::of(&sent.key).0),
         };
         if let Some(actor) = self.session_actor(token.user, token.session, Demand::Refresh)
             && let Some(result) = actor.refresh(request()).await
@@ -55,9 +56,10 @@ impl TenantRef {
         last: &mut Option<LastResponse>,
     ) -> Result<Tokens, RequestError> {
         let (claims, refresh_token) = self.rotate(&request).await?;
-        if let Some(LastResponse { idempotency_key, tokens }) = last
+        if let Some(LastResponse { idempotency_key, claims: issued, tokens }) = last
             && request.idempotency_key == Some(*idempotency_key)
             && tokens.refresh_token.hash() == refresh_token.hash()
+            && (issued.organization, &issued.grants) == (claims.organization, &claims.grants)
             && self.is_usable(tokens).await?
         {
             return Ok(tokens.clone());
@@ -65,7 +67,7 @@ impl TenantRef {
         let access_token = self.access_token(&claims, false).await?;
         let tokens = Tokens { access_token, refresh_token, expires: claims.expires };
         if let Some(idempotency_key) = request.idempotency_key {
-            *last = Some(LastResponse { idempotency_key, tokens: tokens.clone() });
+            *last = Some(LastResponse { idempotency_key, claims, tokens: tokens.clone() });
         }
         Ok(tokens)
     }

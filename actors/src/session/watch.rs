@@ -76,7 +76,7 @@ impl TenantRef {
             let records = self.0.shard.read().await?;
             let view = self.view(&records);
             let Some(session) = view.get::<Session>((user, id))? else {
-                // The marker of an expired session is removed at once. The erasure of a tenant leaves none.
+                // A marker is removed after the expiry of its session. The erasure of a tenant leaves none.
                 let unmarked = match view.tenant()? {
                     Some(_) => EndReason::Expired,
                     None => EndReason::Revoked,

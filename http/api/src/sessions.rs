@@ -54,7 +54,12 @@ fn endpoints() -> Vec<Endpoint> {
         post("/auth/logout", Access::Public, Limit::Api, log_out)
             .describes("End the session of a refresh token or of the access token")
             .tenant_from_body()
-            .errors(&[Code::SessionRevoked, Code::SessionExpired, Code::AccountSuspended]),
+            .errors(&[
+                Code::TokenUsed,
+                Code::SessionRevoked,
+                Code::SessionExpired,
+                Code::AccountSuspended,
+            ]),
         get("/sessions", Access::Session, Limit::Api, list)
             .describes("List the sessions of the current user"),
         get("/sessions/current/stream", Access::Session, Limit::Api, stream)

@@ -11,6 +11,7 @@ use janua_actors::context::{Context, HostedLogin};
 use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::runtime::SessionCaller;
+use janua_actors::session::Usage;
 use janua_actors::settings::Registration;
 use janua_actors::tenant::TenantRef;
 use janua_base::secret::{Purpose, Secret};
@@ -132,9 +133,11 @@ impl Page {
     }
 
     /// Returns the browser's session in the tenant of the page.
+    ///
+    /// Invariant: this is no activity. A public page may have no rate limit, and must then cause no write.
     pub async fn session(&self, call: &Call) -> Result<Option<SessionCaller>, Error> {
         let Some(cookie) = self.session_cookie(call) else { return Ok(None) };
-        match self.owner.authenticate_browser(&cookie).await {
+        match self.owner.authenticate_browser(&cookie, Usage::Passive).await {
             Ok(caller) => Ok(Some(caller)),
             Err(RequestError::Rejected(
                 Rejection::InvalidToken | Rejection::SessionExpired | Rejection::SessionRevoked,

@@ -21,6 +21,6 @@ pub(super) async fn authenticate(
         return Ok(caller);
     };
     // Boxed to keep the future small, because most requests have no cookie.
-    let session = Box::pin(caller.tenant()?.authenticate_browser(&cookie)).await?;
+    let session = Box::pin(caller.tenant()?.authenticate_browser(&cookie, endpoint.usage)).await?;
     Ok(Caller { credential: Credential::Session(session), named_tenant: true, ..caller })
 }

@@ -38,6 +38,7 @@ impl TenantRef {
     pub async fn authenticate_browser(
         &self,
         cookie: &Secret,
+        usage: Usage,
     ) -> Result<SessionCaller, RequestError> {
         let PresentedCookie { user, session, hash } =
             self.parse_cookie(cookie).ok_or(Rejection::InvalidToken)?;
@@ -57,8 +58,8 @@ impl TenantRef {
             }
             is_due => is_due?,
         };
-        let active = self.check(user, session, Usage::Activity).await?;
-        if is_due {
+        let active = self.check(user, session, usage).await?;
+        if is_due && usage == Usage::Activity {
             self.propose(&Context::system().in_session(user, session), visit).await?;
         }
         Ok(SessionCaller { tenant: self.clone(), active })

@@ -38,7 +38,7 @@ impl Tree {
     fn find_block(
         &self,
         range: (Bound<&[u8]>, Bound<&[u8]>),
-        take: fn(&mut sled::Iter) -> Option<sled::Result<(IVec, IVec)>>,
+        take: impl Fn(&mut sled::Iter) -> Option<sled::Result<(IVec, IVec)>>,
     ) -> Result<Option<Block>, StorageError> {
         let deferred = self.deferred.read();
         let found = self.guard(|| take(&mut self.records.range::<&[u8], _>(range)).transpose())?;

@@ -19,6 +19,12 @@ use crate::command::{ApplyError, Command, Rejection};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
+/// Time after a login in which the replaced cookie still identifies the browser.
+const PREVIOUS_COOKIE_GRACE: Duration = Duration::from_secs(60);
+
+/// Minimum time between two recorded visits, in milliseconds. A visit rewrites the sessions of all applications.
+const MIN_VISIT_INTERVAL: u64 = 1000;
+
 /// The holder of a session. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Holder {
@@ -35,7 +41,7 @@ pub enum Holder {
 pub struct Browser {
     /// Hash of the cookie's secret. Each login replaces it.
     pub cookie: SecretHash,
-    /// The cookie that the last login has presented. It is valid only for a login, because a form may be sent twice.
+    /// The cookie that the last login has presented. It is briefly valid for a login, because a form may be sent twice.
     pub previous_cookie: Option<SecretHash>,
     /// Time of the last [`RecordVisit`].
     pub visited: Timestamp,
@@ -101,11 +107,14 @@ impl BrowserLogin {
         context: &ApplyContext<'_, '_>,
     ) -> Result<Option<Session>, StorageError> {
         let Some(PresentedCookie { user, session, hash }) = self.presented else { return Ok(None) };
-        let matches =
-            |browser: &Browser| browser.cookie == hash || browser.previous_cookie == Some(hash);
+        let matches = |session: &Session, browser: &Browser| {
+            let is_recent = context.now.since(session.authenticated) <= PREVIOUS_COOKIE_GRACE;
+            browser.cookie == hash || (is_recent && browser.previous_cookie == Some(hash))
+        };
         let timeouts = Timeouts::of(&context.view(), user)?;
         Ok(context.get::<Session>((user, session))?.filter(|session| {
-            session.as_browser().is_some_and(matches) && !timeouts.has_ended(session, context.now)
+            session.as_browser().is_some_and(|browser| matches(session, browser))
+                && !timeouts.has_ended(session, context.now)
         }))
     }
 }
@@ -128,7 +137,7 @@ impl RecordVisit {
         let browser = session.as_browser().ok_or(Rejection::InvalidToken)?;
         let resolution = Timeouts::of(view, session.user)?.resolution();
         let resolution = self.sliding_ttl_ms.map_or(resolution, |ttl| resolution.min(ttl / 10));
-        if now.since(browser.visited) < Duration::from_millis(resolution) {
+        if now.since(browser.visited) < Duration::from_millis(resolution.max(MIN_VISIT_INTERVAL)) {
             return Ok(false);
         }
         access::accept_login(view, Authentication::from(session))?;

@@ -1,6 +1,8 @@
 //! End of sessions. A marker remains until the tokens of the session would have expired. It
 //! distinguishes them from tokens that never existed.
 
+use std::time::Duration;
+
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::refresh_token::PresentedToken;
@@ -8,7 +10,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{LOGGED_OUT, REVOKED, Session};
+use super::{LOGGED_OUT, REVOKED, Session, refresh};
 use crate::capability;
 use crate::capability::organizations::{Timeouts, access};
 use crate::capability::users::User;
@@ -18,6 +20,9 @@ use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 use crate::view::View;
+
+/// Minimum time for which the tokens of an ended session are distinguished from unknown ones.
+const MIN_MARKER_LIFETIME: Duration = Duration::from_secs(3600);
 
 /// The reason for which a session has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -157,7 +162,7 @@ impl Command for LogOut {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let session = match &self.token {
-            Some(token) => context.view().session_of_token(token)?,
+            Some(token) => refresh::session_to_log_out(context, token)?,
             None => context.session()?,
         };
         let mut user = context.get::<User>(session.user)?.ok_or(Rejection::InvalidToken)?;
@@ -227,7 +232,8 @@ pub(super) fn end(
         return Ok(());
     }
     context.delete::<Session>((session.user, session.id));
-    let marker = EndedSession { reason, family: session.token.family, expires: session.expires };
+    let expires = session.expires.max(context.now.after(MIN_MARKER_LIFETIME));
+    let marker = EndedSession { reason, family: session.token.family, expires };
     context.put::<EndedSession>(session.id, &marker)?;
     context.session_ended(session.id);
     user.sessions = user.sessions.saturating_sub(1);

@@ -77,8 +77,7 @@ impl Command for Refresh {
         }
         session.require_renewable(&view, now)?;
         if session.token != self.presented.hashes {
-            revoke_reused(context, &session)?;
-            return Err(ApplyError::FailedAttempt(Rejection::TokenUsed));
+            return revoke_reused(context, &session);
         }
         if session.rotation.as_ref().is_some_and(|rotation| self.has_key_of(rotation)) {
             return Err(Rejection::IdempotencyConflict.into());
@@ -150,12 +149,34 @@ impl Session {
     }
 }
 
-/// Ends the session of a token that was used a second time: the token was stolen, and either the
-/// client or another party has used it.
-fn revoke_reused(context: &mut ApplyContext<'_, '_>, session: &Session) -> Result<(), ApplyError> {
+/// The session that a refresh token may log out: with its current token, or with the predecessor after a lost response.
+///
+/// Invariant: the token of an ended session and an older token reach no other session of the browser.
+pub(super) fn session_to_log_out(
+    context: &mut ApplyContext<'_, '_>,
+    token: &PresentedToken,
+) -> Result<Session, ApplyError> {
+    let session = context.view().session_of_token(token)?;
+    if Timeouts::of(&context.view(), session.user)?.has_ended(&session, context.now) {
+        return Err(Rejection::SessionExpired.into());
+    }
+    let predecessor = session.rotation.as_ref().map(|rotation| rotation.predecessor);
+    if session.token != token.hashes && predecessor != Some(token.hashes.secret) {
+        return revoke_reused(context, &session);
+    }
+    Ok(session)
+}
+
+/// Ends the session of a token that was used a second time, and rejects the request: the token was stolen, and either
+/// the client or another party has used it.
+fn revoke_reused<T>(
+    context: &mut ApplyContext<'_, '_>,
+    session: &Session,
+) -> Result<T, ApplyError> {
     let mut user = context.get::<User>(session.user)?.ok_or(Rejection::InvalidToken)?;
     let detected = PendingEvent::new(REUSE_DETECTED, session.user);
     context.record(detected.with("sessionId", session.id.to_string().as_str()));
     end::end(context, &mut user, session, EndReason::ReuseDetected)?;
-    Ok(user.save(context)?)
+    user.save(context)?;
+    Err(ApplyError::FailedAttempt(Rejection::TokenUsed))
 }

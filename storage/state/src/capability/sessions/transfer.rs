@@ -1,12 +1,12 @@
 //! Transfer of a browser's login to an application, by a one-time code. Tokens never travel in a URL.
 
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Holder, NewSession, Session, StartedSession, start};
+use super::{Holder, Method, NewSession, Session, StartedSession, start};
 use crate::capability::upstream::CODE_TTL_MS;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
@@ -23,10 +23,23 @@ pub struct Transfer {
 }
 
 /// The payload of such a code.
+///
+/// Invariant: it contains the login at the time of its issue. A kept code gains nothing by a later login in that browser.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionTransfer {
     pub user: UserId,
     pub session: SessionId,
+    methods: Vec<Method>,
+    connection: Option<(OrganizationId, ConnectionId)>,
+    authenticated: Timestamp,
+    timed_out: Vec<OrganizationId>,
+}
+
+impl From<Session> for SessionTransfer {
+    fn from(session: Session) -> Self {
+        let Session { id, user, methods, connection, authenticated, timed_out, .. } = session;
+        Self { user, session: id, methods, connection, authenticated, timed_out }
+    }
 }
 
 impl TokenPayload for SessionTransfer {
@@ -51,7 +64,7 @@ impl Command for Transfer {
         let session = context.session()?;
         session.as_browser().ok_or(Rejection::InvalidToken)?;
         session.require_renewable(&context.view(), context.now)?;
-        let payload = SessionTransfer { user: session.user, session: session.id };
+        let payload = SessionTransfer::from(session);
         let (code, challenge) = (self.code, self.challenge);
         OneTimeToken::issue_with_challenge(context, code, &payload, CODE_TTL_MS, challenge)?;
         Ok(())
@@ -74,7 +87,6 @@ impl SessionTransfer {
         };
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidToken)?;
         let now = context.now;
-        parent.require_renewable(&context.view(), now)?;
         let mut session = Session {
             id: new.session,
             holder: Holder::Application { browser: parent.id },
@@ -82,8 +94,13 @@ impl SessionTransfer {
             expires: Timestamp(now.0.saturating_add(new.ttl_ms)).min(parent.expires),
             token: new.token,
             rotation: None,
+            methods: self.methods,
+            connection: self.connection,
+            authenticated: self.authenticated,
+            timed_out: self.timed_out,
             ..parent.clone()
         };
+        session.require_renewable(&context.view(), now)?;
         session.set_last_active(context, now)?;
         start::admit(context, &mut user, &session, new.max)?;
         let siblings = parent.applications(&context.view())?;

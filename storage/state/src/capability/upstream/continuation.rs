@@ -21,6 +21,7 @@ pub const CODE_TTL_MS: u64 = 60_000;
 
 /// The next step of a completed login. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::large_enum_variant, reason = "a command has one, and the large one is common")]
 pub enum NextStep {
     /// A session, or the request for a second factor.
     LogIn(NewLogin),

@@ -82,6 +82,8 @@ fn expired_records_are_removed_and_no_others() {
     world.pass(Duration::from_millis(WEEK_MS));
     assert_eq!(world.remove_expired(), 3, "two sessions and a failed attempt");
     assert_eq!(world.refresh(5, 6), Err(Rejection::SessionExpired));
+    assert_eq!(world.remove_expired(), 0);
+    world.pass(Duration::from_secs(3600));
     assert_eq!(world.remove_expired(), 2, "the records of both ends");
     assert_eq!(world.refresh(5, 6), Err(Rejection::InvalidToken));
     assert_eq!(world.count::<EndedSession>() + world.count::<Session>(), 0);

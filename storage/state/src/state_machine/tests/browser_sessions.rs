@@ -189,3 +189,49 @@ fn a_logout_ends_the_largest_number_of_applications_in_one_entry() {
     world.must(request(within(2), &LogOut { token: None }));
     assert_eq!(world.live_sessions(), [4]);
 }
+
+#[test]
+fn a_kept_code_gains_nothing_by_a_later_login() {
+    let mut world = World::with_browser();
+    let code = secret(1, 9);
+    world.must(request(within(1), &Transfer { code, challenge: None }));
+    world.pass(Duration::from_secs(30));
+    world.log_in_on_page(1, 5, (1, 1));
+    let new = new_login(6, temporary(6));
+    let Ok(FlowOutcome::LoggedIn { login, .. }) =
+        world.propose(RedeemCode { code, proof: Proof::None, new })
+    else {
+        panic!("no session")
+    };
+    assert_eq!(started(Ok::<_, ()>(login)).claims.authenticated, START);
+}
+
+#[test]
+fn a_logout_with_an_old_refresh_token_ends_only_its_session() {
+    let mut world = World::with_browser();
+    let log_out = LogOut { token: Some(world.presented(2)) };
+    assert!(world.refresh(2, 12).is_ok() && world.refresh(12, 13).is_ok());
+    assert_eq!(world.propose(log_out), Err(Rejection::TokenUsed));
+    assert_eq!(world.live_sessions(), [1, 3, 4]);
+    assert!(world.has_event("session.reuse_detected"));
+}
+
+#[test]
+fn the_refresh_token_of_an_expired_session_logs_nobody_out() {
+    let mut world = World::with_browser();
+    world.open_application(1, NewSession { ttl_ms: 1000, ..new_session(5) });
+    world.pass(Duration::from_secs(1));
+    let log_out = LogOut { token: Some(world.presented(5)) };
+    assert_eq!(world.propose(log_out), Err(Rejection::SessionExpired));
+    assert!(world.live_sessions().starts_with(&[1, 2, 3]));
+}
+
+#[test]
+fn a_replaced_cookie_ends_no_session_after_a_minute() {
+    let mut world = World::with_browser();
+    world.register(20).expect("a session");
+    world.log_in_on_page(1, 5, (1, 1));
+    world.pass(Duration::from_secs(61));
+    world.log_in_on_page(20, 6, (1, 1));
+    assert_eq!(world.live_sessions(), [1, 2, 3, 4]);
+}
