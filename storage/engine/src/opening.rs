@@ -112,7 +112,6 @@ impl Opening {
             snapshotting: Mutex::default(),
             closing: AtomicBool::default(),
             snapshot_bytes: AtomicU64::default(),
-            snapshot_pending: AtomicBool::default(),
         }))
     }
 

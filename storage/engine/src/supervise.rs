@@ -63,7 +63,6 @@ impl Start {
     async fn attempt(&self, shard: &Shard) -> Result<(), StartFailure> {
         let core = &shard.core;
         // A request to an earlier instance may never have been processed.
-        core.snapshot_pending.store(false, Ordering::SeqCst);
         let (log, machine) = (core.log.clone(), Machine::new(core.clone(), self.link.clone())?);
         let network = Network { shard: shard.id(), link: self.link.clone() };
         shard.liveness.record_start();

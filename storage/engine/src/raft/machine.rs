@@ -65,8 +65,6 @@ pub struct Core {
     pub closing: AtomicBool,
     /// Size of the last snapshot in bytes.
     pub snapshot_bytes: AtomicU64,
-    /// A requested snapshot is not finished yet.
-    pub snapshot_pending: AtomicBool,
 }
 
 impl Core {
@@ -114,11 +112,12 @@ impl Core {
         self.snapshot_bytes.load(Ordering::Relaxed)
     }
 
-    /// Checks whether the log has grown enough for a snapshot. Returns `true` only once for each
-    /// snapshot.
+    /// True if the log has grown enough for a snapshot, and none is being written.
+    ///
+    /// Invariant: a request leaves no state. OpenRaft drops one that arrives just after a snapshot, and the next growth
+    /// repeats it.
     pub fn wants_snapshot(&self, grown: u64, min_bytes: u64) -> bool {
-        grown >= min_bytes.max(self.snapshot_bytes())
-            && !self.snapshot_pending.swap(true, Ordering::SeqCst)
+        grown >= min_bytes.max(self.snapshot_bytes()) && !self.snapshotting.is_locked()
     }
 
     /// Writes a snapshot of a tree, while entries are being applied to it.
@@ -140,7 +139,6 @@ impl Core {
             }
             Err(_) => {}
         }
-        self.snapshot_pending.store(false, Ordering::SeqCst);
         taken
     }
 
@@ -315,11 +313,7 @@ impl RaftStateMachine<Types> for Machine {
 
     /// Returns no builder for an empty tree: its snapshot would fail, which ends the instance.
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Machine> {
-        if force || !self.tree().is_fresh() {
-            return Some(self.clone());
-        }
-        self.core.snapshot_pending.store(false, Ordering::SeqCst);
-        None
+        (force || !self.tree().is_fresh()).then(|| self.clone())
     }
 
     async fn get_snapshot_builder(&mut self) -> Machine {

@@ -127,7 +127,6 @@ impl StoreBuilder<Types, ShardLog, Filled, ()> for Builder {
             snapshotting: Mutex::default(),
             closing: AtomicBool::default(),
             snapshot_bytes: AtomicU64::default(),
-            snapshot_pending: AtomicBool::default(),
         };
         core.exchange(core.fresh_tree().expect("a tree"));
         let core = Arc::new(core);
