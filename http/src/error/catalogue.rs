@@ -62,7 +62,7 @@ catalogue! {
         .rejects_token();
     /// The caller lacks a permission, or the tenant does not allow the action.
     InsufficientPermissions(InsufficientPermissions, SecretReplaced, ExceedsOwnKey,
-        MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, ServerRequired,
+        MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, ServerRequired, ServerFields,
         RestrictedSession, MembershipRequired) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
     /// The session has no second factor, and the action requires one.
@@ -256,6 +256,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             "The tenant accepts no new accounts; see its setting registration"
         }
         Rejection::OwnerRequired => "Only an owner of the organization or a server may do this",
+        Rejection::ServerFields => {
+            "Only a server sets externalId, metadata and maxMembers; omit them, or send a secret key and no access token"
+        }
         Rejection::ServerRequired => {
             "Only a server may do this; send a secret key as X-API-Key, and no access token"
         }

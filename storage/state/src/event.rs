@@ -38,7 +38,7 @@ pub enum Detail {
     Flag(bool),
     /// A name, address or number of a person.
     Personal(Personal),
-    /// A list of ids.
+    /// A list of names or ids.
     List(Vec<String>),
 }
 

@@ -64,7 +64,7 @@ pub enum Example {
     Number(u64),
     /// A boolean.
     Flag(bool),
-    /// A list of ids, with one item.
+    /// A list, with one item.
     List(&'static str),
 }
 
@@ -154,9 +154,14 @@ impl DetailType {
         Self { name, description, example: Example::Flag(example) }
     }
 
+    /// Declares a list of names or ids, with one item as its example.
+    pub const fn list(name: &'static str, description: &'static str, item: &'static str) -> Self {
+        Self { name, description, example: Example::List(item) }
+    }
+
     /// Declares a list of ids of users.
     pub const fn users(name: &'static str, description: &'static str) -> Self {
-        Self { name, description, example: Example::List("usr_01jhmvcca0000000000000000a") }
+        Self::list(name, description, "usr_01jhmvcca0000000000000000a")
     }
 
     fn example(&self) -> Detail {

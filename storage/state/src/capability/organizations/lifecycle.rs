@@ -166,7 +166,7 @@ impl Organization {
             return Ok(());
         }
         if !context.principal.is_server() {
-            return Err(Rejection::ServerRequired.into());
+            return Err(Rejection::ServerFields.into());
         }
         if let (Some(former), ..) = before {
             context.delete::<ExternalIdOwner>(former);

@@ -96,7 +96,7 @@ const RESOURCE_ID: DetailType = DetailType::text("resourceId", "Id of the resour
 pub const RESOURCE_GRANTED: EventType =
     EventType::new("organization.resource_granted", "Permissions for a resource granted").with(&[
         RESOURCE_ID,
-        DetailType::text("permissions", "The permissions, separated by commas", "content:read"),
+        DetailType::list("permissions", "The permissions", "content:read"),
     ]);
 /// The permissions of a member for a resource were removed.
 pub const RESOURCE_REVOKED: EventType =

@@ -13,8 +13,9 @@ use serde::{Deserialize, Serialize};
 use super::{RESOURCE_GRANTED, RESOURCE_REVOKED, require_grantable, require_known};
 use crate::capability::organizations::{self, Member};
 use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::event::Detail;
 use crate::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
-use crate::permission::{Permission, Permissions};
+use crate::permission::Permissions;
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -108,10 +109,10 @@ impl Command for GrantResource {
         if before.as_ref() == Some(&grant) {
             return Ok(grant);
         }
-        let permissions: Vec<_> = grant.permissions.iter().map(Permission::as_str).collect();
+        let permissions = grant.permissions.iter().map(|one| one.as_str().to_owned()).collect();
         let event = organizations::event(RESOURCE_GRANTED, user, organization)
             .with("resourceId", grant.resource.as_str());
-        context.record(event.with("permissions", permissions.join(",").as_str()));
+        context.record(event.with("permissions", Detail::List(permissions)));
         let new = ResourceList { number: context.last_sequence()?, length: 0 };
         let mut list = context.get::<ResourceList>((organization, user))?.unwrap_or(new);
         list.length += u32::from(before.is_none());
