@@ -263,8 +263,6 @@ pub enum Rejection {
     OwnerRequired,
     /// The action needs a server.
     ServerRequired,
-    /// A user has changed a field of an organization that only a server sets.
-    ServerFields,
     /// The session comes from the connection of an organization that does not manage the user, and acts only there.
     RestrictedSession,
     /// The session of a guest had no activity for longer than the organization allows.
@@ -275,6 +273,8 @@ pub enum Rejection {
     ProvisionedMember,
     /// A user who is no member would link a connection of the organization.
     MembershipRequired,
+    /// A user has changed a field of an organization that only a server sets.
+    ServerFields,
 }
 
 impl Rejection {

@@ -80,8 +80,9 @@ async fn a_code_with_a_challenge_requires_its_verifier() {
         // A wrong verifier invalidates the code.
         exchange(&node, &code, Some(VERIFIER)).await.expect_error(401, "token_used");
     }
-    let live = alice.session.list().await.len();
-    assert_eq!(live, 2, "only the first registration was taken over");
+    let sessions = alice.session.list().await;
+    let applications = sessions.iter().filter(|session| session["browserSessionId"].is_string());
+    assert_eq!(applications.count(), 1, "only the first code has started a session");
     let body = json!({ "code": code().await, "code_verifier": VERIFIER });
     node.api.post("/auth/oauth/exchange", body).await.expect_ok(200);
     let code = code().await;
