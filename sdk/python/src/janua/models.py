@@ -124,7 +124,7 @@ class DeliveryResponse(Model):
     """Response to a delivery."""
 
     body: str
-    """The first 500 characters of the body; empty without `audit:read`."""
+    """The first 500 characters of the body; empty without `audit:read`, and if the event was erased or has expired."""
     status: int
 
 

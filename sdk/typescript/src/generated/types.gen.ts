@@ -1041,7 +1041,7 @@ export type Delivery = {
      */
     response: {
         /**
-         * The first 500 characters of the body; empty without `audit:read`.
+         * The first 500 characters of the body; empty without `audit:read`, and if the event was erased or has expired.
          */
         body: string;
         status: number;
@@ -1068,7 +1068,7 @@ export type DeliveryRequest = {
  */
 export type DeliveryResponse = {
     /**
-     * The first 500 characters of the body; empty without `audit:read`.
+     * The first 500 characters of the body; empty without `audit:read`, and if the event was erased or has expired.
      */
     body: string;
     status: number;
