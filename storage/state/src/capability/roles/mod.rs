@@ -94,10 +94,8 @@ const RESOURCE_ID: DetailType = DetailType::text("resourceId", "Id of the resour
 
 /// The permissions of a member for a resource were set.
 pub const RESOURCE_GRANTED: EventType =
-    EventType::new("organization.resource_granted", "Permissions for a resource granted").with(&[
-        RESOURCE_ID,
-        DetailType::list("permissions", "The permissions", "content:read"),
-    ]);
+    EventType::new("organization.resource_granted", "Permissions for a resource granted")
+        .with(&[RESOURCE_ID, DetailType::list("permissions", "The permissions", "content:read")]);
 /// The permissions of a member for a resource were removed.
 pub const RESOURCE_REVOKED: EventType =
     EventType::new("organization.resource_revoked", "Permissions for a resource revoked")
