@@ -92,6 +92,7 @@ async fn a_receiver_keeps_a_copy_across_random_changes_and_a_failover() {
             break;
         }
         assert!(Instant::now() < deadline, "{}", differences.join("\n"));
+        // The condition is polled: no response reports the last delivery.
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }

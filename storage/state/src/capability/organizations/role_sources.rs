@@ -40,7 +40,7 @@ pub struct LoginGroup {
     pub role: RoleId,
 }
 
-/// What was set by hand for a member who has left an organization with single sign-on.
+/// The demotion of a member who has left an organization with single sign-on.
 ///
 /// Invariant: leaving undoes no demotion, although a login makes the user a member again.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
