@@ -273,7 +273,7 @@ pub(super) static TEXTS: Texts = Texts {
     setup_groups_claim_hint: "For example cognito:groups or realm_access.roles. Leave it empty for groups and roles.",
     setup_groups_claim_invalid: "Enter a shorter name.",
     setup_jit: "Who can sign in",
-    setup_jit_on: "Everybody with an address of your domains",
+    setup_jit_on: "Anyone in your domains",
     setup_jit_off: "Only members and invited people",
     setup_save: "Save the connection",
     setup_scim: "Optional: provision users by SCIM",

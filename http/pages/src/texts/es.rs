@@ -273,7 +273,7 @@ pub(super) static TEXTS: Texts = Texts {
     setup_groups_claim_hint: "Por ejemplo cognito:groups o realm_access.roles. Déjalo vacío para usar groups y roles.",
     setup_groups_claim_invalid: "Escribe un nombre más corto.",
     setup_jit: "Quién puede entrar",
-    setup_jit_on: "Cualquiera con una dirección de tus dominios",
+    setup_jit_on: "Cualquiera de tus dominios",
     setup_jit_off: "Solo miembros y personas invitadas",
     setup_save: "Guardar la conexión",
     setup_scim: "Opcional: aprovisiona usuarios con SCIM",
