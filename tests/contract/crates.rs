@@ -19,14 +19,16 @@ const CORE: &[(&str, &[&str])] = &[
     ("storage", &["storage/engine", "storage/state"]),
     ("actors/services", &["storage/base"]),
     ("actors/scim", &["storage/base"]),
-    ("actors", &["storage", "actors/services", "actors/scim"]),
+    ("actors/saml", &["storage/base"]),
+    ("actors", &["storage", "actors/services", "actors/scim", "actors/saml"]),
     ("http", &["actors"]),
     ("http/api", &["http"]),
     ("http/pages", &["http"]),
+    ("http/console", &["http/pages"]),
 ];
 
 /// Each extension has a crate of its name in `storage`, `actors` and `http`.
-pub const EXTENSIONS: &[&str] = &["webhooks"];
+pub const EXTENSIONS: &[&str] = &["webhooks", "openid"];
 
 /// The crates that may import all others.
 const PROGRAMS: [&str; 2] = ["node", "tests"];

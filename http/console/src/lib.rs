@@ -1,0 +1,1 @@
+//! The files of the admin console and its sign-in pages.
