@@ -20,7 +20,7 @@ use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use crate::base_path::BasePath;
-use crate::capability::Capability;
+use crate::capability::{AccountPage, Capability};
 use crate::endpoint::{Access, Endpoint};
 use crate::error::Error;
 use crate::forwarding::ForwardedRequestHandler;
@@ -60,6 +60,8 @@ pub struct App {
     pub services: Services,
     /// The rate limits.
     pub limits: Limits,
+    /// The pages that capabilities add to the navigation of the account.
+    pub account_pages: Vec<AccountPage>,
     pub(crate) node: HeaderValue,
     pub(crate) https: bool,
     pub(crate) base_path: BasePath,
@@ -87,6 +89,7 @@ impl App {
     ) -> Result<Arc<Self>, InvalidRoutes> {
         let tags = capabilities.iter().filter_map(|capability| capability.tag).collect();
         let path_examples = capabilities.iter().flat_map(|one| one.path_examples.clone()).collect();
+        let account_pages = capabilities.iter().flat_map(|one| one.account_pages.clone()).collect();
         let endpoints: Vec<_> =
             capabilities.into_iter().flat_map(|capability| capability.endpoints).collect();
         let protocols = Protocols::of(&endpoints);
@@ -96,6 +99,7 @@ impl App {
         let (admin, public) = endpoints.into_iter().partition(apart);
         Ok(Arc::new(Self {
             limits,
+            account_pages,
             protocols,
             tags,
             path_examples,

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::endpoint::Endpoint;
+use crate::language::Language;
 use crate::openapi::Tag;
 
 /// The endpoints of a capability. Routes, protocols, rate limits and the API documents derive from
@@ -14,12 +15,22 @@ pub struct Capability {
     pub tag: Option<Tag>,
     /// Path parameters that the capability introduces, each with an example.
     pub path_examples: Vec<(&'static str, Value)>,
+    /// Hosted pages that the capability adds to the navigation of the account.
+    pub account_pages: Vec<AccountPage>,
+}
+
+/// An entry in the navigation of the hosted account pages.
+#[derive(Debug, Clone, Copy)]
+pub struct AccountPage {
+    pub path: &'static str,
+    /// Returns the title in a language.
+    pub title: fn(Language) -> &'static str,
 }
 
 impl Capability {
     /// Creates a capability without a tag.
     pub fn new(endpoints: Vec<Endpoint>) -> Self {
-        Self { endpoints, tag: None, path_examples: Vec::new() }
+        Self { endpoints, tag: None, path_examples: Vec::new(), account_pages: Vec::new() }
     }
 
     /// Introduces an OpenAPI tag.
@@ -30,6 +41,12 @@ impl Capability {
     /// Introduces a path parameter. The example is a text or a number.
     pub fn with_path_example(mut self, name: &'static str, example: impl Into<Value>) -> Self {
         self.path_examples.push((name, example.into()));
+        self
+    }
+
+    /// Adds a page to the navigation of the account.
+    pub fn with_account_page(mut self, page: AccountPage) -> Self {
+        self.account_pages.push(page);
         self
     }
 

@@ -78,6 +78,10 @@ pub struct PostLoginRedirect {
     pub state: Option<String>,
     /// PKCE challenge of the application (RFC 7636).
     pub challenge: Option<Challenge>,
+    /// Address on this server at which the login ends.
+    pub return_to: Option<String>,
+    /// Request that waits at that address.
+    pub pending: Option<String>,
     /// Tag of the language that the visitor has chosen.
     pub language: Option<String>,
     /// Identifier of the browser that requested the mail, if there was one.
@@ -96,6 +100,8 @@ impl PostLoginRedirect {
             ("state", self.state.clone()),
             ("code_challenge", challenge),
             ("code_challenge_method", method),
+            ("return_to", self.return_to.clone()),
+            ("pending", self.pending.clone()),
             ("lang", self.language.clone()),
             ("browser", self.browser.clone()),
             ("registered", self.registered.clone()),

@@ -36,6 +36,9 @@ document.addEventListener("submit", (event) => {
   else sent = event.timeStamp;
 });
 
+// A form that carries a response to another site needs no click.
+document.querySelector("form[data-submit]")?.submit();
+
 // Replaces a part of the page by its present state, while the page is visible.
 const UPDATED_AFTER = 5000;
 

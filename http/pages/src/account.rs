@@ -161,18 +161,15 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
         ("/ui/organizations", t.organizations_title),
         (data::PATH, t.data_title),
     ];
+    let registered = call.app.account_pages.iter();
+    let registered = registered.map(|other| (other.path, (other.title)(page.frame.language)));
+    let links = links.into_iter().chain(registered);
     let links = links
         .map(|(path, label)| Anchor { address: page.frame.flow.to(path), label: label.into() });
+    let links = links.collect();
     let invitations = invitations::list(page, call).await?;
-    let account = Account {
-        page: &page.frame,
-        lead,
-        done,
-        application,
-        links: links.into(),
-        invitations,
-        sessions,
-    };
+    let account =
+        Account { page: &page.frame, lead, done, application, links, invitations, sessions };
     page.show(status, &account)
 }
 

@@ -9,11 +9,11 @@ use janua_http::output::Response;
 use janua_http::request_head::RequestHead;
 use janua_state::command::Rejection;
 
-use super::form_errors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::{Anchor, Notice};
-use super::page::{html, see_other};
+use super::page::{OPENER_POLICY, html, see_other};
+use super::{PREFIX, form_errors};
 
 /// A person who requested a page with a browser.
 #[derive(Debug)]
@@ -21,6 +21,8 @@ pub struct ErrorPage {
     language: Language,
     sign_in: String,
     needs_session: bool,
+    /// True if another site may wait for the login, with this page in its popup.
+    may_be_pending: bool,
 }
 
 impl ErrorPage {
@@ -35,6 +37,10 @@ impl ErrorPage {
             return None;
         }
         let query = request.uri.query().unwrap_or_default();
+        // The parameters of a flow through a provider are not in the query.
+        let may_be_pending = parameter(query, "pending").is_some()
+            || endpoint.is_some_and(|endpoint| endpoint.consumes_token)
+            || !request.uri.path().starts_with(PREFIX);
         let chosen = parameter(query, "lang").and_then(|tag| Language::of_tag(&tag));
         // The link to the login page keeps the parameters of the flow, but no token or code.
         let keeps_flow = endpoint.is_none_or(|endpoint| !endpoint.consumes_token);
@@ -43,7 +49,7 @@ impl ErrorPage {
         let sign_in = query.map_or("/ui/sign-in".into(), |query| format!("/ui/sign-in?{query}"));
         let language = Language::of(chosen, &request.headers, "");
         let needs_session = endpoint.is_some_and(|endpoint| endpoint.access == Access::Session);
-        Some(Self { language, sign_in, needs_session })
+        Some(Self { language, sign_in, needs_session, may_be_pending })
     }
 
     /// Creates the error page. If the page requires a session and the browser has none of this
@@ -89,6 +95,9 @@ impl ErrorPage {
         };
         let page = Notice::new(&frame, t.problem_title, [text]).with(link);
         let mut response = html(error.code().status(), self.language, None, &page)?;
+        if self.may_be_pending {
+            response.headers_mut().remove(OPENER_POLICY);
+        }
         if let Some(wait) = error.retry_after() {
             response.headers_mut().insert(RETRY_AFTER, wait.as_secs().max(1).into());
         }

@@ -20,6 +20,12 @@ use super::PREFIX;
 /// Maximum length of the `state` that is returned to the application.
 const MAX_STATE_LENGTH: usize = 512;
 
+/// Maximum length of `return_to` and of `login_hint`.
+const MAX_TEXT_LENGTH: usize = 512;
+
+/// Maximum length of a pending request. It must fit into the head of an HTTP request.
+pub const MAX_PENDING_LENGTH: usize = 10 * 1024;
+
 /// Parameters of a hosted flow.
 #[derive(Debug, Clone, Default)]
 pub struct HostedFlow {
@@ -40,6 +46,14 @@ pub struct HostedFlow {
     pub provider: Option<String>,
     /// Path of the hosted page that requires a recent login. The visitor returns to it after the login.
     pub return_page: Option<String>,
+    /// Address on this server at which the flow ends, in place of an application or the account page.
+    pub return_to: Option<String>,
+    /// Request of another site that waits at `return_to` for the login. It is opaque here.
+    ///
+    /// Invariant: the arrival at `return_to` proves nothing. That endpoint checks the session and the time of its login.
+    pub pending: Option<String>,
+    /// Initial value of the address field.
+    pub login_hint: Option<String>,
 }
 
 /// Returns the value of a query parameter. A duplicate parameter counts as absent.
@@ -61,6 +75,7 @@ impl HostedFlow {
             let rule = "must have at most 512 bytes";
             return Err(Error::invalid(vec![Detail::new("state", rule)]));
         }
+        let short = |name: &str, max| parameter(query, name).filter(|text| text.len() <= max);
         Ok(Self {
             tenant: parameter(query, "tenant").and_then(|id| id.parse().ok()),
             redirect: listed("redirect_uri")?,
@@ -70,7 +85,24 @@ impl HostedFlow {
             language: parameter(query, "lang").and_then(|tag| Language::of_tag(&tag)),
             provider: parameter(query, "provider").filter(|name| fields::is_provider_name(name)),
             return_page: parameter(query, "return_page").filter(|path| is_page(path)),
+            return_to: short("return_to", MAX_TEXT_LENGTH).filter(|address| is_local(address)),
+            pending: short("pending", MAX_PENDING_LENGTH),
+            login_hint: short("login_hint", MAX_TEXT_LENGTH),
         })
+    }
+
+    /// Returns the address at which a signed-in visitor continues without a code: `return_to`, else the account page.
+    pub fn next_page(&self) -> String {
+        match &self.return_to {
+            Some(path) if self.pending.is_some() => self.to(path),
+            Some(address) => address.clone(),
+            None => self.to("/ui/account"),
+        }
+    }
+
+    /// Returns the initial value of the address field.
+    pub fn hinted_email(&self) -> &str {
+        self.login_hint.as_deref().unwrap_or_default()
     }
 
     /// Returns the address of another page in the same flow.
@@ -103,6 +135,8 @@ impl HostedFlow {
             redirect_uri: self.redirect.as_ref().map(|redirect| redirect.as_str().to_owned()),
             state: self.state.clone(),
             challenge: self.challenge,
+            return_to: self.return_to.clone(),
+            pending: self.pending.clone(),
             language: self.language.map(|language| language.tag().to_owned()),
             ..PostLoginRedirect::default()
         }
@@ -114,13 +148,13 @@ impl HostedFlow {
         if !self.expects_response() {
             return self;
         }
-        let application = self.redirect;
-        Self { application, redirect: None, state: None, challenge: None, ..self }
+        let Self { tenant, redirect, language, provider, return_page, .. } = self;
+        Self { tenant, application: redirect, language, provider, return_page, ..Self::default() }
     }
 
     /// True if the application expects a value that only one browser has.
     pub fn expects_response(&self) -> bool {
-        self.state.is_some() || self.challenge.is_some()
+        self.state.is_some() || self.challenge.is_some() || self.pending.is_some()
     }
 
     /// Returns the root URL and the host of the application. The redirect target itself is useless
@@ -161,12 +195,14 @@ impl HostedFlow {
         if let Some(language) = language {
             query.append_pair("lang", language.tag());
         }
-        if let Some(provider) = &self.provider {
-            query.append_pair("provider", provider);
-        }
-        if let Some(return_page) = &self.return_page {
-            query.append_pair("return_page", return_page);
-        }
+        let texts = [
+            ("provider", &self.provider),
+            ("return_page", &self.return_page),
+            ("return_to", &self.return_to),
+            ("pending", &self.pending),
+            ("login_hint", &self.login_hint),
+        ];
+        query.extend_pairs(texts.iter().filter_map(|(name, text)| Some((*name, text.as_ref()?))));
         let query = query.finish();
         if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
     }
@@ -176,6 +212,12 @@ impl HostedFlow {
 fn is_page(path: &str) -> bool {
     let name = path.strip_prefix(PREFIX).unwrap_or_default();
     !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || b"-/".contains(&byte))
+}
+
+/// True if a text is an address on this server. Browsers read a backslash as a slash, and drop white space.
+fn is_local(address: &str) -> bool {
+    let is_plain = address.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+    is_plain && address.starts_with('/') && !address.contains("//") && !address.contains("/.")
 }
 
 /// Parses the PKCE code challenge. A duplicate parameter is an error. If it were ignored, the code
@@ -246,6 +288,19 @@ mod tests {
                 .append_pair("return_page", elsewhere)
                 .finish();
             assert_eq!(flow(&query).unwrap().return_page, None, "{elsewhere}");
+        }
+    }
+
+    #[test]
+    fn a_flow_ends_only_at_an_address_of_this_server() {
+        assert_eq!(flow("return_to=/console/&lang=es").unwrap().next_page(), "/console/");
+        let query = "lang=es&return_to=%2Fui%2Fauthorize&pending=x";
+        assert_eq!(flow(query).unwrap().next_page(), format!("/ui/authorize?{query}"));
+        assert_eq!(flow(query).unwrap().for_other_browser().next_page(), "/ui/account?lang=es");
+        for elsewhere in
+            ["//evil.example", "https://evil.example", "/%5Cevil", "/%09/evil", "/../x"]
+        {
+            assert_eq!(flow(&format!("return_to={elsewhere}")).unwrap().return_to, None);
         }
     }
 

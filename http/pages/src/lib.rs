@@ -1,12 +1,13 @@
 //! Hosted pages, for applications without login pages of their own. They use the same functions as
 //! the public API and no others.
 //!
-//! Every page works with plain HTML forms; only passkeys need a script. A login ends in one of two
+//! Every page works with plain HTML forms; only passkeys need a script. A login ends in one of three
 //! ways:
 //!
 //! - With `redirect_uri`, the browser returns to that page of the application. It brings a
 //!   single-use code for `POST /auth/oauth/exchange`.
-//! - Without it, the browser shows the account page. A cookie holds the access token. Scripts
+//! - With `return_to`, the browser continues at that address of this server, such as a page of an extension.
+//! - Without either, the browser shows the account page. A cookie holds the access token. Scripts
 //!   cannot read the cookie, and only the hosted pages accept it.
 //!
 //! Invariant: a `GET` of a page changes nothing and consumes no token. Tokens of mailed links are
@@ -15,20 +16,20 @@
 
 mod account;
 mod assets;
-mod cookies;
-mod error_page;
-mod form;
-mod form_errors;
-mod frame;
-mod hosted_flow;
+pub mod cookies;
+pub mod error_page;
+pub mod form;
+pub mod form_errors;
+pub mod frame;
+pub mod hosted_flow;
 mod invitation;
 mod magic_link;
 mod mailed;
 mod mfa;
-mod notice;
+pub mod notice;
 mod organizations;
 mod outcome;
-mod page;
+pub mod page;
 mod passkeys;
 mod password;
 mod password_reset;
@@ -36,7 +37,7 @@ mod protocol;
 mod setup;
 mod sign_in;
 mod sign_up;
-mod texts;
+pub mod texts;
 mod theme;
 mod upstream;
 mod verify;

@@ -38,7 +38,10 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
             let page = Page::of_token(&call, &Secret::given(&token), Purpose::MagicLink).await?;
             confirm(&page, StatusCode::OK, &token)
         }
-        None => show_address_form(&Page::of(&call, PATH).await?, StatusCode::OK, ""),
+        None => {
+            let page = Page::of(&call, PATH).await?;
+            show_address_form(&page, StatusCode::OK, page.frame.flow.hinted_email())
+        }
     }
 }
 

@@ -26,7 +26,7 @@ use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::Anchor;
 use super::outcome::second_factor;
-use super::page::Page;
+use super::page::{Page, see_other};
 use super::passkeys::{self, signed};
 use super::texts::fill;
 
@@ -105,20 +105,20 @@ impl Pending {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    let Some(pending) = Pending::of(&call) else { return expired(&page, &call) };
+    let Some(pending) = Pending::of(&call) else { return expired(&page, &call).await };
     let chosen = parameter(&call.query, "method");
     render(&page, StatusCode::OK, &pending, pending.method(chosen.as_deref())).await
 }
 
 async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
-    let Some(pending) = Pending::of(&call) else { return expired(&page, &call) };
+    let Some(pending) = Pending::of(&call) else { return expired(&page, &call).await };
     let method = pending.method(Some(&form.method));
     match complete(&page, &call, &pending, method, &form).await {
         Ok(login_result) => page.continue_login(&call, login_result).await,
         // The login has expired or had too many wrong codes.
         Err(error) if matches!(error.code(), Code::InvalidToken | Code::TokenUsed) => {
-            expired(&page, &call)
+            expired(&page, &call).await
         }
         Err(error) => {
             let status = match method {
@@ -138,14 +138,14 @@ async fn answer(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, E
 
 async fn disown(call: Call, Form(form): Form<SecondFactorForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
-    let Some(pending) = Pending::of(&call) else { return expired(&page, &call) };
+    let Some(pending) = Pending::of(&call) else { return expired(&page, &call).await };
     match page.owner.disown_second_factor(&page.login_context(&call), &pending.token).await {
         Ok(signed_in) => page.continue_login(&call, LoginResult::LoggedIn(signed_in)).await,
         // A code was accepted in the meantime, or the login has expired.
         Err(RequestError::Rejected(
             Rejection::NotFound | Rejection::InvalidToken | Rejection::TokenUsed,
             _,
-        )) => expired(&page, &call),
+        )) => expired(&page, &call).await,
         Err(error) => Err(error.into()),
     }
 }
@@ -202,7 +202,11 @@ async fn render(
     page.show(status, &Mfa { page: &page.frame, method, others, can_disown })
 }
 
-fn expired(page: &Page, call: &Call) -> Result<Raw, Error> {
+async fn expired(page: &Page, call: &Call) -> Result<Raw, Error> {
+    // Another tab may have completed the login.
+    if page.frame.flow.pending.is_some() && page.session(call).await?.is_some() {
+        return see_other(&page.frame.flow.next_page()).map(Raw);
+    }
     let mut response = page.go_to("/ui/done/expired")?;
     Cookie::SecondFactor.clear(&call.app, &mut response);
     Ok(Raw(response))

@@ -73,7 +73,7 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
     // Without a session, the account page redirects to the login page.
     let next = || match frame.flow.redirect {
         Some(_) => sign_in(),
-        None => Anchor { address: frame.flow.to("/ui/account"), label: t.continue_.into() },
+        None => Anchor { address: frame.flow.next_page(), label: t.continue_.into() },
     };
     let notice = match call.parameters.get("what") {
         Some("mail-sent") => {

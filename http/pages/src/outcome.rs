@@ -73,18 +73,20 @@ impl Page {
     /// Returns the application at which the flow continues now; `None` if a hosted page comes first.
     fn redirect_target(&self) -> Option<&ReturnUrl> {
         let flow = &self.frame.flow;
-        let has_page = flow.provider.is_some() || flow.return_page.is_some();
+        let has_page =
+            flow.provider.is_some() || flow.return_page.is_some() || flow.return_to.is_some();
         flow.redirect.as_ref().filter(|_| !has_page)
     }
 
     /// Redirects to the hosted page that follows a login: the page that links a provider, the page that required the
-    /// login, the invitation for which the visitor has signed in, else the account.
+    /// login, `return_to`, the invitation for which the visitor has signed in, else the account.
     fn go_to_next_page(&self, call: &Call) -> Result<Response, Error> {
         let mut flow = self.frame.flow.clone();
         let return_page = flow.return_page.take();
         let path = match return_page.as_deref() {
             _ if flow.provider.is_some() => "/ui/link",
             Some(path) => path,
+            None if flow.return_to.is_some() => return see_other(&flow.next_page()),
             None if Cookie::Invitation.of(&call.app, &call.headers).is_some() => invitation::PATH,
             None => "/ui/account",
         };

@@ -30,7 +30,8 @@ use super::frame::{Frame, PageBranding};
 use super::hosted_flow::{HostedFlow, parameter};
 use super::texts::Texts;
 
-const OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
+/// The header that separates a page from the window that opened it.
+pub const OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
 
 /// Lifetime of a form in seconds.
 const FORM_TTL: u64 = 12 * 3600;
@@ -98,12 +99,18 @@ impl Page {
     /// Creates the page of a submitted form, if the form was issued to this browser.
     pub async fn posted(call: &Call, path: &'static str, token: &str) -> Result<Self, Error> {
         let page = Self::of(call, path).await?;
-        let given = page.has_cookie.then_some(page.frame.form_token.as_str());
-        form::guard(&call.headers, given, token)?;
+        page.check_form(call, token)?;
         Ok(page)
     }
 
-    async fn of_tenant(
+    /// Rejects a form that was not issued to this browser.
+    pub fn check_form(&self, call: &Call, token: &str) -> Result<(), Error> {
+        let given = self.has_cookie.then_some(self.frame.form_token.as_str());
+        form::guard(&call.headers, given, token)
+    }
+
+    /// Creates a page of a tenant with the serialized parameters of a flow.
+    pub async fn of_tenant(
         call: &Call,
         owner: TenantRef,
         flow: &str,
@@ -212,6 +219,10 @@ impl Page {
     pub fn show(&self, status: StatusCode, template: &impl Template) -> Result<Raw, Error> {
         let logo = self.frame.branding.logo.as_deref();
         let mut response = html(status, self.frame.language, logo, template)?;
+        if self.frame.flow.pending.is_some() {
+            // The site that waits for the login may have opened this page in a popup.
+            response.headers_mut().remove(OPENER_POLICY);
+        }
         if !self.has_cookie {
             Cookie::Form.set(&self.app, &mut response, &self.frame.form_token, FORM_TTL);
         }

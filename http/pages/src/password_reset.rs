@@ -56,7 +56,8 @@ pub struct ResetForm {
 }
 
 async fn show_forgot(call: Call, _: Empty) -> Result<Raw, Error> {
-    show_address_form(&Page::of(&call, FORGOT).await?, StatusCode::OK, "")
+    let page = Page::of(&call, FORGOT).await?;
+    show_address_form(&page, StatusCode::OK, page.frame.flow.hinted_email())
 }
 
 async fn forgot(call: Call, Form(form): Form<AddressForm>) -> Result<Raw, Error> {

@@ -85,7 +85,7 @@ pub struct ContinueForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    render(&page, &call, StatusCode::OK, "").await
+    render(&page, &call, StatusCode::OK, page.frame.flow.hinted_email()).await
 }
 
 async fn sign_in(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
@@ -143,12 +143,10 @@ pub async fn render(
     let providers = providers(page).await?;
     // A change of the account requires a recent login.
     let is_repeated = page.frame.flow.return_page.is_some();
-    let is_first =
-        page.frame.flow.return_page.as_deref().is_none_or(|path| path == super::verify::PATH);
-    let signed_in = match page.frame.flow.redirect {
-        Some(_) if !is_repeated => page.session(call).await?,
-        _ => None,
-    };
+    let is_first = page.frame.flow.pending.is_some()
+        || page.frame.flow.return_page.as_deref().is_none_or(|path| path == super::verify::PATH);
+    let has_target = page.frame.flow.redirect.is_some() || page.frame.flow.return_to.is_some();
+    let signed_in = if has_target && !is_repeated { page.session(call).await? } else { None };
     let signed_in = signed_in.map(|caller| {
         fill(page.frame.t.sign_in_continue, "email", &caller.active.user.profile.email)
     });

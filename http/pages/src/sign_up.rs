@@ -56,7 +56,8 @@ pub struct SignUpForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    render(&page, StatusCode::OK, &SignUpForm::default())
+    let email = Email::new(page.frame.flow.hinted_email());
+    render(&page, StatusCode::OK, &SignUpForm { email, ..SignUpForm::default() })
 }
 
 async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error> {

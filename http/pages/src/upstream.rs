@@ -31,7 +31,7 @@ use utoipa::ToSchema;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::{Anchor, Notice};
-use super::page::Page;
+use super::page::{Page, see_other};
 use super::texts::fill;
 
 const LINK: &str = "/ui/link";
@@ -176,6 +176,9 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
 /// Continues the flow after a provider was linked.
 async fn linked(page: &mut Page, call: &Call) -> Result<Raw, Error> {
     page.frame.flow.provider = None;
+    if page.frame.flow.return_to.is_some() {
+        return see_other(&page.frame.flow.next_page()).map(Raw);
+    }
     let session = page.session(call).await?;
     match (&page.frame.flow.redirect, session) {
         (Some(redirect), Some(caller)) => {

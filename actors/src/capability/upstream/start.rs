@@ -28,7 +28,7 @@ pub const HOSTED_PAGE: &str = "/ui/callback";
 pub const SETUP_PAGE: &str = "/ui/setup";
 
 /// Maximum length of a page's `state`. Hosted pages store the whole login flow in it.
-const MAX_PAGE_STATE_LENGTH: usize = 4096;
+const MAX_PAGE_STATE_LENGTH: usize = 12 * 1024;
 
 /// Maximum length of the address for the form of the provider.
 const MAX_HINT_LENGTH: usize = 256;
