@@ -18,7 +18,8 @@ use crate::output::Response;
 /// headers that libraries add to each request.
 const REQUEST_HEADERS: &str = "authorization, content-type, idempotency-key, x-api-key, \
                                x-organization-id, x-request-id, x-tenant-id";
-const EXPOSED: &str = "retry-after, x-janua-node, x-ratelimit-bucket, x-ratelimit-limit, \
+/// The SDKs read `Date`, because the clock of a device can be wrong.
+const EXPOSED: &str = "date, retry-after, x-janua-node, x-ratelimit-bucket, x-ratelimit-limit, \
                        x-ratelimit-remaining, x-ratelimit-reset, x-request-id";
 
 /// Returns the origin of the page that sends the request, if there is one.

@@ -61,6 +61,7 @@ async fn pages_of_allowed_origins_read_the_answers() {
     refused.expect_error(401, "authentication_required");
     assert_eq!(refused.header("access-control-allow-origin"), PAGE);
     assert!(refused.header("access-control-expose-headers").contains("x-ratelimit-reset"));
+    assert!(refused.header("access-control-expose-headers").contains("date"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
