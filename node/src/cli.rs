@@ -11,6 +11,7 @@ use crate::cluster::ClusterCommand;
 use crate::config::{self, Config, Flags};
 use crate::demo::Demo;
 use crate::failure::Failure;
+use crate::import::UsersCommand;
 use crate::operator_token::OperatorTokenCommand;
 use crate::restore::Restore;
 use crate::tenant::{KeyCommand, TenantCommand};
@@ -48,6 +49,9 @@ pub enum Command {
     /// Create API keys
     #[command(subcommand)]
     Key(KeyCommand),
+    /// Import users
+    #[command(subcommand)]
+    Users(UsersCommand),
     /// Manage the operator token
     #[command(subcommand)]
     OperatorToken(OperatorTokenCommand),

@@ -10,6 +10,7 @@ mod config_check;
 mod demo;
 mod failure;
 mod founding;
+mod import;
 mod offline;
 mod operator_token;
 mod output;
@@ -50,6 +51,7 @@ fn main() -> ExitCode {
         Command::Restore(restore) => restore::run(&restore),
         Command::Tenant(tenant) => tenant::run(&tenant),
         Command::Key(key) => tenant::run_key(&key),
+        Command::Users(users) => import::run(&users),
         Command::OperatorToken(token) => operator_token::run(&token),
         Command::Audit(audit) => audit_verify::run(&audit),
         Command::Cluster(command) => cluster::run(&command),

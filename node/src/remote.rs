@@ -76,7 +76,10 @@ impl OperatorClient {
     /// Sends a request, and returns the response if it is successful.
     pub async fn send(&self, request: RequestBuilder) -> Result<Response, Failure> {
         let sent = request.send().await;
-        let response = sent.map_err(|error| self.failure(&error))?;
+        self.require_success(sent.map_err(|error| self.failure(&error))?).await
+    }
+
+    async fn require_success(&self, response: Response) -> Result<Response, Failure> {
         if response.status().is_success() {
             return Ok(response);
         }
@@ -98,7 +101,12 @@ impl OperatorClient {
 
     /// Sends a request, and returns `data` of the response, or the whole response if it has none.
     pub async fn data(&self, request: RequestBuilder) -> Result<Value, Failure> {
-        let body = self.send(request).await?.json::<Value>().await;
+        self.data_of(self.send(request).await?).await
+    }
+
+    /// Returns `data` of a successful response, or the whole response if it has none.
+    pub async fn data_of(&self, response: Response) -> Result<Value, Failure> {
+        let body = self.require_success(response).await?.json::<Value>().await;
         let body = body.map_err(|error| self.failure(&error))?;
         Ok(body.get("data").unwrap_or(&body).clone())
     }

@@ -7,8 +7,20 @@ use crate::support::{TestResponse, send};
 use crate::test_server::TestServer;
 
 async fn import(server: &TestServer, lines: &[Value]) -> Value {
+    import_with(server, "", lines).await
+}
+
+/// Returns the result of each line.
+async fn results(server: &TestServer, query: &str, lines: &[Value]) -> Vec<String> {
+    let imported = import_with(server, &format!("report=true&{query}"), lines).await;
+    let results = imported["results"].as_array().unwrap().iter();
+    results.map(|line| line["result"].as_str().unwrap().into()).collect()
+}
+
+async fn import_with(server: &TestServer, query: &str, lines: &[Value]) -> Value {
     let lines: Vec<_> = lines.iter().map(Value::to_string).collect();
-    let request = Request::post("/users/import").header("x-api-key", server.secret.as_str());
+    let request =
+        Request::post(format!("/users/import?{query}")).header("x-api-key", server.secret.as_str());
     let request = request.header("content-type", "application/x-ndjson");
     let answer = send(&server.app, request, &lines.join("\n")).await;
     assert_eq!(answer.status, 200, "{answer:?}");
@@ -78,12 +90,12 @@ async fn an_invalid_optional_field_is_reported_and_left_out() {
     let line = json!({
         "email": "a@example.com", "firstName": "Ada", "phoneNumber": "call me", "avatar": 7,
         "createdAt": "yesterday", "passwordHash": "5f4dcc3b5aa765d61d8327deb882cf99",
-        "metadata": { "plan": "pro" }, "last_name": "Lovelace",
+        "metadata": { "plan": "pro" },
     });
     let imported = import(&server, &[line, json!({ "email": "nobody", "avatar": 7 })]).await;
     assert_eq!((&imported["imported"], &imported["failed"]), (&json!(1), &json!(1)));
     let errors = imported["errors"].to_string();
-    for field in ["phoneNumber", "avatar", "createdAt", "passwordHash", "last_name"] {
+    for field in ["phoneNumber", "avatar", "createdAt", "passwordHash"] {
         assert!(errors.contains(field), "{field}: {errors}");
     }
     let found = get(&server, "/users?email=a@example.com").await.json();
@@ -101,4 +113,101 @@ async fn a_decomposed_password_matches_its_imported_hash() {
         let body = json!({ "email": "a@example.com", "password": password });
         assert_eq!(server.post("/auth/login", body).await.status, 200, "{password:?}");
     }
+}
+
+/// bcrypt of `Seven-quiet-rivers-82!`
+const HASH: &str = "$2y$04$abcdefghijklmnopqrstuuIGHIID3xjCsL2tON37VNPB.blmVc1KC";
+
+async fn user(server: &TestServer, external_id: &str) -> Value {
+    get(server, &format!("/users?externalId={external_id}")).await.json()["data"]["users"][0].take()
+}
+
+async fn log_in(server: &TestServer, email: &str) -> TestResponse {
+    let body = json!({ "email": email, "password": janua_tests::users::PASSWORD });
+    server.post("/auth/login", body).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_line_fails_if_a_protection_of_the_account_would_be_lost() {
+    let server = TestServer::new().await;
+    for (field, value) in
+        [("blocked", json!(true)), ("suspended", json!("yes")), ("totpSecret", json!("JBSWY3DP"))]
+    {
+        let imported = import(&server, &[json!({ "email": "a@example.com", field: value })]).await;
+        assert_eq!((&imported["imported"], &imported["failed"]), (&json!(0), &json!(1)), "{field}");
+        assert!(imported["errors"][0]["message"].as_str().unwrap().contains(field), "{imported}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dry_run_has_the_results_of_the_import_and_writes_nothing() {
+    let server = TestServer::new().await;
+    import(&server, &[json!({ "id": 1, "email": "taken@example.com" })]).await;
+    let mut lines = vec![json!({ "id": 2, "email": "taken@example.com" })];
+    lines.extend((3..150).map(|id| json!({ "id": id, "email": format!("{id}@example.com") })));
+    lines.push(json!({ "id": 150, "email": "3@example.com" }));
+    lines.push(json!({ "id": 1, "email": "taken@example.com", "firstName": "Ada" }));
+    let planned = results(&server, "dryRun=true", &lines).await;
+    assert_eq!(get(&server, "/users").await.json()["data"]["totalCount"], 1);
+    assert_eq!(user(&server, "1").await["firstName"], Value::Null);
+    assert_eq!(results(&server, "", &lines).await, planned);
+    assert_eq!(
+        [&planned[0], &planned[1], &planned[148], &planned[149]],
+        ["failed", "created", "failed", "updated"]
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_updates_a_user_until_the_first_login_and_then_only_suspends() {
+    let server = TestServer::new().await;
+    let run = async |line: Value| results(&server, "", &[line]).await.remove(0);
+    let first = json!({
+        "id": 1, "email": "a@example.com", "firstName": "Ada", "passwordHash": HASH,
+        "appMetadata": { "plan": "gold" }, "identities": [{ "provider": "github", "subject": 7 }],
+    });
+    assert_eq!([run(first.clone()).await, run(first).await], ["created", "unchanged"]);
+    assert_eq!(
+        run(json!({ "id": 1, "email": "b@example.com", "lastName": "Quill" })).await,
+        "updated"
+    );
+    let updated = user(&server, "1").await;
+    let kept = ["firstName", "lastName", "identityCount"].map(|name| updated[name].clone());
+    assert_eq!(kept, [json!("Ada"), json!("Quill"), json!(1)]);
+    assert_eq!(updated["appMetadata"]["plan"], "gold");
+    assert_eq!(log_in(&server, "b@example.com").await.status, 200);
+
+    let mut later = json!({ "id": 1, "email": "c@example.com", "firstName": "Eve" });
+    assert_eq!(run(later.clone()).await, "unchanged");
+    later["suspended"] = true.into();
+    assert_eq!([run(later.clone()).await, run(later.clone()).await], ["updated", "unchanged"]);
+    later["suspended"] = false.into();
+    assert_eq!(run(later).await, "unchanged");
+    let last = user(&server, "1").await;
+    let values = ["firstName", "email", "status"].map(|name| last[name].as_str().unwrap());
+    assert_eq!((values, &last["sessionCount"]), (["Ada", "b@example.com", "suspended"], &json!(0)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_second_factor_of_80_bits_is_required_and_is_no_change_in_the_next_import() {
+    let server = TestServer::new().await;
+    let line = json!({
+        "id": 1, "email": "a@example.com", "passwordHash": HASH, "totpSecret": "jbsw y3dp ehpk 3pxp",
+    });
+    assert_eq!(results(&server, "", &[line.clone(), line]).await, ["created", "unchanged"]);
+    let login = log_in(&server, "a@example.com").await.json();
+    assert_eq!(login["data"]["requiresMfa"], true, "{login}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_identity_of_another_user_or_of_an_unknown_provider_is_reported() {
+    let server = TestServer::new().await;
+    let line = |id: u8, provider: &str| {
+        let identities = json!([{ "provider": provider, "subject": "7" }]);
+        json!({ "id": id, "email": format!("{id}@example.com"), "identities": identities })
+    };
+    let imported = import(&server, &[line(1, "google"), line(2, "google"), line(3, "acme")]).await;
+    let lines: Vec<_> =
+        imported["errors"].as_array().unwrap().iter().map(|one| &one["line"]).collect();
+    assert_eq!((lines, &imported["imported"]), (vec![&json!(2), &json!(3)], &json!(3)));
+    assert_eq!(user(&server, "2").await["identityCount"], 0);
 }

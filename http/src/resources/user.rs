@@ -92,6 +92,10 @@ struct ManagedUserBody<'a> {
     /// Id in another system.
     #[schema(example = "auth0|507f1f77bcf86cd799439020")]
     external_id: Option<&'a str>,
+    /// Custom data that only servers change.
+    #[serde(serialize_with = "serialize::object")]
+    #[schema(value_type = Object, example = json!({ "plan": "gold" }))]
+    app_metadata: &'a str,
 }
 
 impl From<users::ManagedUser> for ManagedUser {
@@ -113,6 +117,7 @@ impl Serialize for ManagedUser {
             identity_count: user.identities,
             passkey_count: user.passkeys,
             external_id: user.external_id.as_deref(),
+            app_metadata: &user.app_metadata,
         };
         shown.serialize(json)
     }

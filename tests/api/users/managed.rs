@@ -27,6 +27,7 @@ const MANAGED: [&str; 20] = [
     "deviceCount",
     "identityCount",
     "passkeyCount",
+    "appMetadata",
     "externalId",
 ];
 

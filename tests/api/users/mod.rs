@@ -1,6 +1,7 @@
 //! The profile of the signed-in user, account deletion, user administration and imports.
 
 mod export;
+mod import_command;
 mod imports;
 mod managed;
 

@@ -3,6 +3,9 @@
 //! Authenticator apps use RFC 6238 with SHA-1, six digits and thirty seconds, which every app
 //! supports.
 
+use std::ops::RangeInclusive;
+use std::str::FromStr;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use janua_base::ids::UserId;
@@ -27,8 +30,39 @@ const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 /// hash.
 const LETTERS_OF_CODE: usize = 24;
 
+/// Lengths of an imported seed. Many systems use 80 bits, which is less than RFC 4226 §4 demands for new ones.
+const IMPORTED_SEED_BYTES: RangeInclusive<usize> = 10..=128;
+
 /// Secret that an authenticator app shares with the server.
-pub(super) struct Seed(pub Zeroizing<Vec<u8>>);
+#[derive(Clone)]
+pub struct Seed(pub(super) Zeroizing<Vec<u8>>);
+
+/// A seed of another system that cannot be used.
+#[derive(Debug, Clone, Copy, thiserror::Error)]
+#[error("must be Base32 of 80 to 1024 bits")]
+pub struct InvalidSeed;
+
+impl TryFrom<&[u8]> for Seed {
+    type Error = InvalidSeed;
+
+    fn try_from(bytes: &[u8]) -> Result<Self, InvalidSeed> {
+        let is_usable = IMPORTED_SEED_BYTES.contains(&bytes.len());
+        is_usable.then(|| Self(Zeroizing::new(bytes.to_vec()))).ok_or(InvalidSeed)
+    }
+}
+
+impl FromStr for Seed {
+    type Err = InvalidSeed;
+
+    /// Decodes Base32 (RFC 4648 §6) in any case, with or without spaces and padding.
+    fn from_str(text: &str) -> Result<Self, InvalidSeed> {
+        let letters = text.trim_end_matches(['=', ' ']).chars().filter(|letter| *letter != ' ');
+        let text =
+            Zeroizing::new(letters.map(|letter| letter.to_ascii_uppercase()).collect::<String>());
+        let seed = totp_rs::Secret::try_from_base32(&*text).map_err(|_| InvalidSeed)?;
+        Self::try_from(seed.as_bytes())
+    }
+}
 
 impl Seed {
     /// Generates a seed of 160 bits (RFC 4226 §4, R6).
@@ -44,9 +78,8 @@ impl Seed {
 
     /// Decodes a seed from base32.
     pub fn of_secret(secret: &Secret) -> Result<Self, RequestError> {
-        let seed = totp_rs::Secret::try_from_base32(secret.expose())
-            .map_err(|_| RequestError::unavailable("a recorded seed that is not base32"))?;
-        Ok(Self(Zeroizing::new(seed.as_ref().to_vec())))
+        let seed = secret.expose().parse();
+        seed.map_err(|_| RequestError::unavailable("a recorded seed that is not base32"))
     }
 
     /// Encodes the seed as a URI for a QR code (Key URI Format).
@@ -64,10 +97,10 @@ impl Seed {
     }
 
     /// Returns the time step of a code, if it is the current one or adjacent to it (RFC 6238 §5.2).
-    pub fn step_of(&self, code: &str, now: Timestamp) -> Result<Option<u64>, RequestError> {
+    pub fn step_of(&self, code: &str, now: Timestamp) -> Option<u64> {
         let digits: Zeroizing<String> = Zeroizing::new(letters_of(code).collect());
-        let app = Builder::new().with_secret(self.0.as_slice()).build().map_err(unusable)?;
-        Ok(app.check(&digits, now.unix_seconds()))
+        let app = Builder::new().with_secret(self.0.as_slice()).build_noncompliant();
+        app.check(&digits, now.unix_seconds())
     }
 }
 
@@ -139,13 +172,13 @@ mod tests {
             (2_000_000_000, "279037"),
             (20_000_000_000, "353130"),
         ] {
-            let step = seed.step_of(code, Timestamp(seconds * 1000)).expect("a good seed");
+            let step = seed.step_of(code, Timestamp(seconds * 1000));
             assert_eq!(step, Some(seconds / 30), "{code}");
         }
-        let at = |seconds: u64| seed.step_of("287082", Timestamp(seconds * 1000)).expect("a seed");
+        let at = |seconds: u64| seed.step_of("287082", Timestamp(seconds * 1000));
         assert_eq!((at(29), at(89), at(119)), (Some(1), Some(1), None), "neighbours, no more");
         for code in ["287 082", "287-082", "\u{ff12}\u{ff18}\u{ff17}\u{ff10}\u{ff18}\u{ff12}"] {
-            assert_eq!(seed.step_of(code, Timestamp(59_000)).expect("a seed"), Some(1), "{code}");
+            assert_eq!(seed.step_of(code, Timestamp(59_000)), Some(1), "{code}");
         }
     }
 

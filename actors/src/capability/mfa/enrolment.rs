@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use janua_base::encryption::Encrypted;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
@@ -277,7 +278,20 @@ impl TenantRef {
 
     async fn step_of(&self, code: &str, app: &Totp) -> Result<Option<u64>, RequestError> {
         let decrypted = self.cached().await?.key.decrypt(SEED, &app.seed)?;
-        Seed(Zeroizing::new(decrypted)).step_of(code, self.0.node.clock.now())
+        Ok(Seed(Zeroizing::new(decrypted)).step_of(code, self.0.node.clock.now()))
+    }
+
+    /// Encrypts the seed of an imported user. The nonce derives from address and seed, so that a repeated import
+    /// yields the same ciphertext, and `apply` can compare it.
+    pub(crate) async fn encrypt_imported_seed(
+        &self,
+        email: &str,
+        seed: &Seed,
+    ) -> Result<Encrypted, RequestError> {
+        let cached = self.cached().await?;
+        let message = Zeroizing::new([email.as_bytes(), b"\0", &seed.0].concat());
+        let bits = cached.key.derive("nonce of an imported seed").mac(&message);
+        Ok(cached.key.encrypt(std::array::from_fn(|at| bits[at]), SEED, &seed.0)?)
     }
 }
 

@@ -5,6 +5,7 @@ mod codes;
 mod enrolment;
 
 pub use answer::Factor;
+pub use codes::{InvalidSeed, Seed};
 pub use enrolment::{Enrolment, SecondFactors};
 
 use janua_base::secret::{Purpose, Secret};

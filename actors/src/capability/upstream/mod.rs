@@ -14,6 +14,7 @@ pub use start::{FLOW_SECONDS, FlowParams, HOSTED_PAGE, SETUP_PAGE, StartedFlow};
 
 use std::collections::BTreeSet;
 
+use janua_base::ids::ConnectionId;
 use janua_services::upstream::{KNOWN, Provider, TenantProvider, TokenPolicy, name_of};
 use janua_state::command::Rejection;
 
@@ -51,6 +52,22 @@ impl TenantRef {
             }
         }
         Ok(listed)
+    }
+
+    /// Returns the issuer of a provider whose identities can be imported, or an empty text if the provider is not
+    /// configured or not reachable. Returns `None` for an unknown name, and for the connection of an organization.
+    pub(crate) async fn issuer_for_import(
+        &self,
+        name: &str,
+    ) -> Result<Option<String>, RequestError> {
+        if name.parse::<ConnectionId>().is_ok() {
+            return Ok(None);
+        }
+        let Some(provider) = self.find_provider(name).await? else {
+            return Ok(KNOWN.contains(&name).then(String::new));
+        };
+        let issuer = self.0.node.upstream.issuer(self.party(None), &provider).await;
+        Ok(Some(issuer.unwrap_or_default()))
     }
 
     /// Finds a provider of the tenant by name. A disabled connection can be tested.

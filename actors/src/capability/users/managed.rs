@@ -37,6 +37,8 @@ pub struct NewUser {
     pub avatar: Option<String>,
     /// Metadata: a JSON object, as text.
     pub metadata: String,
+    /// Metadata that only servers change: a JSON object, as text.
+    pub app_metadata: String,
 }
 
 /// Changes by an administrator; `None` leaves a value unchanged.
@@ -52,6 +54,8 @@ pub struct UserUpdate {
     pub phone_verified: Option<bool>,
     /// Id in another system; `Some(None)` clears it.
     pub external_id: Option<Option<String>>,
+    /// Metadata that only servers change: a JSON object, as text.
+    pub app_metadata: Option<String>,
     /// New password; it ends all sessions.
     pub password: Option<Plaintext>,
 }
@@ -89,6 +93,7 @@ impl TenantRef {
                 external_id: new.external_id,
                 avatar: new.avatar,
                 metadata: new.metadata,
+                app_metadata: new.app_metadata,
                 password,
                 ..storage::NewUser::with_email(UserId::new(ms, random), email.into())
             };
@@ -119,6 +124,7 @@ impl TenantRef {
                 email_verified,
                 phone_verified,
                 external_id,
+                app_metadata,
                 password,
             } = update;
             let password = match password {
@@ -145,6 +151,7 @@ impl TenantRef {
                 email_verified,
                 phone_verified,
                 external_id,
+                app_metadata,
                 password,
             })
         });

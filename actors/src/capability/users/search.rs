@@ -159,6 +159,8 @@ mod tests {
             password_removed: false,
             external_id: None,
             directory_id: None,
+            app_metadata: "{}".into(),
+            import_digest: None,
         }
     }
 

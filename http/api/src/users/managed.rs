@@ -36,7 +36,7 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
             .errors(NEW_PASSWORD)
             .errors(&[Code::EmailAlreadyExists]),
         post("/users/import", WRITE, Limit::Api, import::import)
-            .describes("Import users with their password hashes, one JSON object per line"),
+            .describes("Import or update users of another system, one JSON object per line"),
         get("/users/{userId}", READ, Limit::Api, show).describes("Get a user"),
         patch("/users/{userId}", WRITE, Limit::Api, update)
             .describes("Update a user; a new password ends all sessions")
@@ -86,6 +86,7 @@ async fn create(
         external_id: body.external_id.value()?,
         avatar: body.avatar.value()?,
         metadata: body.metadata.unwrap_or_default().value()?,
+        app_metadata: body.app_metadata.unwrap_or_default().value()?,
     };
     let user = call.tenant()?.create_user(&call.context(), new).await?;
     Ok(Created(ManagedUser(user)))
@@ -235,6 +236,9 @@ pub struct CreateUserRequest {
     external_id: Option<ExternalId>,
     #[garde(dive)]
     metadata: Option<Metadata>,
+    /// Custom data that users cannot change.
+    #[garde(dive)]
+    app_metadata: Option<Metadata>,
 }
 
 /// Changes to a user: absent fields stay unchanged, `null` clears a field, `metadata` is replaced.
@@ -258,6 +262,10 @@ pub struct UpdateUserRequest {
     #[serde(deserialize_with = "json::clearable")]
     #[garde(dive)]
     metadata: Option<Metadata>,
+    /// Custom data that users cannot change. It is replaced.
+    #[serde(deserialize_with = "json::clearable")]
+    #[garde(dive)]
+    app_metadata: Option<Metadata>,
     /// New email address. It is unverified unless `emailVerified` is true.
     #[garde(dive)]
     email: Option<Email>,
@@ -290,6 +298,7 @@ impl TryFrom<UpdateUserRequest> for UserUpdate {
             email_verified: body.email_verified,
             phone_verified: body.phone_verified,
             external_id: body.external_id.value()?,
+            app_metadata: body.app_metadata.value()?,
             password: body.password.value()?,
         })
     }

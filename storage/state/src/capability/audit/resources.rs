@@ -76,6 +76,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
         .with("createdAt", profile.created.to_string())
         .with("lastActiveAt", profile.last_active.to_string())
         .with_json("metadata", profile.metadata)
+        .with_json("appMetadata", user.app_metadata)
         .with("status", status(user.status == Status::Suspended))
         .with("lockedUntil", user.locked_until.map(|until| until.to_string()))
         .with("sessionCount", user.sessions)

@@ -61,6 +61,7 @@ impl Snapshot {
 
     /// Removes the fields that an organization may not read.
     pub(super) fn restrict_to(&mut self, reader: OrganizationId, is_guest: bool) {
+        self.fields.retain(|(name, _)| name != "appMetadata");
         if self.external_id_owner.is_some_and(|owner| owner != reader) {
             let ids = self.fields.iter_mut().filter(|(name, _)| name == "externalId");
             ids.for_each(|(_, value)| *value = "null".into());

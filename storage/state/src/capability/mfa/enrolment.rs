@@ -124,6 +124,23 @@ impl Command for Disable {
     }
 }
 
+/// Enables the authenticator app of another system. Returns false if the user has it already. The caller saves the user.
+pub(crate) fn import_app(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    seed: Encrypted,
+) -> Result<bool, StorageError> {
+    let factors = context.get::<Factors>(user.profile.id)?.unwrap_or_default();
+    if factors.totp.is_some_and(|app| app.seed == seed) {
+        return Ok(false);
+    }
+    let generation = factors.generation + 1;
+    let totp = Some(Totp { generation, seed, enrolled: context.now, last_step: 0 });
+    context.put::<Factors>(user.profile.id, &Factors { totp, generation, ..Factors::default() })?;
+    user.profile.mfa_enabled = true;
+    Ok(true)
+}
+
 /// Disables the second factor of a user. The caller saves the user.
 ///
 /// Invariant: the count of apps remains, so that no code of this one is valid for another one.

@@ -8,8 +8,8 @@ mod verification;
 use serde::{Deserialize, Serialize};
 
 pub use disown::Disown;
-pub(crate) use enrolment::reset;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes};
+pub(crate) use enrolment::{import_app, reset};
 pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
 pub(crate) use verification::{FailedCodes, unlock};
 pub use verification::{GUESSES, Proof, StepUp, VerifySecondFactor};

@@ -137,6 +137,7 @@ pub(super) fn update(
         email_verified: is_verified.then_some(true),
         phone_verified: None,
         external_id: None,
+        app_metadata: None,
         password,
     };
     update_account.apply(context)?;

@@ -62,6 +62,7 @@ impl Connection {
             email,
             phone_verified: None,
             external_id: None,
+            app_metadata: None,
             password: None,
         };
         update.apply(context)?;

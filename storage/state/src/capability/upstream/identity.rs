@@ -63,6 +63,9 @@ impl IdentityOwner {
         account: &Account,
     ) -> Result<Option<UserId>, StorageError> {
         let digest = account.digest();
+        if !context.contains::<Self>(digest)? {
+            Identity::adopt_issuer(context, account)?;
+        }
         let Some(Self(user)) = context.get(digest)? else { return Ok(None) };
         let Some(owner) = context.get::<User>(user)? else { return Ok(None) };
         if let Some(identity) = context.get::<Identity>((user, &account.provider))?
@@ -76,6 +79,54 @@ impl IdentityOwner {
 }
 
 impl Identity {
+    /// Links an account that another system has exported. Returns false if it is linked to the user already.
+    ///
+    /// Decision: the link has no issuer until its first use. Exports name none, and the tenant may configure the
+    /// provider later. The issuer of `account` only finds a link of another user.
+    pub(crate) fn import(
+        context: &mut ApplyContext<'_, '_>,
+        user: UserId,
+        mut account: Account,
+    ) -> Result<bool, ApplyError> {
+        let present = context.get::<Self>((user, &account.provider))?;
+        if present.as_ref().is_some_and(|present| present.account.subject == account.subject) {
+            return Ok(false);
+        }
+        let with_issuer = account.digest();
+        account.issuer.clear();
+        let digest = account.digest();
+        if context.contains::<IdentityOwner>(with_issuer)?
+            || context.contains::<IdentityOwner>(digest)?
+        {
+            return Err(Rejection::IdentityAlreadyLinked.into());
+        }
+        if let Some(present) = present {
+            present.unlink(context);
+        }
+        let (linked, last_used) = (context.now, context.now);
+        let identity =
+            Self { user, account, client_id: None, depends_on_domain: false, linked, last_used };
+        context.put::<IdentityOwner>(digest, &IdentityOwner(user))?;
+        context.put::<Self>((user, &identity.account.provider), &identity)?;
+        Ok(true)
+    }
+
+    /// Completes the imported link of an account, if there is one.
+    fn adopt_issuer(
+        context: &mut ApplyContext<'_, '_>,
+        account: &Account,
+    ) -> Result<(), StorageError> {
+        let imported = Account { issuer: String::new(), ..account.clone() }.digest();
+        let Some(IdentityOwner(user)) = context.get(imported)? else { return Ok(()) };
+        let Some(mut identity) = context.get::<Self>((user, &account.provider))? else {
+            return Ok(());
+        };
+        identity.account.issuer.clone_from(&account.issuer);
+        context.delete::<IdentityOwner>(imported);
+        context.put::<IdentityOwner>(account.digest(), &IdentityOwner(user))?;
+        context.put::<Self>((user, &account.provider), &identity)
+    }
+
     /// Records a login with an account, and links the account if it is not linked yet.
     pub(super) fn save(
         context: &mut ApplyContext<'_, '_>,

@@ -27,22 +27,6 @@ pub struct Create {
     pub user: NewUser,
 }
 
-/// Imports accounts of another system.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Import {
-    /// The accounts.
-    pub users: Vec<ImportedUser>,
-}
-
-/// An account of another system.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ImportedUser {
-    /// The account.
-    pub user: NewUser,
-    /// Id that the account keeps, unless another account has it.
-    pub kept_id: Option<UserId>,
-}
-
 /// Changes an account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpdateAccount {
@@ -57,6 +41,8 @@ pub struct UpdateAccount {
     pub phone_verified: Option<bool>,
     /// Id in another system; `Some(None)` clears it.
     pub external_id: Option<Option<String>>,
+    /// A JSON object in text form, which replaces the old one.
+    pub app_metadata: Option<String>,
     /// PHC string of another password. It ends all sessions.
     pub password: Option<String>,
 }
@@ -120,6 +106,8 @@ pub struct ManagedUser {
     pub passkeys: u32,
     /// Id in another system, or in the directory that has provisioned the account.
     pub external_id: Option<String>,
+    /// A JSON object in text form that only servers change.
+    pub app_metadata: String,
 }
 
 impl Reply for ManagedUser {
@@ -145,6 +133,7 @@ impl ManagedUser {
             identities: count(view.identities_of(id)?.len()),
             passkeys: count(view.list::<Passkey>(id)?.len()),
             external_id,
+            app_metadata: user.app_metadata,
             profile: user.profile,
         })
     }
@@ -158,35 +147,6 @@ impl Command for Create {
         let user = self.user.create(context, "administrator")?;
         user.save(context)?;
         Ok(ManagedUser::new(&context.view(), user, context.now)?)
-    }
-}
-
-impl Command for Import {
-    const NAME: &'static str = "users.import";
-    /// True for each account that was imported. The addresses of the others already have an
-    /// account.
-    type Reply = Vec<bool>;
-
-    /// An account whose id has the same random bits was imported by an earlier attempt.
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Vec<bool>, ApplyError> {
-        let mut imported = Vec::with_capacity(self.users.len());
-        for ImportedUser { mut user, kept_id } in self.users {
-            imported.push(match context.get::<EmailOwner>(&user.email)? {
-                Some(EmailOwner(known)) => {
-                    known.random() == user.id.random() || kept_id == Some(known)
-                }
-                None => {
-                    match kept_id {
-                        Some(id) if !context.contains::<User>(id)? => user.id = id,
-                        Some(id) => user.external_id = user.external_id.or(Some(id.to_string())),
-                        None => {}
-                    }
-                    user.create(context, "import")?.save(context)?;
-                    true
-                }
-            });
-        }
-        Ok(imported)
     }
 }
 
@@ -220,6 +180,10 @@ impl Command for UpdateAccount {
         if let Some(id) = self.external_id.filter(|id| *id != user.external_id) {
             user.set_external_id(context, id)?;
             fields.push("externalId");
+        }
+        if let Some(data) = self.app_metadata.filter(|data| *data != user.app_metadata) {
+            user.app_metadata = data;
+            fields.push("appMetadata");
         }
         if !fields.is_empty() {
             let updated = PendingEvent::new(UPDATED, self.user);

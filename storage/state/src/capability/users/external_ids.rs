@@ -49,6 +49,17 @@ impl User {
 }
 
 impl View<'_> {
+    /// The oldest user with an external id.
+    pub(super) fn first_user_with_external_id(
+        &self,
+        id: &str,
+    ) -> Result<Option<User>, StorageError> {
+        match self.first::<ExternalIdHolder>((id, 0_u8), 1)?.pop() {
+            Some((_, ExternalIdHolder(user))) => self.get(user),
+            None => Ok(None),
+        }
+    }
+
     /// One page of the selected users with an external id.
     pub fn users_by_external_id(
         &self,

@@ -3,6 +3,7 @@
 mod administration;
 mod erasure;
 mod external_ids;
+mod import;
 mod registration;
 mod suspension;
 
@@ -11,11 +12,10 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use administration::change_email;
-pub use administration::{
-    Action, Create, Delete, EndSessions, Import, ImportedUser, Manage, ManagedUser, UpdateAccount,
-};
+pub use administration::{Action, Create, Delete, EndSessions, Manage, ManagedUser, UpdateAccount};
 pub(crate) use erasure::delete;
 pub use erasure::{Erasure, FormerAddress};
+pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
 pub use registration::{NewUser, RegisteredUser, Registration};
 pub use suspension::SuspendedBy;
 pub(crate) use suspension::{reactivate, suspend};
@@ -23,6 +23,7 @@ pub(crate) use suspension::{reactivate, suspend};
 use janua_base::error::StorageError;
 use janua_base::ids::{DeviceId, SessionId, UserId};
 use janua_base::password::Password;
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 
 use super::{Capability, CommandType, RecordType};
@@ -174,6 +175,10 @@ pub struct User {
     pub external_id: Option<String>,
     /// The directory that has provisioned the account, and its id of the user.
     pub directory_id: Option<(super::scim::Scope, String)>,
+    /// A JSON object in text form that only servers change.
+    pub app_metadata: String,
+    /// Digest of the account as the last import has left it.
+    pub import_digest: Option<SecretHash>,
 }
 
 impl Record for User {

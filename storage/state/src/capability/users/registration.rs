@@ -33,6 +33,8 @@ pub struct NewUser {
     pub avatar: Option<String>,
     /// A JSON object, as text.
     pub metadata: String,
+    /// A JSON object that only servers change, as text.
+    pub app_metadata: String,
     /// A password hash that nodes can verify; absent for users who log in by other means.
     pub password: Option<String>,
     /// Id in another system.
@@ -60,6 +62,7 @@ impl NewUser {
             phone_verified: false,
             avatar: None,
             metadata: "{}".into(),
+            app_metadata: "{}".into(),
             password: None,
             external_id: None,
             created: None,
@@ -116,6 +119,8 @@ impl NewUser {
             password_removed: false,
             external_id: None,
             directory_id: None,
+            app_metadata: std::mem::take(&mut self.app_metadata),
+            import_digest: None,
             profile: self.profile(context.now),
         };
         user.set_external_id(context, external_id)?;

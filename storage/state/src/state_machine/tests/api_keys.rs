@@ -17,7 +17,7 @@ fn key_with(names: &[&str]) -> ApiKey {
 }
 
 fn import(number: u8) -> EncodedCommand {
-    encode(&Import { users: vec![ImportedUser { user: new_user(number), kept_id: None }] })
+    encode(&Import { users: vec![ImportedUser::with_email(user(number), email(number))] })
 }
 
 fn allow(names: &[&str]) -> EncodedCommand {

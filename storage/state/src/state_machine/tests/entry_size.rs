@@ -123,17 +123,32 @@ fn an_atomic_command_beyond_the_limit_is_rejected_and_changes_nothing() {
 }
 
 #[test]
-fn any_command_beyond_the_limit_is_rejected() {
+fn an_import_stops_when_its_entry_is_full() {
     use crate::capability::users::{Import, ImportedUser};
 
     let mut world = World::new();
-    let users = (0..2000).map(|number| ImportedUser {
-        user: NewUser::with_email(employee(number), format!("{number}@example.com")),
-        kept_id: None,
-    });
-    let import = Import { users: users.collect() };
-    assert_eq!(world.propose_as(Principal::Operator, import), Err(Rejection::TooManyChanges));
-    assert_eq!(world.count::<User>(), 0);
+    let user = |number| ImportedUser::with_email(employee(number), format!("{number}@example.com"));
+    let import = Import { users: (0..2000).map(user).collect() };
+    let outcomes = world.propose_as(Principal::Operator, import).expect("the first users");
+    assert!((100..2000).contains(&outcomes.len()), "{}", outcomes.len());
+    assert_eq!(world.count::<User>(), outcomes.len());
+}
+
+#[test]
+fn any_command_beyond_the_limit_is_rejected() {
+    use crate::capability::users::{Activity, Import, ImportedUser, RecordActivity};
+
+    let mut world = World::new();
+    let user = |number| ImportedUser::with_email(employee(number), format!("{number}@example.com"));
+    for first in (0..5100).step_by(100) {
+        let import = Import { users: (first..first + 100).map(user).collect() };
+        world.propose_as(Principal::Operator, import).expect("users");
+    }
+    world.now = world.now.after(HOUR);
+    let (session, seen) = (session(1), world.now);
+    let activity = (0..5100).map(|number| Activity { user: employee(number), session, seen });
+    let command = RecordActivity { activity: activity.collect() };
+    assert_eq!(world.propose_as(Principal::System, command), Err(Rejection::TooManyChanges));
 }
 
 #[test]

@@ -48,6 +48,7 @@ fn no_mail_is_sent_to_an_address_that_was_changed() {
         email_verified: None,
         phone_verified: None,
         external_id: None,
+        app_metadata: None,
         password: None,
     };
     assert!(world.propose(update_account).is_ok());

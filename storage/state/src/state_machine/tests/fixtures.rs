@@ -126,6 +126,7 @@ pub(super) fn update_account(change: impl FnOnce(&mut UpdateAccount)) -> Request
         email_verified: None,
         phone_verified: None,
         external_id: None,
+        app_metadata: None,
         password: None,
     };
     change(&mut update_account);

@@ -16,7 +16,7 @@ use crate::capability::password_reset::{Complete, Reset};
 use crate::capability::phones::PhoneCode;
 use crate::capability::sessions::Session;
 use crate::capability::upstream::{FlowOutcome, Identity, IdentityOwner, LinkIdentity, NextStep};
-use crate::capability::users::{EndSessions, Import, ImportedUser, NewUser};
+use crate::capability::users::{EndSessions, Import, ImportedUser};
 use crate::outbox::{Channel, Message};
 
 /// The temporary token of the owner's login.
@@ -298,10 +298,10 @@ fn an_operator_determines_the_owner_of_an_account() {
 fn an_imported_password_remains_if_the_address_was_verified_before() {
     for email_verified in [true, false] {
         let password = Some("$2b$".into());
-        let user = NewUser { email_verified, password, ..new_user(1) };
-        let users = vec![ImportedUser { user, kept_id: None }];
+        let new = ImportedUser::with_email(user(1), email(1));
+        let users = vec![ImportedUser { email_verified: Some(email_verified), password, ..new }];
         let mut world = World::new();
-        assert_eq!(world.propose(Import { users }), Ok(vec![true]));
+        assert!(world.propose(Import { users }).is_ok());
         let reported = world.starts(AddressProof::MagicLink).password_removed;
         let is_removed = world.user(1).password.is_none();
         assert_eq!((reported, is_removed), (!email_verified, !email_verified));

@@ -1,0 +1,284 @@
+//! One line of an import: its fields, and their conversion to a user.
+
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+use garde::Validate;
+use janua_actors::capability::mfa::Seed;
+use janua_actors::capability::users::{ForeignHash, ImportedUser};
+use janua_base::ids::OrganizationId;
+use janua_http::error::{Detail, Error};
+use janua_http::fields::{
+    Email, Field, FieldValue, HttpsUrl, Metadata, Name, Phone, Rule, Time, Violation,
+    is_provider_name, string, string_or_integer,
+};
+use janua_http::lines::Line;
+use janua_http::{input, json};
+use janua_state::capability::users::Changes;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+use utoipa::openapi::schema::{Schema, SchemaType, Type};
+use utoipa::openapi::{ArrayBuilder, RefOr};
+use utoipa::{PartialSchema, ToSchema};
+
+/// Maximum number of unknown fields that an error names, and the length of each name.
+const MAX_UNKNOWN: usize = 10;
+const MAX_NAME_BYTES: usize = 64;
+
+const MAX_HASH_LENGTH: usize = 1024;
+const MAX_IDENTITIES: usize = 20;
+const MAX_ORGANIZATIONS: usize = 100;
+
+/// Fields whose loss would let the wrong person sign in. A line fails if one of them is invalid.
+const ESSENTIAL_FIELDS: [&str; 3] = ["email", "suspended", "totpSecret"];
+
+/// Parses the user on a line. Invalid fields are left out and returned, unless they are essential.
+pub fn read(line: &Line) -> Result<(ImportedUser, Vec<Detail>), Error> {
+    let mut fields: Map<String, Value> = json::decode(line.content()?)?;
+    reject_unknown(&fields)?;
+    convert_numeric_ids(&mut fields);
+    let mut losses = Vec::new();
+    loop {
+        let error = match parse(line.number(), fields.clone()) {
+            Ok(user) => return Ok((user, losses)),
+            Err(error) => error,
+        };
+        let before = losses.len();
+        for detail in error.details() {
+            let name = detail.field.split(['.', '[']).next().unwrap_or_default();
+            if ESSENTIAL_FIELDS.contains(&name) {
+                return Err(error);
+            }
+            if fields.remove(name).is_some() {
+                losses.push(detail.clone());
+            }
+        }
+        if losses.len() == before {
+            return Err(error);
+        }
+    }
+}
+
+/// Rejects a line with unknown fields, and names the first ones. A field such as `blocked` must not be ignored.
+fn reject_unknown(fields: &Map<String, Value>) -> Result<(), Error> {
+    static SCHEMA: LazyLock<RefOr<Schema>> = LazyLock::new(ImportLine::schema);
+    let RefOr::T(Schema::Object(line)) = &*SCHEMA else { return Err(Error::internal()) };
+    let unknown = fields.keys().filter(|name| !line.properties.contains_key(*name));
+    let detail = |name: &String| {
+        Detail::new(&name[..name.floor_char_boundary(MAX_NAME_BYTES)], "is not known")
+    };
+    let details: Vec<_> = unknown.take(MAX_UNKNOWN).map(detail).collect();
+    if details.is_empty() { Ok(()) } else { Err(Error::invalid(details)) }
+}
+
+/// Converts ids that are whole numbers to text. Many systems number their users.
+fn convert_numeric_ids(fields: &mut Map<String, Value>) {
+    let convert = |id: Option<&mut Value>| {
+        if let Some(id) = id.filter(|id| id.is_u64()) {
+            *id = id.to_string().into();
+        }
+    };
+    convert(fields.get_mut("id"));
+    convert(fields.get_mut("externalId"));
+    for identity in fields.get_mut("identities").and_then(Value::as_array_mut).into_iter().flatten()
+    {
+        convert(identity.get_mut("subject"));
+    }
+}
+
+fn parse(line: u64, fields: Map<String, Value>) -> Result<ImportedUser, Error> {
+    let body: ImportLine =
+        serde_path_to_error::deserialize(Value::Object(fields)).map_err(json::explain)?;
+    input::validate(&body)?;
+    let kept_id = body.id.as_deref().and_then(|id| id.parse().ok());
+    let external_id = body.external_id.or(body.id.filter(|_| kept_id.is_none()));
+    let identities = body.identities.into_iter().flatten();
+    Ok(ImportedUser {
+        line,
+        email: body.email.value()?,
+        email_verified: body.email_verified,
+        profile: Changes {
+            first_name: body.first_name.value()?.map(Some),
+            last_name: body.last_name.value()?.map(Some),
+            phone_number: body.phone_number.value()?.map(|number| Some(number.into())),
+            avatar: body.avatar.value()?.map(Some),
+            metadata: body.metadata.value()?,
+        },
+        phone_verified: body.phone_verified,
+        app_metadata: body.app_metadata.value()?,
+        password: body.password_hash.value()?,
+        totp_seed: body.totp_secret.value()?,
+        identities: identities.map(|identity| (identity.provider, identity.subject)).collect(),
+        organizations: body.organization_ids.value()?.unwrap_or_default(),
+        suspended: body.suspended,
+        external_id: external_id.filter(|id| !id.is_empty()),
+        kept_id,
+        created: body.created_at.value()?,
+    })
+}
+
+/// A user to be imported. A line with an unknown field fails. An absent field removes nothing.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+#[schema(examples(json!({
+    "email": "alice@example.com",
+    "emailVerified": true,
+    "firstName": "Alice",
+    "lastName": "Smith",
+})))]
+pub struct ImportLine {
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    email: Email,
+    #[garde(skip)]
+    email_verified: Option<bool>,
+    #[garde(dive)]
+    first_name: Option<Name>,
+    #[garde(dive)]
+    last_name: Option<Name>,
+    #[garde(dive)]
+    phone_number: Option<Phone>,
+    #[garde(skip)]
+    phone_verified: Option<bool>,
+    #[garde(dive)]
+    avatar: Option<HttpsUrl>,
+    /// Id in the former system. An id of the form `usr_…` remains the id of the user, unless another
+    /// user has it. Any other id becomes `externalId`.
+    #[garde(length(bytes, max = 255))]
+    #[schema(schema_with = former_id)]
+    id: Option<String>,
+    #[garde(length(bytes, max = 255))]
+    #[schema(schema_with = former_id)]
+    external_id: Option<String>,
+    /// Time of creation in the former system.
+    #[garde(dive)]
+    created_at: Option<Time>,
+    /// Password hash: bcrypt, scrypt, PBKDF2, Argon2 or SHA-crypt. Accepted formats are PHC, modular
+    /// crypt, Django, passlib, Werkzeug, WordPress, ASP.NET Identity, and Firebase as
+    /// `$fbscrypt$v=1,n=14,r=8,p=1,ss=…,sk=…$salt$hash`. The first login with the password replaces
+    /// the hash with Argon2id.
+    #[garde(dive)]
+    password_hash: Option<PasswordHash>,
+    /// Secret of an authenticator app (RFC 6238 with SHA-1, 6 digits and 30 seconds): Base32 of at least 80 bits.
+    #[garde(dive)]
+    totp_secret: Option<TotpSecret>,
+    /// Accounts at providers with which the user signs in; at most one for each provider.
+    #[garde(dive, custom(distinct_providers))]
+    #[schema(max_items = 20)]
+    identities: Option<Vec<ImportedIdentity>>,
+    /// True if the user cannot sign in.
+    #[garde(skip)]
+    suspended: Option<bool>,
+    #[garde(dive)]
+    metadata: Option<Metadata>,
+    /// Custom data that users cannot change.
+    #[garde(dive)]
+    app_metadata: Option<Metadata>,
+    /// Organizations in which the user becomes a `member`. A secret key needs `members:write` for them.
+    #[garde(dive)]
+    organization_ids: Option<OrganizationIds>,
+}
+
+/// An account at a provider.
+#[derive(Deserialize, Validate, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ImportedIdentity {
+    /// A built-in provider, or one that the tenant has configured.
+    #[garde(custom(provider_name))]
+    #[schema(max_length = 64, example = "google")]
+    provider: String,
+    /// The permanent id of the account at the provider (`sub`).
+    #[garde(length(bytes, min = 1, max = 255))]
+    #[schema(min_length = 1, max_length = 255, example = "108204268033311374519")]
+    subject: String,
+}
+
+fn provider_name(name: &str, (): &()) -> garde::Result {
+    if is_provider_name(name) {
+        Ok(())
+    } else {
+        Err(garde::Error::new("is not the name of a provider"))
+    }
+}
+
+fn distinct_providers(identities: &Option<Vec<ImportedIdentity>>, (): &()) -> garde::Result {
+    let identities = identities.as_deref().unwrap_or_default();
+    let providers: BTreeSet<_> = identities.iter().map(|identity| &identity.provider).collect();
+    if providers.len() < identities.len() || providers.len() > MAX_IDENTITIES {
+        return Err(garde::Error::new("must have at most 20 entries, each of another provider"));
+    }
+    Ok(())
+}
+
+/// A password hash of another system.
+type PasswordHash = Field<PasswordHashRule>;
+
+struct PasswordHashRule;
+
+impl Rule for PasswordHashRule {
+    type Sent = String;
+    type Value = ForeignHash;
+
+    fn parse(text: &String) -> Result<ForeignHash, Violation> {
+        if text.len() > MAX_HASH_LENGTH {
+            return Err(Violation::new("must have at most 1024 characters"));
+        }
+        text.parse().map_err(Violation::new)
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("$2b$12$R9h/cIPz0gi.URNNX3kh2OPST9/PgBkqquzi.Ss7KIUgO2t0jWMUW")
+            .max_length(Some(MAX_HASH_LENGTH))
+    }
+}
+
+/// The seed of an authenticator app.
+type TotpSecret = Field<TotpSecretRule>;
+
+struct TotpSecretRule;
+
+impl Rule for TotpSecretRule {
+    type Sent = String;
+    type Value = Seed;
+
+    fn parse(text: &String) -> Result<Seed, Violation> {
+        text.parse().map_err(Violation::new)
+    }
+
+    fn schema() -> impl Into<Schema> {
+        string("JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP")
+    }
+}
+
+/// A list of organizations.
+type OrganizationIds = Field<OrganizationIdsRule>;
+
+struct OrganizationIdsRule;
+
+impl Rule for OrganizationIdsRule {
+    type Sent = Vec<String>;
+    type Value = Vec<OrganizationId>;
+
+    fn parse(ids: &Vec<String>) -> Result<Self::Value, Violation> {
+        let parsed: Option<Vec<_>> = ids.iter().map(|id| id.parse().ok()).collect();
+        let parsed = parsed.filter(|ids| ids.len() <= MAX_ORGANIZATIONS);
+        parsed.ok_or_else(|| Violation::new("must be at most 100 ids of organizations"))
+    }
+
+    fn schema() -> impl Into<Schema> {
+        let id = string("org_01jhmz5ajs9p9tbgc0n4d5x9xq");
+        ArrayBuilder::new().items(id).max_items(Some(MAX_ORGANIZATIONS))
+    }
+}
+
+/// Returns the schema of an id in the former system.
+fn former_id() -> Schema {
+    let id = string("auth0|507f1f77bcf86cd799439020")
+        .schema_type(SchemaType::from_iter([Type::String, Type::Null]))
+        .max_length(Some(255))
+        .description(Some(
+            "Id in the former system. It identifies the user in a later import. An `id` of the form `usr_…` remains the id of the user.",
+        ));
+    string_or_integer(id)
+}

@@ -1,0 +1,158 @@
+//! Import of users. The body has one JSON object per line and is processed as a stream.
+
+mod line;
+mod summary;
+
+use garde::Validate;
+use janua_actors::capability::users::{BATCH, ImportStart, ImportedUser, RunningImport};
+use janua_actors::context::Context;
+use janua_http::call::Call;
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::{Input, Schemas};
+use janua_http::lines::{Line, Lines};
+use janua_http::output::Data;
+use janua_http::query::Query;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use utoipa::ToSchema;
+use utoipa::openapi::request_body::RequestBody;
+use utoipa::openapi::schema::Object;
+
+use self::line::ImportLine;
+use self::summary::Imported;
+
+/// Maximum number of lines of a request with `report`.
+const MAX_REPORTED_LINES: u64 = 10_000;
+
+/// Options of an import.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+pub struct ImportQuery {
+    /// Returns the result of the import, and writes nothing.
+    dry_run: bool,
+    /// Adds `results`, with one entry for each line. The body then has at most 10,000 lines.
+    report: bool,
+}
+
+/// Options and lines of an import.
+pub struct ImportRequest(ImportQuery, Lines<ImportLine>);
+
+impl Input for ImportRequest {
+    const TAKES_BODY: bool = false;
+
+    const TAKES_LINES: bool = true;
+
+    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
+        let Query(query) = Query::decode(call, body)?;
+        Ok(Self(query, Lines::decode(call, body)?))
+    }
+
+    fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
+        Lines::<ImportLine>::describe(schemas)
+    }
+
+    fn query(schemas: &mut Schemas) -> Option<Object> {
+        Query::<ImportQuery>::query(schemas)
+    }
+}
+
+/// Idempotency record of an import.
+#[derive(Serialize, Deserialize)]
+struct ImportRecord {
+    /// SHA-256 of the lines.
+    body: String,
+    summary: Imported,
+}
+
+/// Handles `POST /users/import`.
+pub async fn import(
+    call: Call,
+    ImportRequest(query, mut lines): ImportRequest,
+) -> Result<Data<Imported>, Error> {
+    let (context, tenant) = (call.context(), call.tenant()?);
+    let start = if query.dry_run {
+        ImportStart::New(tenant.begin_dry_run().await?)
+    } else {
+        tenant.begin_import(&context).await?
+    };
+    match start {
+        ImportStart::New(import) => import_lines(&context, import, lines, &query).await.map(Data),
+        ImportStart::Replay(record) => {
+            let record: ImportRecord =
+                serde_json::from_str(record.expose()).map_err(|_| Error::internal())?;
+            let mut body = Sha256::new();
+            while let Some(line) = lines.next().await? {
+                add_line(&mut body, &line);
+            }
+            if record.body == digest(body) { Ok(Data(record.summary)) } else { Err(conflict()) }
+        }
+    }
+}
+
+async fn import_lines(
+    context: &Context,
+    mut import: RunningImport,
+    mut lines: Lines<ImportLine>,
+    query: &ImportQuery,
+) -> Result<Imported, Error> {
+    let (mut summary, mut batch) = (Imported::new(query.report), Vec::with_capacity(BATCH));
+    let mut body = Sha256::new();
+    while let Some(line) = lines.next().await? {
+        // Invalid lines wait for no command, and would occupy the thread.
+        tokio::task::coop::consume_budget().await;
+        add_line(&mut body, &line);
+        if line.is_blank() {
+            continue;
+        }
+        if query.report && line.number() > MAX_REPORTED_LINES {
+            let message = format!("must be one of the first {MAX_REPORTED_LINES} with `report`");
+            summary
+                .count_failure(line.number(), &Error::invalid(vec![Detail::new("line", message)]));
+            continue;
+        }
+        match line::read(&line) {
+            Ok(user) => batch.push(user),
+            Err(error) => summary.add_failure(line.number(), &error),
+        }
+        if batch.len() >= BATCH {
+            import_batch(context, &mut import, std::mem::take(&mut batch), &mut summary).await?;
+        }
+    }
+    import_batch(context, &mut import, batch, &mut summary).await?;
+    summary.sort();
+    let record = ImportRecord { body: digest(body), summary };
+    let text = serde_json::to_string(&record).map_err(|_| Error::internal())?;
+    import.end(context, &text).await?;
+    Ok(record.summary)
+}
+
+/// Imports users, each with the fields that were left out.
+async fn import_batch(
+    context: &Context,
+    import: &mut RunningImport,
+    batch: Vec<(ImportedUser, Vec<Detail>)>,
+    summary: &mut Imported,
+) -> Result<(), Error> {
+    let (users, losses): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
+    let lines: Vec<u64> = users.iter().map(|user| user.line).collect();
+    let outcomes = import.import_batch(context, users).await?;
+    for ((line, losses), outcome) in lines.into_iter().zip(losses).zip(outcomes) {
+        summary.add_outcome(line, outcome, losses);
+    }
+    Ok(())
+}
+
+fn add_line(body: &mut Sha256, line: &Line) {
+    body.update(line.bytes());
+    body.update(b"\n");
+}
+
+fn digest(body: Sha256) -> String {
+    body.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn conflict() -> Error {
+    let message = "The Idempotency-Key came with another request before; use a new one";
+    Error::new(Code::IdempotencyConflict, message)
+}

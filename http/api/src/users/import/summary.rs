@@ -1,0 +1,130 @@
+//! Response to an import.
+
+use janua_http::error::{Code, Detail, Error};
+use janua_state::capability::users::{ImportOutcome, ImportResult};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// Maximum number of errors in the response. Further errors are only counted.
+const MAX_ERRORS: usize = 1000;
+
+/// Result of an import. If the API key expires or is revoked during the import, the request fails
+/// with 401. Users that were imported before remain.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct Imported {
+    /// Number of users who were created, updated, or imported before.
+    #[schema(example = 249)]
+    imported: u64,
+    #[schema(example = 1)]
+    failed: u64,
+    /// Errors of the lines; at most 1,000. A user with an invalid field of the profile is imported
+    /// without this field.
+    errors: Vec<ImportError>,
+    /// The result of each line, with `report`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    results: Option<Vec<ImportedLine>>,
+}
+
+/// A line, or a field of it, that was not imported.
+#[derive(Clone, Serialize, Deserialize, ToSchema)]
+pub struct ImportError {
+    /// Line number, starting at 1.
+    #[schema(example = 17)]
+    line: u64,
+    #[schema(example = "email_already_exists")]
+    code: String,
+    /// The reason. It begins with the name of the field if the user was imported without it.
+    #[schema(example = "An account with this address exists already")]
+    message: String,
+}
+
+/// Result of one line.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct ImportedLine {
+    /// Line number, starting at 1.
+    #[schema(example = 17)]
+    line: u64,
+    /// Id of the user. It is null for a failed line, and for a user whom a dry run would create.
+    #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: Option<String>,
+    #[schema(inline)]
+    result: LineResult,
+    /// All errors of the line.
+    errors: Vec<ImportError>,
+}
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum LineResult {
+    Created,
+    Updated,
+    Unchanged,
+    Failed,
+}
+
+impl Imported {
+    pub fn new(has_results: bool) -> Self {
+        Self { imported: 0, failed: 0, errors: Vec::new(), results: has_results.then(Vec::new) }
+    }
+
+    /// Adds the outcome of a valid line. `losses` are its fields that were left out.
+    pub fn add_outcome(&mut self, line: u64, outcome: ImportOutcome, mut losses: Vec<Detail>) {
+        let result = match outcome.result {
+            ImportResult::Created => LineResult::Created,
+            ImportResult::Updated => LineResult::Updated,
+            ImportResult::Unchanged => LineResult::Unchanged,
+            ImportResult::EmailTaken => {
+                let message = "An account with this address exists already";
+                return self.add_failure(line, &Error::new(Code::EmailAlreadyExists, message));
+            }
+        };
+        losses.extend(outcome.lost_identities.iter().map(|provider| {
+            let reason = "is not a provider of the tenant, or another user has the identity";
+            Detail::new("identities", format!("{provider} {reason}"))
+        }));
+        losses.extend(outcome.lost_memberships.iter().map(|id| {
+            Detail::new("organizationIds", format!("{id} does not exist, or rejects the member"))
+        }));
+        let errors = losses.into_iter().map(|loss| self.list(line, &Error::invalid(vec![loss])));
+        let errors = errors.collect();
+        self.imported += 1;
+        let id = outcome.user.map(|id| id.to_string());
+        self.report(ImportedLine { line, id, result, errors });
+    }
+
+    /// Adds a line that was not imported.
+    pub fn add_failure(&mut self, line: u64, error: &Error) {
+        let errors = vec![self.count_failure(line, error)];
+        self.report(ImportedLine { line, id: None, result: LineResult::Failed, errors });
+    }
+
+    /// Adds a line that was not imported, without an entry in `results`.
+    pub fn count_failure(&mut self, line: u64, error: &Error) -> ImportError {
+        self.failed += 1;
+        self.list(line, error)
+    }
+
+    /// Sorts the lists by line.
+    pub fn sort(&mut self) {
+        self.errors.sort_by_key(|error| error.line);
+        if let Some(results) = &mut self.results {
+            results.sort_by_key(|result| result.line);
+        }
+    }
+
+    fn list(&mut self, line: u64, error: &Error) -> ImportError {
+        let error =
+            ImportError { line, code: error.code().as_str().into(), message: error.in_one_line() };
+        if self.errors.len() < MAX_ERRORS {
+            self.errors.push(error.clone());
+        }
+        error
+    }
+
+    fn report(&mut self, line: ImportedLine) {
+        if let Some(results) = &mut self.results {
+            results.push(line);
+        }
+    }
+}

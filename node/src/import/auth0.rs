@@ -1,0 +1,174 @@
+//! Auth0: the bulk export of users, and the export of password hashes that its support provides.
+
+use std::collections::HashMap;
+use std::path::Path;
+
+use serde_json::Value;
+
+use super::export::{Sink, Source};
+use super::input::{FileError, Input, Item, read_file, read_json};
+use super::user::{
+    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, text,
+};
+use crate::failure::Failure;
+
+#[derive(Default)]
+pub struct Auth0 {
+    /// The hashes of `--passwords`, by the id of their user.
+    hashes: HashMap<String, String>,
+    has_users: bool,
+    has_hashes_as_users: bool,
+}
+
+impl Auth0 {
+    pub fn new(passwords: Option<&Path>) -> Result<Self, Failure> {
+        let mut hashes = HashMap::new();
+        let mut add = |item| {
+            let (Item::Object(record) | Item::Element(record)) = item;
+            let id = hash_owner(&record);
+            let id =
+                id.ok_or_else(|| FileError::new("is not Auth0's export of password hashes"))?;
+            hashes.extend(hash(&record).map(|hash| (id, hash)));
+            Ok(())
+        };
+        if let Some(path) = passwords {
+            read_file(path, |input| read_json(input, &[], &mut add))?;
+        }
+        Ok(Self { hashes, ..Self::default() })
+    }
+
+    fn user(&self, id: String, record: &Value) -> ExportedUser {
+        let mut user = ExportedUser::from(ImportLine {
+            email: text(&record["email"]),
+            email_verified: flag(&record["email_verified"]),
+            first_name: text(&record["given_name"]),
+            last_name: text(&record["family_name"]),
+            phone_number: text(&record["phone_number"]),
+            phone_verified: flag(&record["phone_verified"]),
+            avatar: text(&record["picture"]),
+            created_at: text(&record["created_at"]),
+            suspended: flag(&record["blocked"]),
+            metadata: embedded_json(&record["user_metadata"]),
+            app_metadata: embedded_json(&record["app_metadata"]),
+            external_id: id,
+            ..ImportLine::default()
+        });
+        user.set_full_name(text(&record["name"]));
+        if !elements(&embedded_json(&record["multifactor"])).is_empty() {
+            user.lose_factor("Auth0 exports no secrets of second factors");
+        }
+        let mut has_password = false;
+        for id in account_ids(&user.line.external_id, record) {
+            match id.split('|').collect::<Vec<_>>().as_slice() {
+                ["auth0", ..] => {
+                    has_password = true;
+                    let present = user.line.password_hash.take();
+                    user.line.password_hash = present.or_else(|| self.hashes.get(&id).cloned());
+                }
+                ["email" | "sms", ..] | [] | [_] => {}
+                [provider, subject] => {
+                    let mut identity = ExportedIdentity::new(provider, Some((*subject).into()));
+                    identity.names.extend(connection(record, provider));
+                    user.identities.push(identity);
+                }
+                // An enterprise or custom connection puts its name in front of the subject.
+                [provider, connection, subject @ ..] => user.identities.push(ExportedIdentity {
+                    names: vec![(*connection).into(), (*provider).into()],
+                    subject: Some(subject.join("|")),
+                }),
+            }
+        }
+        if has_password && user.line.password_hash.is_none() {
+            user.add_problem(Code::PasswordLost, "--passwords has no hash for this user");
+        }
+        user
+    }
+}
+
+impl Source for Auth0 {
+    fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
+        read_json(input, &[], |item| {
+            let (Item::Object(record) | Item::Element(record)) = item;
+            if let Some(id) = hash_owner(&record) {
+                self.has_hashes_as_users = true;
+                sink(user_of_hash(id, &record));
+                return Ok(());
+            }
+            let id = text(&record["user_id"]).or_else(|| text(&record["Id"]));
+            let id = id.ok_or_else(|| {
+                FileError::new("is not an export of Auth0: a user has neither `user_id` nor `Id`")
+            })?;
+            self.has_users = true;
+            sink(self.user(id, &with_api_names(record)));
+            Ok(())
+        })
+    }
+
+    fn check(&self) -> Result<(), &'static str> {
+        if self.has_users && self.has_hashes_as_users {
+            return Err("beside the bulk export, name the export of hashes with --passwords");
+        }
+        Ok(())
+    }
+}
+
+/// Converts the names of the export extension (`Given Name`) to those of the API (`given_name`).
+fn with_api_names(record: Value) -> Value {
+    let Value::Object(fields) = record else { return record };
+    fields.into_iter().map(|(name, value)| (name.to_lowercase().replace(' ', "_"), value)).collect()
+}
+
+/// The user's id, and those of the linked accounts: `provider|subject`.
+fn account_ids(id: &str, record: &Value) -> Vec<String> {
+    let mut ids = vec![id.to_owned()];
+    for identity in elements(&embedded_json(&record["identities"])) {
+        if let Some((provider, subject)) =
+            text(&identity["provider"]).zip(text(&identity["user_id"]))
+        {
+            let id = format!("{provider}|{subject}");
+            if !ids.contains(&id) {
+                ids.push(id);
+            }
+        }
+    }
+    ids
+}
+
+/// The name of the user's connection to a provider.
+fn connection(record: &Value, provider: &str) -> Option<String> {
+    let identity = elements(&record["identities"]).iter().find(|one| one["provider"] == provider);
+    text(&identity.unwrap_or(record)["connection"])
+}
+
+/// The id of the user to whom a record of the hash export belongs.
+fn hash_owner(record: &Value) -> Option<String> {
+    let id = text(&record["alt_id"]).or_else(|| text(&record["_id"]["$oid"]))?;
+    Some(format!("auth0|{id}"))
+}
+
+fn hash(record: &Value) -> Option<String> {
+    text(&record["passwordHash"]).or_else(|| text(&record["password_hash"]))
+}
+
+fn user_of_hash(id: String, record: &Value) -> ExportedUser {
+    let identifier = |field: &str, kind: &str| {
+        let identifiers = elements(&record["identifiers"]);
+        let found = identifiers.iter().find(|one| one["type"] == field).unwrap_or(&Value::Null);
+        match text(&record[field]) {
+            Some(value) => (Some(value), flag(&record[format!("{kind}_verified")])),
+            None => (text(&found["value"]), flag(&found["verified"])),
+        }
+    };
+    let (email, email_verified) = identifier("email", "email");
+    let (phone_number, phone_verified) = identifier("phone_number", "phone");
+    ExportedUser::from(ImportLine {
+        external_id: id,
+        email,
+        email_verified,
+        phone_number,
+        phone_verified,
+        password_hash: hash(record),
+        suspended: flag(&record["blocked"]),
+        ..ImportLine::default()
+    })
+}

@@ -1,0 +1,90 @@
+//! Clerk: the CSV file of its dashboard.
+
+use serde_json::Value;
+
+use super::export::{Sink, Source};
+use super::firebase::HashConfig;
+use super::input::{FileError, Input, read_csv};
+use super::user::{Code, ExportedUser, ImportLine, flag, text, time};
+
+pub struct Clerk;
+
+impl Source for Clerk {
+    fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
+        read_csv(input, &["id", "primary_email_address"], |row| {
+            sink(user(&row));
+            Ok(())
+        })
+    }
+}
+
+fn user(row: &Value) -> ExportedUser {
+    let (email, email_verified) = primary(row, "primary_email_address", "verified_email_addresses");
+    let (phone_number, phone_verified) =
+        primary(row, "primary_phone_number", "verified_phone_numbers");
+    let mut user = ExportedUser::from(ImportLine {
+        external_id: text(&row["id"]).unwrap_or_default(),
+        email,
+        email_verified,
+        first_name: text(&row["first_name"]),
+        last_name: text(&row["last_name"]),
+        phone_number,
+        phone_verified,
+        created_at: time(&row["created_at"]),
+        suspended: flag(&row["banned"]),
+        ..ImportLine::default()
+    });
+    if let Some(secret) = text(&row["totp_secret"]) {
+        user.add_totp(secret.parse());
+    }
+    if let Some(digest) = text(&row["password_digest"]) {
+        user.line.password_hash = hash(&text(&row["password_hasher"]).unwrap_or_default(), digest);
+        if user.line.password_hash.is_none() {
+            user.add_problem(
+                Code::PasswordLost,
+                "Janua cannot verify hashes of this password_hasher",
+            );
+        }
+    }
+    for name in ["public_metadata", "private_metadata", "unsafe_metadata"] {
+        if text(&row[name]).is_some_and(|json| json != "{}") {
+            user.add_problem(Code::FieldLost, format!("{name} is not imported"));
+        }
+    }
+    user
+}
+
+/// Reads the primary address or number, and whether the list of verified ones has it.
+fn primary(row: &Value, column: &str, list: &str) -> (Option<String>, Value) {
+    // An apostrophe keeps spreadsheets from reading `+` as a formula.
+    let cell = |name: &str| text(&row[name]).map(|text| text.replace("'+", "+"));
+    let (primary, list) = (cell(column), cell(list).unwrap_or_default());
+    let is_listed =
+        |primary: &String| list.split('|').any(|one| one.trim().eq_ignore_ascii_case(primary));
+    let verified = primary.as_ref().map(is_listed).into();
+    (primary, verified)
+}
+
+/// Converts a digest to a form that the node reads.
+fn hash(hasher: &str, digest: String) -> Option<String> {
+    let parts: Vec<_> = digest.split('$').collect();
+    match (hasher, parts.as_slice()) {
+        // Unlike Django's, this salt is Base64.
+        ("pbkdf2_sha256", [_, iterations, salt, hash]) => {
+            Some(format!("$pbkdf2-sha256${iterations}${salt}${hash}"))
+        }
+        ("scrypt_firebase", [hash, salt, signer_key, separator, rounds, memory]) => {
+            let config = HashConfig {
+                signer_key: (*signer_key).into(),
+                salt_separator: (*separator).into(),
+                rounds: rounds.parse().ok()?,
+                memory_cost: memory.parse().ok()?,
+            };
+            Some(config.encode(salt, hash))
+        }
+        ("" | "bcrypt" | "argon2i" | "argon2id" | "phpass", _)
+        | ("bcrypt_sha256_django" | "pbkdf2_sha256_django", _) => Some(digest),
+        ("scrypt_werkzeug", _) => Some(digest.trim_start_matches('$').into()),
+        _ => None,
+    }
+}

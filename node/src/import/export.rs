@@ -1,0 +1,77 @@
+//! The users of all export files, after each file has been read completely.
+
+use std::fs::File;
+use std::io::{BufReader, BufWriter, Seek, Write};
+use std::path::PathBuf;
+
+use super::input::{FileError, Input, read_file};
+use super::organizations::ExportedOrganization;
+use super::user::ExportedUser;
+use crate::failure::{Failure, failed};
+
+/// Receiver of the users of a file.
+pub type Sink<'a> = dyn FnMut(ExportedUser) + 'a;
+
+/// The export format of an identity server.
+pub trait Source {
+    /// Reads one file.
+    fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError>;
+
+    /// Checks that the files belong together.
+    fn check(&self) -> Result<(), &'static str> {
+        Ok(())
+    }
+
+    /// Adds the values that other parts of the export have for a user.
+    fn complete(&self, _: &mut ExportedUser) {}
+
+    /// The organizations of the export.
+    fn organizations(&self) -> &[ExportedOrganization] {
+        &[]
+    }
+}
+
+/// A complete export.
+pub struct Export {
+    pub source: Box<dyn Source>,
+    /// Number of users.
+    pub total: u64,
+    spool: File,
+}
+
+impl Export {
+    /// Reads all files.
+    pub fn read(mut source: Box<dyn Source>, files: &[PathBuf]) -> Result<Self, Failure> {
+        let mut spool = BufWriter::new(tempfile::tempfile().map_err(spool_failure)?);
+        let (mut total, mut written) = (0, Ok(()));
+        let mut sink = |user: ExportedUser| {
+            total += 1;
+            if written.is_ok() {
+                written = serde_json::to_writer(&mut spool, &user);
+            }
+        };
+        for path in files {
+            read_file(path, |input| source.read(input, &mut sink))?;
+        }
+        source.check().map_err(|problem| Failure::Usage(problem.into()))?;
+        written.map_err(spool_failure)?;
+        spool.flush().map_err(spool_failure)?;
+        let (mut spool, _) = spool.into_parts();
+        spool.rewind().map_err(spool_failure)?;
+        Ok(Self { source, total, spool })
+    }
+
+    /// Returns the users in the order of the files.
+    pub fn users(&self) -> impl Iterator<Item = Result<ExportedUser, Failure>> {
+        let users = serde_json::Deserializer::from_reader(BufReader::new(&self.spool)).into_iter();
+        users.map(|user| {
+            let mut user = user.map_err(spool_failure)?;
+            self.source.complete(&mut user);
+            Ok(user)
+        })
+    }
+}
+
+fn spool_failure(error: impl std::fmt::Display) -> Failure {
+    failed(format!("a temporary file cannot be used; check the directory TMPDIR: {error}"))
+}

@@ -1,0 +1,193 @@
+//! Keycloak: the realm file and the user files of `kc.sh export`.
+
+use std::collections::HashMap;
+
+use janua_actors::capability::mfa::Seed;
+use serde_json::Value;
+
+use super::export::{Sink, Source};
+use super::input::{FileError, Input, Item, read_json};
+use super::organizations::ExportedOrganization;
+use super::user::{
+    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, text, time,
+};
+
+/// The fields of a user that become `appMetadata`.
+const APP_METADATA: [&str; 5] = ["username", "attributes", "realmRoles", "clientRoles", "groups"];
+
+#[derive(Default)]
+pub struct Keycloak {
+    realm: Option<String>,
+    organizations: Vec<ExportedOrganization>,
+    /// Ids of organizations, by the username or id of a member.
+    memberships: HashMap<String, Vec<String>>,
+}
+
+impl Source for Keycloak {
+    fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
+        read_json(input, &["users", "federatedUsers"], |item| match item {
+            Item::Element(record) => {
+                sink(user(&record));
+                Ok(())
+            }
+            Item::Object(realm) => self.add_realm(&realm),
+        })
+    }
+
+    fn complete(&self, user: &mut ExportedUser) {
+        let keys = user.aliases.iter().chain([&user.line.external_id]);
+        user.organizations =
+            keys.filter_map(|key| self.memberships.get(key)).next().cloned().unwrap_or_default();
+    }
+
+    fn organizations(&self) -> &[ExportedOrganization] {
+        &self.organizations
+    }
+}
+
+impl Keycloak {
+    fn add_realm(&mut self, realm: &Value) -> Result<(), FileError> {
+        let name = text(&realm["realm"]);
+        let name =
+            name.ok_or_else(|| FileError::new("is not an export of Keycloak: it has no `realm`"))?;
+        if *self.realm.get_or_insert_with(|| name.clone()) != name {
+            return Err(FileError::new(
+                "has a second realm; import each realm into a tenant of its own",
+            ));
+        }
+        for organization in elements(&realm["organizations"]) {
+            let name = text(&organization["name"]).unwrap_or_default();
+            let slug = text(&organization["alias"]).unwrap_or_else(|| name.clone()).to_lowercase();
+            let id = text(&organization["id"]).unwrap_or_else(|| slug.clone());
+            for member in elements(&organization["members"]) {
+                if let Some(key) = text(&member["username"]).or_else(|| text(&member["id"])) {
+                    self.memberships.entry(key).or_default().push(id.clone());
+                }
+            }
+            self.organizations.push(ExportedOrganization { id, name, slug });
+        }
+        Ok(())
+    }
+}
+
+fn user(record: &Value) -> ExportedUser {
+    let username = text(&record["username"]);
+    let app_metadata =
+        APP_METADATA.iter().filter_map(|name| Some((*name, record.get(name)?.clone())));
+    let mut user = ExportedUser::from(ImportLine {
+        external_id: text(&record["id"]).or_else(|| username.clone()).unwrap_or_default(),
+        email: text(&record["email"]),
+        email_verified: flag(&record["emailVerified"]),
+        first_name: text(&record["firstName"]),
+        last_name: text(&record["lastName"]),
+        created_at: time(&record["createdTimestamp"]),
+        suspended: match flag(&record["enabled"]) {
+            Value::Bool(is_enabled) => Value::Bool(!is_enabled),
+            other => other,
+        },
+        app_metadata: app_metadata.collect(),
+        ..ImportLine::default()
+    });
+    user.aliases.extend(username);
+    if text(&record["serviceAccountClientId"]).is_some() {
+        user.add_problem(Code::ServiceAccount, "The user is the service account of a client");
+    }
+    let must_change =
+        elements(&record["requiredActions"]).iter().any(|one| one == "UPDATE_PASSWORD");
+    for credential in elements(&record["credentials"]) {
+        add_credential(&mut user, &Credential::of(credential), must_change);
+    }
+    for account in elements(&record["federatedIdentities"]) {
+        let provider = text(&account["identityProvider"]).unwrap_or_default();
+        user.identities.push(ExportedIdentity::new(&provider, text(&account["userId"])));
+    }
+    user
+}
+
+fn add_credential(user: &mut ExportedUser, credential: &Credential<'_>, must_change: bool) {
+    match credential.kind {
+        "password" if must_change => {
+            user.add_problem(Code::PasswordLost, "The password is temporary (UPDATE_PASSWORD)");
+        }
+        "password" => match credential.password_hash() {
+            Some(hash) => user.line.password_hash = Some(hash),
+            None => {
+                user.add_problem(Code::PasswordLost, "The password is neither Argon2 nor PBKDF2")
+            }
+        },
+        "otp" | "totp" | "hotp" if !credential.is_usual_totp() => {
+            user.lose_factor(
+                "The authenticator app is not TOTP with SHA-1, 6 digits and 30 seconds",
+            );
+        }
+        "otp" | "totp" => {
+            let secret = credential.value.as_str().unwrap_or_default();
+            let is_base32 = credential.parameters["secretEncoding"] == "BASE32";
+            user.add_totp(if is_base32 {
+                secret.parse()
+            } else {
+                Seed::try_from(secret.as_bytes())
+            });
+        }
+        "webauthn" | "webauthn-passwordless" => user.lose_factor("Passkeys cannot be imported"),
+        "recovery-authn-codes" => user.lose_factor("Recovery codes cannot be imported"),
+        _ => {}
+    }
+}
+
+/// A credential in the present form, or in that of versions before 8.
+struct Credential<'a> {
+    kind: &'a str,
+    value: Value,
+    salt: Value,
+    parameters: Value,
+}
+
+impl<'a> Credential<'a> {
+    fn of(credential: &'a Value) -> Self {
+        let kind = credential["type"].as_str().unwrap_or_default();
+        let secret = embedded_json(&credential["secretData"]);
+        if secret.is_null() {
+            let (value, salt) =
+                (credential["hashedSaltedValue"].clone(), credential["salt"].clone());
+            return Self { kind, value, salt, parameters: credential.clone() };
+        }
+        let parameters = embedded_json(&credential["credentialData"]);
+        Self { kind, value: secret["value"].clone(), salt: secret["salt"].clone(), parameters }
+    }
+
+    fn is_usual_totp(&self) -> bool {
+        let usual =
+            [("subType", "totp"), ("algorithm", "HmacSHA1"), ("digits", "6"), ("period", "30")];
+        let is_usual = |(name, usual): &(&str, &str)| {
+            text(&self.parameters[name]).is_none_or(|value| value == *usual)
+        };
+        self.kind != "hotp" && usual.iter().all(is_usual)
+    }
+
+    /// The hash in the PHC string format.
+    fn password_hash(&self) -> Option<String> {
+        let unpadded = |value: &Value| Some(value.as_str()?.trim_end_matches('=').to_owned());
+        let (salt, hash) = (unpadded(&self.salt)?, unpadded(&self.value)?);
+        let iterations = text(&self.parameters["hashIterations"])?;
+        let parameter = |name: &str, default: &str| {
+            text(&self.parameters["additionalParameters"][name][0])
+                .unwrap_or_else(|| default.into())
+        };
+        match self.parameters["algorithm"].as_str().unwrap_or("pbkdf2") {
+            name @ ("pbkdf2" | "pbkdf2-sha256" | "pbkdf2-sha512") => {
+                Some(format!("${name}${iterations}${salt}${hash}"))
+            }
+            "argon2" => {
+                let version = if parameter("version", "1.3") == "1.0" { 16 } else { 19 };
+                let (memory, lanes) = (parameter("memory", "7168"), parameter("parallelism", "1"));
+                let costs = format!("m={memory},t={iterations},p={lanes}");
+                Some(format!(
+                    "$argon2{}$v={version}${costs}${salt}${hash}",
+                    parameter("type", "id")
+                ))
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! `janua users import`: moves the users of another identity server in, through the public API.
+//!
+//! The command reads all files before it writes anything, so a truncated file imports nobody. Meanwhile the users wait
+//! in a temporary file without a name. Only data that another part of an export refers to stays in memory.
+
+mod auth0;
+mod clerk;
+mod export;
+mod firebase;
+mod input;
+mod keycloak;
+mod organizations;
+mod pg_dump;
+mod summary;
+mod supabase;
+mod upload;
+mod user;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand, ValueEnum};
+
+use self::export::{Export, Source};
+use self::summary::Summary;
+use self::upload::Upload;
+use crate::failure::Failure;
+use crate::offline::block_on;
+use crate::remote::Remote;
+
+/// `janua users …`
+#[derive(Debug, Subcommand)]
+pub enum UsersCommand {
+    /// Import the export files of another identity server; repeat it to update or complete an import
+    Import(Import),
+}
+
+/// `janua users import`
+#[derive(Debug, Args)]
+#[command(after_help = "Exit codes: 0 no user failed, 1 a user or the node failed, \
+    2 invalid command line or file; nothing was written.")]
+pub struct Import {
+    /// The server that wrote the files
+    #[arg(long, value_name = "SOURCE")]
+    from: SourceName,
+    /// Export files, with or without gzip
+    #[arg(value_name = "FILE", required = true)]
+    files: Vec<PathBuf>,
+    /// The tenant's id
+    #[arg(long, value_name = "ID", default_value = "default")]
+    tenant: String,
+    /// Auth0's export of password hashes
+    #[arg(long, value_name = "FILE")]
+    passwords: Option<PathBuf>,
+    /// Firebase's password hash parameters, as its console shows them
+    #[arg(long, value_name = "FILE")]
+    hash_config: Option<PathBuf>,
+    /// Link the identities of the provider OLD to the tenant's provider NEW; can be repeated
+    #[arg(long = "provider", value_name = "OLD=NEW", value_parser = old_and_new)]
+    providers: Vec<(String, String)>,
+    /// Print the result that the import would have, and write nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Write one JSON line for each user: externalId, id, result
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
+    /// Print one JSON object instead of text
+    #[arg(long)]
+    json: bool,
+    /// The node to contact.
+    #[command(flatten)]
+    remote: Remote,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum SourceName {
+    Auth0,
+    Firebase,
+    Keycloak,
+    Supabase,
+    Clerk,
+}
+
+/// `janua users …`
+pub fn run(UsersCommand::Import(command): &UsersCommand) -> Result<(), Failure> {
+    let node = command.remote.node()?;
+    let export = Export::read(command.source()?, &command.files)?;
+    let mut summary = Summary::new(command.dry_run, command.report.as_deref())?;
+    let providers = BTreeMap::from_iter(command.providers.iter().cloned());
+    let upload = Upload { node, tenant: &command.tenant, is_dry_run: command.dry_run, providers };
+    block_on(upload.run(export, &mut summary))?;
+    summary.print(command.json)
+}
+
+impl Import {
+    fn source(&self) -> Result<Box<dyn Source>, Failure> {
+        if self.passwords.is_some() && self.from != SourceName::Auth0 {
+            return Err(Failure::Usage("--passwords needs --from auth0".into()));
+        }
+        if self.hash_config.is_some() && self.from != SourceName::Firebase {
+            return Err(Failure::Usage("--hash-config needs --from firebase".into()));
+        }
+        Ok(match self.from {
+            SourceName::Auth0 => Box::new(auth0::Auth0::new(self.passwords.as_deref())?),
+            SourceName::Firebase => Box::new(firebase::Firebase::new(self.hash_config.as_deref())?),
+            SourceName::Keycloak => Box::new(keycloak::Keycloak::default()),
+            SourceName::Supabase => Box::new(supabase::Supabase::new()),
+            SourceName::Clerk => Box::new(clerk::Clerk),
+        })
+    }
+}
+
+fn old_and_new(text: &str) -> Result<(String, String), String> {
+    let names = text.rsplit_once('=').filter(|(old, new)| !old.is_empty() && !new.is_empty());
+    names.map(|(old, new)| (old.into(), new.into())).ok_or("must be OLD=NEW".into())
+}

@@ -1,0 +1,144 @@
+//! Result of an import: counters, problems, and the file of `--report`.
+
+use std::fs::File;
+use std::io::{BufWriter, Write};
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::user::{Code, ExportedUser, Problem};
+use crate::failure::{Failure, failed};
+use crate::output::print;
+
+/// Result for one user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Outcome {
+    Created,
+    Updated,
+    Unchanged,
+    Skipped,
+    Failed,
+}
+
+/// The result so far.
+#[derive(Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Summary {
+    dry_run: bool,
+    total: usize,
+    created: usize,
+    updated: usize,
+    unchanged: usize,
+    skipped: usize,
+    failed: usize,
+    passwords: usize,
+    second_factors: usize,
+    identities: usize,
+    suspended: usize,
+    problems: Vec<UserProblem>,
+    #[serde(skip)]
+    report: Option<BufWriter<File>>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct UserProblem {
+    external_id: String,
+    email: Option<String>,
+    code: Code,
+    message: String,
+}
+
+impl Summary {
+    /// Creates an empty result, and the file of the report.
+    pub fn new(dry_run: bool, report: Option<&Path>) -> Result<Self, Failure> {
+        let create = |path: &Path| {
+            let unusable =
+                |error| Failure::Usage(format!("{} cannot be written: {error}", path.display()));
+            File::create(path).map(BufWriter::new).map_err(unusable)
+        };
+        Ok(Self { dry_run, report: report.map(create).transpose()?, ..Self::default() })
+    }
+
+    /// Adds a user. One who was not imported has only the problem that decided it.
+    pub fn add(
+        &mut self,
+        user: ExportedUser,
+        id: Option<String>,
+        outcome: Outcome,
+    ) -> Result<(), Failure> {
+        let ExportedUser { line, mut problems, .. } = user;
+        problems.sort_by_key(|problem| problem.code);
+        let is_skipped = problems.first().is_some_and(|problem| problem.code.skips());
+        let outcome = if is_skipped { Outcome::Skipped } else { outcome };
+        self.total += 1;
+        *match outcome {
+            Outcome::Created => &mut self.created,
+            Outcome::Updated => &mut self.updated,
+            Outcome::Unchanged => &mut self.unchanged,
+            Outcome::Skipped => &mut self.skipped,
+            Outcome::Failed => &mut self.failed,
+        } += 1;
+        if matches!(outcome, Outcome::Skipped | Outcome::Failed) {
+            problems.truncate(1);
+        } else {
+            self.passwords += usize::from(line.password_hash.is_some());
+            self.second_factors += usize::from(line.totp_secret.is_some());
+            self.identities += line.identities.len();
+            self.suspended += usize::from(line.suspended == true);
+        }
+        for Problem { code, message } in problems {
+            let (external_id, email) = (line.external_id.clone(), line.email.clone());
+            self.problems.push(UserProblem { external_id, email, code, message });
+        }
+        let Some(report) = &mut self.report else { return Ok(()) };
+        let entry = json!({ "externalId": line.external_id, "id": id, "result": outcome });
+        writeln!(report, "{entry}").map_err(report_failure)
+    }
+
+    /// Completes the report and prints the result. It is a failure if a user has failed.
+    pub fn print(mut self, as_json: bool) -> Result<(), Failure> {
+        self.report.as_mut().map_or(Ok(()), Write::flush).map_err(report_failure)?;
+        print(&if as_json {
+            serde_json::to_string(&self).map_err(failed)? + "\n"
+        } else {
+            self.text()
+        })?;
+        if self.failed == 0 { Ok(()) } else { Err(Failure::CheckReported) }
+    }
+
+    fn text(&self) -> String {
+        let mut text = String::new();
+        for UserProblem { external_id, email, code, message } in &self.problems {
+            let (code, email) = (json!(code), email.as_deref().unwrap_or("no address"));
+            let line = format!(
+                "{}: {external_id} ({email}): {message}",
+                code.as_str().unwrap_or_default()
+            );
+            // Users have chosen some of these texts.
+            text += &(line.replace(char::is_control, " ") + "\n");
+        }
+        let counters = [
+            ("total", self.total),
+            ("created", self.created),
+            ("updated", self.updated),
+            ("unchanged", self.unchanged),
+            ("skipped", self.skipped),
+            ("failed", self.failed),
+            ("passwords", self.passwords),
+            ("second factors", self.second_factors),
+            ("identities", self.identities),
+            ("suspended", self.suspended),
+        ];
+        text +=
+            if self.dry_run { "\nDry run; nothing was written.\n" } else { "\nImport complete.\n" };
+        text.extend(counters.map(|(name, count)| format!("  {name:<15}{count:>9}\n")));
+        text
+    }
+}
+
+fn report_failure(error: std::io::Error) -> Failure {
+    failed(format!("the report cannot be written: {error}"))
+}

@@ -1,0 +1,166 @@
+//! Supabase: a `pg_dump` of the schema `auth`, or a CSV file of `auth.users`.
+
+use std::collections::HashMap;
+
+use janua_base::timestamp::Timestamp;
+use janua_services::clock::{Clock, SystemClock};
+use serde_json::Value;
+
+use super::export::{Sink, Source};
+use super::input::{FileError, Input, peek_line, read_csv};
+use super::pg_dump;
+use super::user::{
+    Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, text,
+};
+
+const USERS: &str = "auth.users";
+const IDENTITIES: &str = "auth.identities";
+const FACTORS: &str = "auth.mfa_factors";
+
+/// Providers that stand for Supabase's own login methods.
+const OWN_PROVIDERS: [&str; 3] = ["email", "phone", "anonymous"];
+
+pub struct Supabase {
+    now: Timestamp,
+    has_users: bool,
+    /// Pairs of provider and subject, by the id of the user.
+    identities: HashMap<String, Vec<(String, Option<String>)>>,
+    /// The verified factors, by the id of the user. Only an authenticator app has a secret.
+    factors: HashMap<String, Vec<Option<String>>>,
+}
+
+impl Source for Supabase {
+    fn read(&mut self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
+        let (first_line, input) = peek_line(input)?;
+        let mut names = first_line.split(',').map(|name| name.trim().trim_matches('"'));
+        if names.clone().all(|name| !name.contains(' ')) && names.any(|name| name == "id") {
+            self.has_users = true;
+            return read_csv(input, &["id", "email", "encrypted_password"], |row| {
+                sink(self.user(&without_null_texts(row)));
+                Ok(())
+            });
+        }
+        let tables =
+            pg_dump::read(input, &[USERS, IDENTITIES, FACTORS], |table, row| match table {
+                USERS => sink(self.user(&row)),
+                IDENTITIES => self.add_identity(&row),
+                _ => self.add_factor(&row),
+            })?;
+        self.has_users |= tables.contains(USERS);
+        if tables.is_empty() {
+            return Err(FileError::new(
+                "is not an export of Supabase: it has no data of auth.users",
+            ));
+        }
+        Ok(())
+    }
+
+    fn check(&self) -> Result<(), &'static str> {
+        if self.has_users { Ok(()) } else { Err("no file has the table auth.users") }
+    }
+
+    fn complete(&self, user: &mut ExportedUser) {
+        let id = user.line.external_id.clone();
+        for (provider, subject) in self.identities.get(&id).into_iter().flatten() {
+            user.identities
+                .retain(|known| known.subject.is_some() || known.names != [provider.as_str()]);
+            user.identities.push(ExportedIdentity::new(provider, subject.clone()));
+        }
+        for secret in self.factors.get(&id).into_iter().flatten() {
+            match secret {
+                Some(secret) => user.add_totp(secret.parse()),
+                None => user.lose_factor("Passkeys and SMS factors cannot be imported"),
+            }
+        }
+    }
+}
+
+impl Supabase {
+    pub fn new() -> Self {
+        let now = SystemClock::default().now();
+        Self { now, has_users: false, identities: HashMap::new(), factors: HashMap::new() }
+    }
+
+    fn user(&self, row: &Value) -> ExportedUser {
+        let metadata = embedded_json(&row["raw_user_meta_data"]);
+        let app_metadata = embedded_json(&row["raw_app_meta_data"]);
+        let first = |names: &[&str]| names.iter().find_map(|name| text(&metadata[name]));
+        let is_set = |column: &str| row.get(column).map(|time| text(time).is_some());
+        let phone_number =
+            text(&row["phone"]).map(|number| format!("+{}", number.trim_start_matches('+')));
+        let mut user = ExportedUser::from(ImportLine {
+            external_id: text(&row["id"]).unwrap_or_default(),
+            email: text(&row["email"]),
+            email_verified: is_set("email_confirmed_at").or(is_set("confirmed_at")).into(),
+            first_name: first(&["first_name", "given_name"]),
+            last_name: first(&["last_name", "family_name"]),
+            phone_verified: phone_number.as_ref().and(is_set("phone_confirmed_at")).into(),
+            phone_number,
+            avatar: first(&["avatar_url", "picture"]),
+            created_at: text(&row["created_at"]).map(rfc_3339),
+            password_hash: text(&row["encrypted_password"]),
+            suspended: text(&row["banned_until"]).map_or(Value::Null, |end| self.is_banned(end)),
+            ..ImportLine::default()
+        });
+        user.set_full_name(first(&["full_name", "name"]));
+        // `complete` adds the subjects. Without them, these identities are reported as lost.
+        let providers = elements(&app_metadata["providers"]).iter().filter_map(Value::as_str);
+        let providers = providers.filter(|name| !OWN_PROVIDERS.contains(name));
+        user.identities = providers.map(|name| ExportedIdentity::new(name, None)).collect();
+        (user.line.metadata, user.line.app_metadata) = (metadata, app_metadata);
+        if text(&row["deleted_at"]).is_some() {
+            user.add_problem(Code::Deleted, "The user is deleted");
+        }
+        user
+    }
+
+    /// An end that is no time stays a text, for which the node rejects the user.
+    fn is_banned(&self, end: String) -> Value {
+        match end.as_str() {
+            "infinity" => true.into(),
+            "-infinity" => false.into(),
+            _ => rfc_3339(end.clone())
+                .parse()
+                .map_or(end.into(), |end: Timestamp| (end > self.now).into()),
+        }
+    }
+
+    fn add_identity(&mut self, row: &Value) {
+        let Some((user, provider)) = text(&row["user_id"]).zip(text(&row["provider"])) else {
+            return;
+        };
+        if !OWN_PROVIDERS.contains(&provider.as_str()) {
+            // Before 2024, the table had the subject in `id`.
+            let subject = text(row.get("provider_id").unwrap_or(&row["id"]));
+            self.identities.entry(user).or_default().push((provider, subject));
+        }
+    }
+
+    fn add_factor(&mut self, row: &Value) {
+        if let Some(user) = text(&row["user_id"]).filter(|_| row["status"] == "verified") {
+            let secret =
+                (row["factor_type"] == "totp").then(|| text(&row["secret"]).unwrap_or_default());
+            self.factors.entry(user).or_default().push(secret);
+        }
+    }
+}
+
+/// The dashboard writes a missing value as `null`.
+fn without_null_texts(mut row: Value) -> Value {
+    for value in row.as_object_mut().into_iter().flat_map(|cells| cells.values_mut()) {
+        if value.as_str().is_some_and(|text| text.eq_ignore_ascii_case("null")) {
+            *value = Value::Null;
+        }
+    }
+    row
+}
+
+/// Completes the offset of a PostgreSQL timestamp: `2024-03-04 10:20:30+00`. One without an offset is UTC.
+fn rfc_3339(time: String) -> String {
+    let clock = time.get(10..).unwrap_or_default();
+    match clock.rfind(['+', '-', 'Z']).map(|at| clock.len() - at) {
+        None => time + "Z",
+        Some(3) => time + ":00",
+        Some(_) => time,
+    }
+}

@@ -1,0 +1,255 @@
+//! Transfer of an export to `POST /users/import`, in batches.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::io::{IsTerminal, Write};
+use std::time::Duration;
+
+use janua_base::email::EmailAddress;
+use janua_base::secret::SecretHash;
+use janua_http::fields::{ExternalId, FieldValue, Metadata};
+use reqwest::{Method, RequestBuilder, StatusCode};
+use serde_json::Value;
+
+use super::export::Export;
+use super::organizations::Target;
+use super::summary::{Outcome, Summary};
+use super::user::{Code, ExportedIdentity, ExportedUser, Identity, elements, text};
+use crate::failure::{Failure, failed};
+use crate::output::print_error;
+use crate::remote::OperatorClient;
+
+/// Limits of one request.
+const BATCH_USERS: usize = 2000;
+const BATCH_BYTES: usize = 4 * 1024 * 1024;
+
+/// Number of attempts of a request that the node answers with 429 or 503.
+const MAX_ATTEMPTS: u32 = 10;
+
+/// An import into a tenant.
+pub struct Upload<'a> {
+    pub node: OperatorClient,
+    pub tenant: &'a str,
+    pub is_dry_run: bool,
+    /// Providers of the tenant, by their names in the source.
+    pub providers: BTreeMap<String, String>,
+}
+
+/// Digests of the addresses, ids and identities of earlier users.
+///
+/// Decision: the command finds conflicts between its files itself. A dry run stores nothing, so the node cannot.
+#[derive(Default)]
+struct Claims(HashSet<SecretHash>);
+
+impl Claims {
+    /// Returns false if an earlier user has the value.
+    fn insert(&mut self, kind: &str, value: &str) -> bool {
+        self.0.insert(SecretHash::of(&format!("{kind} {value}")))
+    }
+}
+
+impl Upload<'_> {
+    /// Imports all organizations and users.
+    pub async fn run(&self, export: Export, summary: &mut Summary) -> Result<(), Failure> {
+        self.check_tenant().await?;
+        let mut organizations = HashMap::new();
+        for organization in export.source.organizations() {
+            organizations.insert(organization.id.as_str(), organization.import(self).await?);
+        }
+        let (mut claims, mut batch, mut body) = (Claims::default(), Vec::new(), Vec::new());
+        for (done, user) in (1..).zip(export.users()) {
+            let mut user = user?;
+            check(&mut user, &mut claims);
+            if !user.is_rejected() {
+                self.link_identities(&mut user, &mut claims);
+                add_memberships(&mut user, &organizations);
+                serde_json::to_writer(&mut body, &user.line).map_err(failed)?;
+            }
+            // An empty line for a rejected user keeps the line numbers equal to the positions.
+            body.push(b'\n');
+            batch.push(user);
+            if batch.len() == BATCH_USERS || body.len() >= BATCH_BYTES || done == export.total {
+                self.import(std::mem::take(&mut batch), std::mem::take(&mut body), summary).await?;
+                show_progress(done, export.total);
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends a request about the tenant, and returns its `data`. It waits as long as the node demands.
+    pub async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        complete: impl Fn(RequestBuilder) -> RequestBuilder,
+    ) -> Result<Value, Failure> {
+        let mut attempts = 0;
+        loop {
+            attempts += 1;
+            let request =
+                self.node.request(method.clone(), path).header("X-Tenant-ID", self.tenant);
+            let response =
+                complete(request).send().await.map_err(|error| self.node.failure(&error))?;
+            let status = response.status();
+            let is_busy =
+                [StatusCode::TOO_MANY_REQUESTS, StatusCode::SERVICE_UNAVAILABLE].contains(&status);
+            if !is_busy || attempts == MAX_ATTEMPTS {
+                return self.node.data_of(response).await;
+            }
+            let wait = response
+                .headers()
+                .get("retry-after")
+                .and_then(|wait| wait.to_str().ok()?.parse().ok());
+            let seconds = wait.unwrap_or(1);
+            print_error(&format!(
+                "The node returned {status}; the import continues in {seconds} s"
+            ));
+            tokio::time::sleep(Duration::from_secs(seconds)).await;
+        }
+    }
+
+    /// Checks that the tenant exists, and has the providers of `--provider`.
+    async fn check_tenant(&self) -> Result<(), Failure> {
+        let list = self.send(Method::GET, "/auth/oauth/providers", |request| request).await?;
+        let is_known =
+            |name: &&String| elements(&list["providers"]).iter().any(|one| one["id"] == **name);
+        match self.providers.values().find(|name| !is_known(name)) {
+            Some(name) => {
+                Err(Failure::Usage(format!("the tenant has no provider {name} (--provider)")))
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn link_identities(&self, user: &mut ExportedUser, claims: &mut Claims) {
+        for identity in std::mem::take(&mut user.identities) {
+            let name = identity.names.first().cloned().unwrap_or_default();
+            let is_linked =
+                |provider: &str| user.line.identities.iter().any(|one| one.provider == provider);
+            let loss = match (self.provider_of(&identity), identity.subject) {
+                (None, _) => format!("The provider {name} needs --provider {name}=NEW"),
+                (_, None) => format!("The export has no subject of the provider {name}"),
+                (Some(provider), _) if is_linked(provider) => {
+                    format!("Only the first identity of the provider {name} is kept")
+                }
+                (Some(provider), Some(subject))
+                    if claims.insert("identity", &format!("{provider} {subject}")) =>
+                {
+                    user.line.identities.push(Identity { provider: provider.into(), subject });
+                    continue;
+                }
+                _ => format!("An earlier user has this identity of the provider {name}"),
+            };
+            user.add_problem(Code::IdentityLost, loss);
+        }
+    }
+
+    /// The tenant's provider for an identity. These three have the same subjects for every client.
+    fn provider_of(&self, identity: &ExportedIdentity) -> Option<&str> {
+        let named = identity.names.iter().find_map(|name| self.providers.get(name));
+        named.map(String::as_str).or(match identity.names.first()?.as_str() {
+            "google" | "google.com" | "google-oauth2" => Some("google"),
+            "github" | "github.com" => Some("github"),
+            "facebook" | "facebook.com" => Some("facebook"),
+            _ => None,
+        })
+    }
+
+    async fn import(
+        &self,
+        users: Vec<ExportedUser>,
+        body: Vec<u8>,
+        summary: &mut Summary,
+    ) -> Result<(), Failure> {
+        let path = format!("/users/import?report=true&dryRun={}", self.is_dry_run);
+        let with_body = |request: RequestBuilder| {
+            request.header("Content-Type", "application/x-ndjson").body(body.clone())
+        };
+        let response =
+            self.send(Method::POST, &path, with_body).await.map_err(|failure| match failure {
+                Failure::Operation(line) => {
+                    failed(format!("{line}. Repeat the command to complete the import"))
+                }
+                other => other,
+            })?;
+        let mut results = elements(&response["results"]).iter();
+        for mut user in users {
+            if user.is_rejected() {
+                summary.add(user, None, Outcome::Failed)?;
+                continue;
+            }
+            let result = results.next().unwrap_or(&Value::Null);
+            let outcome = serde_json::from_value(result["result"].clone()).map_err(|_| {
+                failed("the node returned no result for a user; it may be an older version")
+            })?;
+            for error in elements(&result["errors"]) {
+                add_error(&mut user, outcome, error);
+            }
+            summary.add(user, text(&result["id"]), outcome)?;
+        }
+        Ok(())
+    }
+}
+
+/// Finds the problems for which a user is not sent to the node, and values that would make its line too long.
+fn check(user: &mut ExportedUser, claims: &mut Claims) {
+    let Some(email) = user.line.email.clone() else {
+        return user.add_problem(Code::NoEmail, "The user has no email address");
+    };
+    if user.is_rejected() {
+        return;
+    }
+    let address = email.parse::<EmailAddress>();
+    if address.is_ok_and(|address| !claims.insert("email", address.as_str())) {
+        user.add_problem(Code::EmailAlreadyExists, "An earlier user in the files has this address");
+    } else if let Some(invalid) = ExternalId::new(&user.line.external_id).detail("id") {
+        user.add_problem(Code::ValidationError, format!("id: {}", invalid.message));
+    } else if !claims.insert("id", &user.line.external_id) {
+        user.add_problem(Code::ValidationError, "An earlier user in the files has this id");
+    }
+    let fields =
+        [("metadata", &mut user.line.metadata), ("appMetadata", &mut user.line.app_metadata)];
+    let losses = fields.map(|(name, value)| {
+        let invalid = Metadata::new(value.as_object()?.clone()).detail(name)?;
+        *value = Value::Null;
+        Some(format!("{name}: {}", invalid.message))
+    });
+    for loss in losses.into_iter().flatten() {
+        user.add_problem(Code::FieldLost, loss);
+    }
+}
+
+fn add_memberships(user: &mut ExportedUser, organizations: &HashMap<&str, Target>) {
+    for id in std::mem::take(&mut user.organizations) {
+        match organizations.get(id.as_str()) {
+            Some(Target::Existing(id)) => user.line.organization_ids.push(id.clone()),
+            Some(Target::Impossible(reason)) => user.add_problem(Code::FieldLost, reason),
+            Some(Target::Planned) | None => {}
+        }
+    }
+}
+
+/// Adds an error of the node, and removes the value that it has left out.
+fn add_error(user: &mut ExportedUser, outcome: Outcome, error: &Value) {
+    let message = text(&error["message"]).unwrap_or_default();
+    let code = if outcome == Outcome::Failed {
+        serde_json::from_value(error["code"].clone()).unwrap_or(Code::ValidationError)
+    } else if message.starts_with("passwordHash") {
+        user.line.password_hash = None;
+        Code::PasswordLost
+    } else if let Some(reason) = message.strip_prefix("identities") {
+        // The reason names one provider, or the position of a value that has invalidated the list.
+        let provider = reason.strip_prefix(": ").and_then(|reason| reason.split(' ').next());
+        user.line.identities.retain(|one| provider.is_some_and(|lost| lost != one.provider));
+        Code::IdentityLost
+    } else {
+        Code::FieldLost
+    };
+    user.add_problem(code, message);
+}
+
+/// Writes the progress to standard error. A terminal shows it on one line.
+fn show_progress(done: u64, total: u64) {
+    let mut stderr = std::io::stderr();
+    let end = if stderr.is_terminal() && done < total { '\r' } else { '\n' };
+    drop(write!(stderr, "{done} of {total} users ({}%){end}", done * 100 / total));
+}

@@ -1,0 +1,186 @@
+//! A user of an export, in the form that all sources share.
+
+use janua_actors::capability::mfa::{InvalidSeed, Seed};
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// A user of an export.
+#[derive(Default, Serialize, Deserialize)]
+pub struct ExportedUser {
+    pub line: ImportLine,
+    /// Accounts at providers, with the names that the source has for them.
+    pub identities: Vec<ExportedIdentity>,
+    /// Keys by which other parts of the export refer to the user, besides the id.
+    pub aliases: Vec<String>,
+    /// Ids of the user's organizations in the source.
+    pub organizations: Vec<String>,
+    pub problems: Vec<Problem>,
+}
+
+/// A line of `POST /users/import`. The node validates its values.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ImportLine {
+    pub external_id: String,
+    pub email: Option<String>,
+    pub email_verified: Value,
+    pub first_name: Option<String>,
+    pub last_name: Option<String>,
+    pub phone_number: Option<String>,
+    pub phone_verified: Value,
+    pub avatar: Option<String>,
+    pub created_at: Option<String>,
+    pub password_hash: Option<String>,
+    pub totp_secret: Option<String>,
+    pub suspended: Value,
+    pub metadata: Value,
+    pub app_metadata: Value,
+    pub identities: Vec<Identity>,
+    pub organization_ids: Vec<String>,
+}
+
+/// An account at a provider of the tenant.
+#[derive(Serialize, Deserialize)]
+pub struct Identity {
+    pub provider: String,
+    pub subject: String,
+}
+
+/// An account at a provider of the source.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct ExportedIdentity {
+    /// Names of the provider, the most specific first.
+    pub names: Vec<String>,
+    /// The subject, if the export has it.
+    pub subject: Option<String>,
+}
+
+impl ExportedIdentity {
+    pub fn new(provider: &str, subject: Option<String>) -> Self {
+        Self { names: vec![provider.into()], subject }
+    }
+}
+
+/// A reason for which a user is skipped, fails, or loses a value.
+#[derive(Serialize, Deserialize)]
+pub struct Problem {
+    pub code: Code,
+    pub message: String,
+}
+
+/// Kinds of problems. A user who is skipped or fails is reported with the first one in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Code {
+    ServiceAccount,
+    Deleted,
+    NoEmail,
+    EmailAlreadyExists,
+    ValidationError,
+    PasswordLost,
+    SecondFactorLost,
+    IdentityLost,
+    FieldLost,
+}
+
+impl Code {
+    /// True if the user is left out on purpose.
+    pub fn skips(self) -> bool {
+        self <= Self::NoEmail
+    }
+
+    /// True if the user is imported without a value.
+    pub fn is_loss(self) -> bool {
+        self >= Self::PasswordLost
+    }
+}
+
+impl From<ImportLine> for ExportedUser {
+    fn from(line: ImportLine) -> Self {
+        Self { line, ..Self::default() }
+    }
+}
+
+impl ExportedUser {
+    pub fn add_problem(&mut self, code: Code, message: impl Into<String>) {
+        self.problems.push(Problem { code, message: message.into() });
+    }
+
+    /// True if the user is skipped or has failed.
+    pub fn is_rejected(&self) -> bool {
+        self.problems.iter().any(|problem| !problem.code.is_loss())
+    }
+
+    /// Splits a full name at the first space, unless the user has a name already.
+    pub fn set_full_name(&mut self, name: Option<String>) {
+        let ImportLine { email, phone_number, first_name, last_name, .. } = &mut self.line;
+        // Some sources use the address or the number in place of a missing name.
+        let is_name = |name: &String| {
+            ![email.as_ref(), phone_number.as_ref()]
+                .into_iter()
+                .flatten()
+                .any(|other| other.eq_ignore_ascii_case(name))
+        };
+        if let (Some(name), None, None) = (name.filter(is_name), &first_name, &last_name) {
+            let (first, last) = name.split_once(' ').unwrap_or((&name, ""));
+            *first_name = Some(first.into());
+            *last_name = Some(last.trim().to_owned()).filter(|last| !last.is_empty());
+        }
+    }
+
+    /// Keeps the first usable secret of an authenticator app.
+    pub fn add_totp(&mut self, seed: Result<Seed, InvalidSeed>) {
+        match seed {
+            Ok(seed) if self.line.totp_secret.is_none() => {
+                self.line.totp_secret = Some(seed.secret().expose().into());
+            }
+            Ok(_) => self.lose_factor("Only the first authenticator app is kept"),
+            Err(_) => self.lose_factor(
+                "The secret of the authenticator app is encrypted, missing or shorter than 80 bits",
+            ),
+        }
+    }
+
+    pub fn lose_factor(&mut self, message: impl Into<String>) {
+        self.add_problem(Code::SecondFactorLost, message);
+    }
+}
+
+/// Reads a text or a number. An empty text is absent.
+pub fn text(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => Some(text.trim().to_owned()).filter(|text| !text.is_empty()),
+        Value::Number(number) => Some(number.to_string()),
+        _ => None,
+    }
+}
+
+/// Converts a boolean that is written as text. Any other value stays as it is, and the node rejects it.
+pub fn flag(value: &Value) -> Value {
+    match value.as_str().map(|text| text.trim().to_ascii_lowercase()).as_deref() {
+        Some("true") => true.into(),
+        Some("false") => false.into(),
+        Some("") => Value::Null,
+        _ => value.clone(),
+    }
+}
+
+/// Converts JSON that is written as text. Any other value stays as it is.
+pub fn embedded_json(value: &Value) -> Value {
+    match value.as_str().map(str::trim) {
+        Some("") => Value::Null,
+        Some(text) => serde_json::from_str(text).unwrap_or_else(|_| value.clone()),
+        None => value.clone(),
+    }
+}
+
+/// Converts Unix milliseconds to RFC 3339. Any other text stays as it is.
+pub fn time(value: &Value) -> Option<String> {
+    text(value).map(|text| text.parse().map_or(text, |ms| Timestamp(ms).to_string()))
+}
+
+/// The elements of a value that may be an array.
+pub fn elements(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}

@@ -1,0 +1,221 @@
+//! `janua users import` with the export files of other servers. The commands are those of the guides.
+//!
+//! In each export, `ada` has a password and a Google identity, `bo` a second factor, and `di` only an identity. `cy` is
+//! blocked, and the fifth user is skipped.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use janua_tests::browser::{location, parameter};
+use janua_tests::command::{Done, Janua};
+use janua_tests::issuer::Issuer;
+use janua_tests::node::answer;
+use janua_tests::program::workspace;
+use janua_tests::second_factors::App;
+use janua_tests::{Browser, Node, wait};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+const PAGE: &str = "https://app.example.com/callback";
+
+fn sample(name: &str) -> PathBuf {
+    workspace().join("tests/api/users/exports").join(name)
+}
+
+/// The first import of a guide, with the sample files.
+fn command_of_guide(node: &Node, source: &str) -> Janua {
+    let guide =
+        fs::read_to_string(workspace().join(format!("docs/guides/import-from-{source}.md")))
+            .unwrap();
+    let line = guide.lines().find_map(|line| line.strip_prefix("janua users import")).unwrap();
+    let arguments = line
+        .split_whitespace()
+        .map(|word| if word.contains('.') { sample(word) } else { word.into() });
+    Janua::command(["users".into(), "import".into()].into_iter().chain(arguments))
+        .against(node)
+        .and("--json")
+}
+
+fn import(node: &Node, source: &str, file: &Path) -> Janua {
+    Janua::command(["users", "import", "--json", "--from", source]).and(file).against(node)
+}
+
+fn result(done: &Done) -> Value {
+    serde_json::from_str(&done.stdout).unwrap_or_else(|_| panic!("{done:?}"))
+}
+
+fn codes(result: &Value) -> Vec<&str> {
+    result["problems"].as_array().unwrap().iter().map(|one| one["code"].as_str().unwrap()).collect()
+}
+
+async fn get(node: &Node, path: &str) -> Value {
+    answer(node.server(Method::GET, path)).await.expect_ok(200).data().clone()
+}
+
+async fn user(node: &Node, name: &str) -> Value {
+    get(node, &format!("/users?email={name}@example.com")).await["users"][0].take()
+}
+
+/// Imports the sample of a source three times, and signs its users in. Returns the node and the result.
+async fn move_in(source: &str) -> (Node, Value) {
+    let issuer = Issuer::start().await;
+    let node = issuer.known_as("google", Node::prepare()).start().await;
+    node.configure(json!({ "redirectUrls": [PAGE] })).await;
+    let run = async |command: Janua| result(&command.run().await.expect_success());
+    let mut planned = run(command_of_guide(&node, source).and("--dry-run")).await;
+    assert_eq!(get(&node, "/users").await["totalCount"], 0);
+    let first = run(command_of_guide(&node, source)).await;
+    planned["dryRun"] = false.into();
+    assert_eq!(planned, first);
+    let counters = ["total", "created", "skipped", "failed", "passwords"].map(|name| &first[name]);
+    assert_eq!(counters, [5, 4, 1, 0, 3], "{first}");
+    assert_eq!(run(command_of_guide(&node, source)).await["unchanged"], 4);
+
+    let log_in = async |name: &str| {
+        node.api.login(&format!("{name}@example.com"), &format!("lantern-{name}-42")).await
+    };
+    log_in("ada").await.expect_ok(200);
+    let ada = user(&node, "ada").await;
+    assert_eq!([&ada["firstName"], &ada["lastName"]], ["Ada", "Quill"]);
+    assert_eq!([&ada["emailVerified"], &user(&node, "cy").await["emailVerified"]], [true, false]);
+    if first["suspended"] == 1 {
+        log_in("cy").await.expect_error(403, "account_suspended");
+    }
+    let bo = log_in("bo").await.expect_ok(200);
+    if first["secondFactors"] == 1 {
+        let code = App::with_secret("NJQW45LBGBZWC3LQNRSTA43FMVSDAYTP").code().await;
+        let body = json!({ "tempToken": bo.data()["tempToken"], "method": "totp", "code": code });
+        node.api.post("/auth/login/mfa", body).await.expect_ok(200);
+    }
+    if first["identities"] == 2 {
+        // The provider has another address by now, so only the subject finds the account.
+        let claims = json!({ "sub": "100000000000000000004", "email": "marsh@example.org" });
+        let start = format!("/auth/oauth/google?redirect_uri={PAGE}&state=1");
+        let back = issuer.approve(&location(&Browser::new(&node.api).visit(&start).await), &claims);
+        let body = json!({ "code": parameter(&back, "code"), "state": parameter(&back, "state") });
+        let login = node.api.post("/auth/oauth/google/callback", body).await.expect_ok(200);
+        assert_eq!(login.data()["user"]["email"], "di@example.com");
+    }
+    (node, first)
+}
+
+fn kept(result: &Value) -> [&Value; 3] {
+    ["secondFactors", "identities", "suspended"].map(|name| &result[name])
+}
+
+#[tokio::test]
+async fn the_users_of_auth0_sign_in_as_before() {
+    let (node, result) = move_in("auth0").await;
+    assert_eq!(kept(&result), [0, 2, 1]);
+    assert_eq!(codes(&result), ["second_factor_lost", "no_email"]);
+    let ada = user(&node, "ada").await;
+    assert_eq!([&ada["metadata"]["theme"], &ada["appMetadata"]["plan"]], ["dark", "gold"]);
+    assert_eq!(user(&node, "bo").await["firstName"], Value::Null);
+}
+
+#[tokio::test]
+async fn the_users_of_firebase_sign_in_as_before() {
+    let (node, result) = move_in("firebase").await;
+    assert_eq!(kept(&result), [0, 2, 1]);
+    assert_eq!(user(&node, "ada").await["createdAt"], "2024-03-04T10:20:30Z");
+    let without_config = import(&node, "firebase", &sample("firebase-users.json"));
+    without_config.run().await.expect_failure(2, "--hash-config");
+}
+
+#[tokio::test]
+async fn the_users_of_keycloak_sign_in_as_before() {
+    let (node, result) = move_in("keycloak").await;
+    assert_eq!(kept(&result), [1, 2, 1]);
+    assert_eq!(codes(&result), ["service_account"]);
+    assert_eq!(user(&node, "ada").await["appMetadata"]["realmRoles"][1], "editor");
+    let organization = get(&node, "/organizations").await["organizations"][0].take();
+    assert_eq!(
+        (&organization["slug"], &organization["memberCount"]),
+        (&json!("harbour-works"), &json!(2))
+    );
+}
+
+#[tokio::test]
+async fn the_users_of_supabase_sign_in_as_before() {
+    let (node, result) = move_in("supabase").await;
+    assert_eq!(kept(&result), [1, 2, 1]);
+    assert_eq!(user(&node, "ada").await["metadata"]["motto"], "say \"yes\"");
+    assert_eq!(user(&node, "bo").await["phoneNumber"], "+12025550102");
+}
+
+#[tokio::test]
+async fn the_users_of_clerk_sign_in_as_before() {
+    assert_eq!(kept(&move_in("clerk").await.1), [1, 0, 0]);
+}
+
+#[tokio::test]
+async fn a_truncated_or_foreign_file_imports_nobody() {
+    let node = Node::start().await;
+    let samples = [
+        ("auth0", "auth0-users.ndjson"),
+        ("firebase", "firebase-users.json"),
+        ("keycloak", "keycloak-realm.json"),
+        ("supabase", "supabase-auth.sql"),
+        ("clerk", "clerk-users.csv"),
+    ];
+    let cut = node.directory().join("export");
+    for (source, own) in samples {
+        let text = fs::read(sample(own)).unwrap();
+        fs::write(&cut, &text[..text.len() - 20]).unwrap();
+        let foreign =
+            samples.iter().filter(|(other, _)| *other != source).map(|(_, name)| sample(name));
+        for file in foreign.chain([cut.clone()]) {
+            let mut command = import(&node, source, &sample(own)).and(&file);
+            if source == "firebase" {
+                command = command.and("--hash-config").and(sample("firebase-hash-config.txt"));
+            }
+            command.run().await.expect_failure(2, file.to_str().unwrap());
+        }
+    }
+    assert_eq!(get(&node, "/users").await["totalCount"], 0);
+}
+
+#[tokio::test]
+async fn an_import_takes_no_account_and_no_organization_of_a_stranger() {
+    let node = Node::start().await;
+    let stranger = node.register("ada").await;
+    let body = json!({ "name": "Harbour", "slug": "harbour-works" });
+    stranger.session.post("/organizations", body).await.expect_ok(201);
+    let report = node.directory().join("report");
+    let done = command_of_guide(&node, "keycloak").and("--report").and(&report).run().await;
+    assert_eq!(done.code, Some(1));
+    assert_eq!(codes(&result(&done)), ["email_already_exists", "field_lost", "service_account"]);
+    assert_eq!(get(&node, "/organizations").await["organizations"][0]["memberCount"], 1);
+    let report = fs::read_to_string(report).unwrap();
+    let lines: Vec<Value> =
+        report.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let results: Vec<_> = lines.iter().map(|line| &line["result"]).collect();
+    assert_eq!(results, ["failed", "created", "created", "created", "skipped"]);
+    assert_eq!(lines[1]["id"], user(&node, "bo").await["id"]);
+}
+
+/// `IMPORTED_USERS=100000` runs it at full size.
+#[tokio::test]
+async fn a_repetition_completes_an_import_that_was_killed() {
+    let users = std::env::var("IMPORTED_USERS").map_or(3000, |users| users.parse().unwrap());
+    let node = Node::start().await;
+    let file = node.directory().join("users");
+    let line = |id| {
+        format!(
+            "{}\n",
+            json!({ "user_id": format!("github|{id}"), "email": format!("{id}@example.com") })
+        )
+    };
+    fs::write(&file, (0..users).map(line).collect::<String>()).unwrap();
+    let count = async || get(&node, "/users?limit=1").await["totalCount"].as_u64().unwrap();
+    let running = import(&node, "auth0", &file).start(node.directory());
+    wait::until("the import has begun", async || (count().await > 0).then_some(())).await;
+    node.kill_9();
+    drop(running);
+    node.restart().await;
+    let repeated = result(&import(&node, "auth0", &file).run().await.expect_success());
+    let [created, unchanged] =
+        ["created", "unchanged"].map(|name| repeated[name].as_u64().unwrap());
+    assert!(created > 0 && unchanged > 0, "{repeated}");
+    assert_eq!((created + unchanged, count().await), (users, users));
+}
