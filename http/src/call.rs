@@ -5,7 +5,7 @@ use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 
 use http::header::USER_AGENT;
-use http::{HeaderMap, HeaderValue};
+use http::{HeaderMap, HeaderName, HeaderValue};
 use janua_actors::context::{ClientIdempotencyKey, Context, Operation};
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
@@ -57,6 +57,13 @@ impl Call {
     pub fn parameter<T: FromStr>(&self, name: &str) -> Result<T, Error> {
         let text = self.parameters.get(name).ok_or_else(Error::not_found)?;
         text.parse().map_err(|_| Error::not_found())
+    }
+
+    /// Returns the entity tags in a conditional header; `None` if the request has no such header.
+    pub fn entity_tags(&self, name: &HeaderName) -> Option<Vec<String>> {
+        self.headers.get(name)?;
+        let values = self.headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
+        Some(values.flat_map(|value| value.split(',')).map(|tag| tag.trim().to_owned()).collect())
     }
 
     /// Returns the context of the request for the actors.

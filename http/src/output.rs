@@ -1,6 +1,6 @@
 //! Responses of handlers: the envelope `{success, data | message}`, or other content without it.
 
-use http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION, SET_COOKIE};
+use http::header::{CACHE_CONTROL, CONTENT_TYPE, ETAG, LOCATION, SET_COOKIE};
 use http::{HeaderValue, StatusCode};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -31,6 +31,9 @@ pub trait Output: Send + 'static {
 /// 200 with data.
 pub struct Data<T>(pub T);
 
+/// 200 with an entity tag and data.
+pub struct Tagged<T>(pub String, pub T);
+
 /// 201 with data.
 pub struct Created<T>(pub T);
 
@@ -39,6 +42,9 @@ pub struct CreatedWith<T>(pub Option<&'static str>, pub T);
 
 /// 200 with a message.
 pub struct Done(pub &'static str);
+
+/// 202 with a message.
+pub struct Accepted(pub &'static str);
 
 /// 200 with a message and data.
 pub struct DoneWith<T>(pub &'static str, pub T);
@@ -66,6 +72,19 @@ impl<T: Serialize + ToSchema + Send + 'static> Output for Data<T> {
     fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
         let data = reference::<T>(schemas);
         (StatusCode::OK, described("Success", enveloped(Message::Never, Some(data))))
+    }
+}
+
+impl<T: Serialize + ToSchema + Send + 'static> Output for Tagged<T> {
+    fn respond(self) -> Result<Response, Error> {
+        let etag = HeaderValue::try_from(self.0).map_err(|_| Error::internal())?;
+        let mut response = Data(self.1).respond()?;
+        response.headers_mut().insert(ETAG, etag);
+        Ok(response)
+    }
+
+    fn describe(schemas: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
+        Data::<T>::describe(schemas)
     }
 }
 
@@ -98,6 +117,16 @@ impl Output for Done {
 
     fn describe(_: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
         (StatusCode::OK, described("Success", enveloped(Message::Always, None)))
+    }
+}
+
+impl Output for Accepted {
+    fn respond(self) -> Result<Response, Error> {
+        envelope::<()>(StatusCode::ACCEPTED, Some(self.0), None)
+    }
+
+    fn describe(_: &mut Schemas) -> (StatusCode, utoipa::openapi::Response) {
+        (StatusCode::ACCEPTED, described("Accepted", enveloped(Message::Always, None)))
     }
 }
 

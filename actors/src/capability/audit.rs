@@ -1,6 +1,7 @@
 //! The audit log: queries, verification, signed heads, proofs, exports and event streams.
 
 mod events;
+mod names;
 mod open_streams;
 
 use std::sync::Arc;

@@ -14,6 +14,7 @@ pub mod roles;
 pub mod scim;
 pub mod sessions;
 pub mod single_sign_on;
+pub mod statistics;
 pub mod tenants;
 pub mod upstream;
 pub mod users;

@@ -1,5 +1,7 @@
 //! Tenants: creation of the cluster with the first tenant, settings, and signing keys.
 
+mod configuration;
+mod list;
 mod reset;
 mod tenant_registry;
 
@@ -13,14 +15,16 @@ use janua_engine::Shards;
 use janua_services::clock::Clock;
 use janua_state::capability::api_keys::{ApiKey, ApiKeyKind};
 use janua_state::capability::tenants::{
-    Algorithm, Cluster, Configure, Create, CreateCluster, RevokeSigningKeys, RotateSigningKey,
-    SigningKey, Tenant,
+    Algorithm, Cluster, Create, CreateCluster, RevokeSigningKeys, RotateSigningKey, SigningKey,
+    Tenant, TenantRegistryEntry,
 };
 use janua_state::command::Rejection;
 use janua_state::permission::Permissions;
 use janua_state::view::View;
 use serde_json::Value;
 
+pub use self::configuration::{TenantChanges, TenantInfo};
+pub use self::list::TenantFilter;
 pub use self::reset::ResetReport;
 pub(crate) use self::tenant_registry::remove_incomplete;
 pub use self::tenant_registry::{CreatedTenant, NewTenant};
@@ -28,12 +32,15 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::{PreparedCommand, text};
 use crate::runtime::{LocalNode, Runtime};
-use crate::settings::{MAX_ACCESS_TTL, Settings, encrypt_secrets, merge};
+use crate::settings::{MAX_ACCESS_TTL, Settings, encrypt_secrets};
 use crate::tenant::{CachedTenant, TENANT_KEY, TenantRef};
 use crate::tokens;
 
 /// Context under which secrets in the settings are encrypted.
 const SETTING: &[u8] = b"setting";
+
+/// Name of the tenant that is created with the cluster.
+const DEFAULT_NAME: &str = "Default";
 
 /// Maximum number of attempts of a change that conflicts with concurrent ones.
 const MAX_ATTEMPTS: usize = 8;
@@ -122,7 +129,7 @@ impl Runtime {
         let tenant = Tenant {
             id: secrets.tenant.clone(),
             number,
-            name: "Default".into(),
+            name: DEFAULT_NAME.into(),
             slug: secrets.tenant.as_str().into(),
             created: node.clock.now(),
             settings: "{}".into(),
@@ -151,7 +158,13 @@ impl Runtime {
                 founded: node.clock.now(),
                 operator_token: secrets.operator_token.hash(),
             },
-            tenants: vec![(secrets.tenant.clone(), TenantNumber::DEFAULT)],
+            tenants: vec![TenantRegistryEntry {
+                id: secrets.tenant.clone(),
+                number: TenantNumber::DEFAULT,
+                slug: secrets.tenant.to_string(),
+                name: DEFAULT_NAME.into(),
+                revision: 0,
+            }],
             keys: keys.map(|key| (key.hash(), TenantNumber::DEFAULT)).to_vec(),
         };
         node.propose(TenantNumber::CLUSTER, &create).await
@@ -204,39 +217,6 @@ impl TenantRef {
     /// Returns the tenant's public keys (RFC 7517 §5).
     pub async fn jwks(&self) -> Result<Value, RequestError> {
         Ok(self.cached().await?.keys.jwks(self.0.node.clock.now()))
-    }
-
-    /// Updates settings with a JSON Merge Patch (RFC 7396), and returns the complete settings.
-    pub async fn configure(
-        &self,
-        context: &Context,
-        patch: &Value,
-    ) -> Result<Settings, RequestError> {
-        if !patch.is_object() {
-            return Err(RequestError::field("settings", "must be an object"));
-        }
-        // Another request may change the settings meanwhile. Then the patch is applied to the
-        // result.
-        for _ in 0..MAX_ATTEMPTS {
-            let configured = self.propose_with(context, async {
-                let cached = self.cached().await?;
-                let mut changes: Value =
-                    serde_json::from_str(&cached.tenant.settings).unwrap_or_default();
-                merge(&mut changes, &encrypt_settings(&cached.key, &*self.0.node.clock, patch)?);
-                self.0.node.settled(&changes)?;
-                let (revision, settings) = (cached.tenant.revision, changes.to_string());
-                PreparedCommand::new(&Configure { revision, settings })
-            });
-            match configured.await {
-                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
-                Err(error) => return Err(error),
-                Ok(_) => {
-                    self.renew_signing_key(context).await?;
-                    return Ok(Settings::clone(&*self.settings().await?));
-                }
-            }
-        }
-        Err(RequestError::unavailable("the settings change faster than they can be read"))
     }
 
     /// Replaces the signing key, and returns the id of the new one. The old key remains published

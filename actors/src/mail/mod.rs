@@ -66,6 +66,11 @@ impl MailWarning {
 }
 
 impl Runtime {
+    /// False if the last attempt of this node to reach the mail server has failed; `None` without a mail server.
+    pub fn is_mail_server_working(&self) -> Option<bool> {
+        self.node().mail.relay.as_ref().map(|_| self.node().mail_warning.0.read().is_none())
+    }
+
     /// Returns problems that the operator has to correct while the node continues to serve.
     pub fn warnings(&self) -> Vec<String> {
         let warning = *self.node().mail_warning.0.read();

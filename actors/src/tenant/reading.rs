@@ -43,7 +43,7 @@ impl Scans {
 
 impl TenantRef {
     /// Runs a scan when it is the party's turn.
-    pub(crate) async fn scan<T: Send + 'static>(
+    pub async fn scan<T: Send + 'static>(
         &self,
         party: Party,
         read: impl FnOnce() -> Result<T, RequestError> + Send + 'static,

@@ -6,6 +6,7 @@
 mod dispatcher;
 mod endpoint;
 mod headers;
+mod health;
 mod manage;
 mod progress;
 mod reports;

@@ -13,7 +13,8 @@ use janua_state::event_type::{EventType, matches};
 use janua_state::pagination::{Page, PageRequest};
 use janua_webhooks_state::{
     AttemptResult, Changes, Create, Delete, Delivery, DeliveryId, DeliveryReport, DeliveryState,
-    Ordering, Redeliver, ReplayEvents, RotateSecret, Update, Webhook, WebhookId, may_read_history,
+    Health, Ordering, Redeliver, ReplayEvents, RotateSecret, Update, Webhook, WebhookId,
+    may_read_history,
 };
 use serde_json::{Value, json};
 
@@ -181,9 +182,11 @@ impl Webhooks {
         &self,
         context: &Context,
         request: &PageRequest,
-    ) -> Result<Page<Webhook>, RequestError> {
-        let records = self.tenant.shard().read().await?;
-        Ok(Webhook::page(&self.tenant.view(&records), context.authorization.organization, request)?)
+    ) -> Result<Page<(Webhook, Health)>, RequestError> {
+        let (records, selected) =
+            (self.tenant.shard().read().await?, context.authorization.organization);
+        let page = Webhook::page(&self.tenant.view(&records), selected, request)?;
+        self.page_with_health(context, page).await
     }
 
     /// Finds a webhook by its id.

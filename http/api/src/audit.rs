@@ -1,5 +1,7 @@
 //! The audit log: queries, verification, proofs and exports.
 
+use std::collections::BTreeMap;
+
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
@@ -75,8 +77,9 @@ async fn find(
     call: Call,
     OptionalJson(query): OptionalJson<AuditQuery>,
 ) -> Result<Data<AuditEvents>, Error> {
-    let AuditQuery { start_date, end_date, event_type, user_id, organization_id, .. } = &query;
-    let conditions = (start_date, end_date, event_type, user_id, organization_id);
+    let AuditQuery { start_date, end_date, event_type, user_id, actor, organization_id, .. } =
+        &query;
+    let conditions = (start_date, end_date, event_type, user_id, actor, organization_id);
     let list = ListId::new(&call, "events", &conditions);
     let request = PageRequest {
         cursor: query.cursor.as_deref().map(|text| list.parse_cursor(text)).transpose()?,
@@ -87,8 +90,10 @@ async fn find(
         Some(filter) => call.tenant()?.find_events(filter, request).await?,
         None => Page { items: Vec::new(), total: 0, next: None },
     };
+    let reader = call.authorization.organization;
+    let names = call.tenant()?.names_in(&found.items, reader).await?;
     let (events, page) = list.split(found);
-    Ok(Data(AuditEvents { events, page }))
+    Ok(Data(AuditEvents { events, names, page }))
 }
 
 async fn verify(call: Call, _: Empty) -> Result<Data<AuditVerification>, Error> {
@@ -178,6 +183,10 @@ pub struct AuditQuery {
     #[garde(length(max = 100))]
     #[schema(max_length = 100, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     user_id: Option<String>,
+    /// The party that has caused the events, as `details.actor` names it.
+    #[garde(length(max = 100))]
+    #[schema(max_length = 100, example = "key_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    actor: Option<String>,
     /// The organization that the events belong to. The header `X-Organization-ID` restricts the query in the same way.
     #[garde(length(max = 100))]
     #[schema(max_length = 100, example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
@@ -207,7 +216,7 @@ impl AuditQuery {
         }
         let organization = selected.or(organization);
         let (from, to) = (self.start_date.value()?, self.end_date.value()?);
-        Ok(Some(EventFilter { user, types, organization, from, to }))
+        Ok(Some(EventFilter { user, actor: self.actor, types, organization, from, to }))
     }
 }
 
@@ -215,6 +224,9 @@ impl AuditQuery {
 #[derive(Serialize, ToSchema)]
 pub struct AuditEvents {
     events: Vec<AuditEvent>,
+    /// Present names of the users, actors and organizations of these events, by id. Deleted ones are absent.
+    #[schema(example = json!({ "org_01jhmz5ajs9p9tbgc0n4d5x9xq": "Acme" }))]
+    names: BTreeMap<String, String>,
     #[serde(flatten)]
     page: PageInfo,
 }

@@ -43,6 +43,7 @@ pub fn capabilities() -> Vec<Capability> {
         roles::capability(),
         scim::capability(),
         single_sign_on::capability(),
+        tenants::current_capability(),
         tenants::capability(),
         outbox::capability(),
         api_keys::capability(),

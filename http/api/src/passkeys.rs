@@ -224,5 +224,5 @@ pub struct PasskeyUser {
 /// The passkeys of a user.
 #[derive(Serialize, ToSchema)]
 pub struct Passkeys {
-    passkeys: Vec<Passkey>,
+    pub passkeys: Vec<Passkey>,
 }

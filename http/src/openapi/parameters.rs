@@ -9,6 +9,7 @@ use utoipa::openapi::{RefOr, Required, Schema};
 
 use crate::app::App;
 use crate::endpoint::{Access, Endpoint};
+use crate::error::Code;
 use crate::fields::{TenantId, string};
 use crate::input::Schemas;
 
@@ -61,6 +62,9 @@ fn headers(endpoint: &Endpoint) -> Vec<Parameter> {
     if endpoint.method == Method::POST {
         let key = string("8e03978e-40d5-43e8-bc93-6894a57f9324").pattern(Some(r"^[\t -~]{1,255}$"));
         headers.push(parameter("Idempotency-Key", ParameterIn::Header, key));
+    }
+    if endpoint.method != Method::POST && endpoint.errors.contains(&Code::PreconditionFailed) {
+        headers.push(parameter("If-Match", ParameterIn::Header, string("*")));
     }
     headers.into_iter().map(ParameterBuilder::build).collect()
 }

@@ -86,7 +86,10 @@ struct ManagedUserBody<'a> {
     #[schema(example = 2)]
     device_count: u32,
     #[schema(example = 1)]
-    identity_count: u32,
+    identity_count: usize,
+    /// The providers and connections at which an account is linked.
+    #[schema(example = json!(["google"]))]
+    providers: &'a [String],
     #[schema(example = 1)]
     passkey_count: u32,
     /// Id in another system.
@@ -114,7 +117,8 @@ impl Serialize for ManagedUser {
             locked_until: user.locked_until,
             session_count: user.sessions,
             device_count: user.devices,
-            identity_count: user.identities,
+            identity_count: user.providers.len(),
+            providers: &user.providers,
             passkey_count: user.passkeys,
             external_id: user.external_id.as_deref(),
             app_metadata: &user.app_metadata,

@@ -97,6 +97,10 @@ fn webhooks_of(call: &Call) -> Result<janua_webhooks_actors::Webhooks, Error> {
     Ok(janua_webhooks_actors::Webhooks::of(call.tenant()?)?)
 }
 
+async fn shown(call: &Call, webhook: janua_webhooks_state::Webhook) -> Result<Webhook, Error> {
+    Ok(webhooks_of(call)?.with_health(webhook).await?.into())
+}
+
 async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Webhooks>, Error> {
     let list = ListId::new(&call, "webhooks", &());
     let found = webhooks_of(&call)?.list(&call.context(), &list.request(page)?).await?;
@@ -120,12 +124,13 @@ async fn create(
     };
     let (webhook, secret) = webhooks_of(&call)?.create(&call.context(), new).await?;
     let secret = Some(secret).filter(|_| is_generated);
-    Ok(Created(CreatedWebhook { webhook: webhook.into(), secret }))
+    Ok(Created(CreatedWebhook { webhook: shown(&call, webhook).await?, secret }))
 }
 
 async fn show(call: Call, _: Empty) -> Result<Data<Webhook>, Error> {
     let id = call.parameter("webhookId")?;
-    Ok(Data(webhooks_of(&call)?.get(&call.context(), id).await?.into()))
+    let webhook = webhooks_of(&call)?.get(&call.context(), id).await?;
+    shown(&call, webhook).await.map(Data)
 }
 
 async fn update(
@@ -142,7 +147,8 @@ async fn update(
         ordering: body.ordering.map(Into::into),
     };
     let id = call.parameter("webhookId")?;
-    Ok(Data(webhooks_of(&call)?.update(&call.context(), id, changes).await?.into()))
+    let webhook = webhooks_of(&call)?.update(&call.context(), id, changes).await?;
+    shown(&call, webhook).await.map(Data)
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
@@ -164,7 +170,7 @@ async fn test(call: Call, _: Empty) -> Result<Counted<Data<Delivery>, &'static s
 async fn rotate_secret(call: Call, _: Empty) -> Result<Data<CreatedWebhook>, Error> {
     let id = call.parameter("webhookId")?;
     let (webhook, secret) = webhooks_of(&call)?.rotate_secret(&call.context(), id).await?;
-    Ok(Data(CreatedWebhook { webhook: webhook.into(), secret: Some(secret) }))
+    Ok(Data(CreatedWebhook { webhook: shown(&call, webhook).await?, secret: Some(secret) }))
 }
 
 async fn deliveries(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Deliveries>, Error> {

@@ -197,6 +197,17 @@ pub struct Webhook {
     #[schema(value_type = Option<String>, nullable = false, format = DateTime)]
     disabled_at: Option<Timestamp>,
     ordering: WebhookOrdering,
+    /// Number of its events that have had no attempt yet.
+    #[schema(example = 0)]
+    backlog: u64,
+    /// Time of the last successful attempt.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    last_success_at: Option<Timestamp>,
+    /// Time of the first failed attempt after the last successful one.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    failing_since: Option<Timestamp>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
@@ -303,8 +314,8 @@ pub struct Deliveries {
     pub page: PageInfo,
 }
 
-impl From<records::Webhook> for Webhook {
-    fn from(webhook: records::Webhook) -> Self {
+impl From<(records::Webhook, records::Health)> for Webhook {
+    fn from((webhook, health): (records::Webhook, records::Health)) -> Self {
         let names: Vec<_> = webhook.headers.into_iter().map(|header| header.name).collect();
         Self {
             id: webhook.id.to_string(),
@@ -316,6 +327,9 @@ impl From<records::Webhook> for Webhook {
             active: webhook.is_active,
             disabled_at: webhook.disabled,
             ordering: webhook.ordering.into(),
+            backlog: health.backlog,
+            last_success_at: health.last_success,
+            failing_since: health.failing_since,
             created_at: webhook.created,
         }
     }

@@ -105,6 +105,20 @@ pub struct Event {
     pub hash: [u8; 32],
 }
 
+impl Event {
+    /// The value of a detail that is a text.
+    pub fn text(&self, name: &str) -> Option<&str> {
+        text(&self.details, name)
+    }
+}
+
+fn text<'a>(details: &'a [(String, Detail)], name: &str) -> Option<&'a str> {
+    details.iter().find_map(|(other, detail)| match detail {
+        Detail::Text(text) if other == name => Some(text.as_str()),
+        _ => None,
+    })
+}
+
 /// An event of a command, before it is appended to the chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PendingEvent {
@@ -161,10 +175,7 @@ impl PendingEvent {
 
     /// The value of a detail that is a text.
     pub(crate) fn text(&self, name: &str) -> Option<&str> {
-        self.details.iter().find_map(|(other, detail)| match detail {
-            Detail::Text(text) if other == name => Some(text.as_str()),
-            _ => None,
-        })
+        text(&self.details, name)
     }
 
     /// Adds a detail that may identify a person.

@@ -235,6 +235,18 @@ impl View<'_> {
         })
     }
 
+    /// Reads one page of all records of a type, whose number is known. It reads no others.
+    pub fn page_of_all<R: Record>(
+        &self,
+        request: &PageRequest,
+        total: u32,
+    ) -> Result<Page<R>, StorageError> {
+        let page = PageBuilder::new(request, MAX_RECORDS_READ).with_total(total);
+        self.page_of_range(&record::range::<R>(self.tenant, ()), page, |value| {
+            Ok(ControlFlow::Continue(Some(record::decode(value)?)))
+        })
+    }
+
     /// Reads one page of the records in a range of keys. `select` returns the item of a record.
     pub(crate) fn page_of_range<T>(
         &self,

@@ -5,6 +5,7 @@
 
 mod delivery;
 mod endpoint;
+mod health;
 mod history;
 mod lists;
 mod report;
@@ -16,6 +17,7 @@ pub use delivery::{
     Redeliver, Replay, ReplayEvents,
 };
 pub use endpoint::{Changes, Create, Delete, PreviousSecret, RotateSecret, Update, Webhook};
+pub use health::Health;
 pub use history::may_read_history;
 pub use report::{DeliveryReport, ReportDeliveries};
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use janua_base::encryption::Encrypted;
+use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
@@ -12,6 +13,7 @@ use janua_state::capability::mfa::{
 };
 use janua_state::capability::passkeys::Passkey;
 use janua_state::command::Rejection;
+use janua_state::view::View;
 use zeroize::Zeroizing;
 
 use super::codes::{Seed, generate_backup_codes, hash_of_backup_code, letters_of, qr_code};
@@ -51,6 +53,17 @@ pub(crate) struct ConfirmedIdentity {
     /// Generation of the password that was verified; `None` for a user without one.
     pub verified: Option<u32>,
     pub permit: Option<Permit>,
+}
+
+impl SecondFactors {
+    pub(crate) fn of(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
+        let factors: Factors = view.get(user)?.unwrap_or_default();
+        Ok(Self {
+            totp: factors.totp.map(|app| app.enrolled),
+            backup_codes: factors.backup_codes.len(),
+            passkeys: view.list::<Passkey>(user)?.len(),
+        })
+    }
 }
 
 impl TenantRef {
@@ -116,13 +129,7 @@ impl TenantRef {
         caller: &SessionCaller,
     ) -> Result<SecondFactors, RequestError> {
         let records = self.0.shard.read().await?;
-        let view = self.0.view(&records);
-        let factors: Factors = view.get(caller.user())?.unwrap_or_default();
-        Ok(SecondFactors {
-            totp: factors.totp.map(|app| app.enrolled),
-            backup_codes: factors.backup_codes.len(),
-            passkeys: view.list::<Passkey>(caller.user())?.len(),
-        })
+        Ok(SecondFactors::of(&self.0.view(&records), caller.user())?)
     }
 
     /// Creates a seed for the caller's authenticator app. The app becomes active when it has

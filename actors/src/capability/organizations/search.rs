@@ -84,7 +84,9 @@ impl TenantRef {
         let read = move || -> Result<Page<OrganizationInfo>, RequestError> {
             let view = tenant.view(&records);
             let matches = |organization: &Organization| filter.matches(organization, None);
-            let page = if is_scan {
+            let page = if is_scan && filter.list.search.as_deref().is_none_or(str::is_empty) {
+                view.page_of_all(&request, view.totals()?.organizations)?
+            } else if is_scan {
                 view.page((), &request, |one: &Organization| ControlFlow::Continue(matches(one)))?
             } else {
                 let id = match &filter.external_id {

@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use janua_base::ids::OrganizationId;
 use janua_base::secret::{Purpose, Secret, SecretHash};
+use janua_base::timestamp::Timestamp;
 use janua_state::capability::scim::{
-    IssueToken, IssuedToken, RecordRequest, RevokeToken, ScimToken,
+    CurrentScimToken, DirectoryState, IssueToken, IssuedToken, RecordRequest, RevokeToken,
+    ScimToken,
 };
 use janua_state::capability::single_sign_on::SetupLink;
 use janua_state::view::View;
@@ -25,6 +27,9 @@ pub const GRACE: Duration = Duration::from_secs(24 * 3600);
 /// Time after which a request is answered without being recorded, such as without a quorum.
 const MAX_RECORDING_TIME: Duration = Duration::from_secs(1);
 
+/// Time after which the time of the last request is recorded again.
+const RESOLUTION: Duration = Duration::from_secs(60);
+
 /// Maximum number of characters of a recorded request, and of the reason of its rejection.
 const MAX_TEXT_LENGTH: usize = 300;
 
@@ -39,17 +44,24 @@ pub struct ScimCaller {
 }
 
 impl ScimCaller {
-    /// Records a request, if the organization has a setup link. The request succeeds even if this fails.
+    /// Records each request during a setup, and otherwise one in a while. The request succeeds even if this fails.
     pub async fn record_request(&self, request: String, status: u16, reason: Option<String>) {
         let (tenant, organization) = (&self.tenant.0, self.organization);
         let shorten = |text: String| text.chars().take(MAX_TEXT_LENGTH).collect::<String>();
         let (request, reason) = (shorten(request), reason.map(shorten));
         let recorded = async {
-            let links = {
+            let (links, state) = {
                 let records = tenant.shard.read().await?;
-                tenant.view(&records).first::<SetupLink>(organization, 1)?
+                let view = tenant.view(&records);
+                (
+                    view.first::<SetupLink>(organization, 1)?,
+                    view.get::<DirectoryState>(organization)?,
+                )
             };
-            if links.is_empty() {
+            let last = state.and_then(|state| state.last_request);
+            let is_recent =
+                last.is_some_and(|at| tenant.node.clock.now().distance(at) < RESOLUTION);
+            if links.is_empty() && is_recent {
                 return Ok(());
             }
             let record = RecordRequest { organization, request, status, reason };
@@ -79,6 +91,17 @@ impl Runtime {
 }
 
 impl TenantRef {
+    /// Returns the state of an organization's directory, and the time at which its token was issued.
+    pub async fn directory_state(
+        &self,
+        organization: OrganizationId,
+    ) -> Result<(DirectoryState, Option<Timestamp>), RequestError> {
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let issued = view.get::<CurrentScimToken>(organization)?.map(|token| token.created);
+        Ok((view.get(organization)?.unwrap_or_default(), issued))
+    }
+
     /// Issues a token for the organization of the request. The present one remains valid for a while.
     pub async fn issue_scim_token(
         &self,

@@ -3,7 +3,6 @@
 //! Both change two shards, in steps that can be repeated. The sweeper removes tenants that were
 //! left incomplete.
 
-use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,11 +11,9 @@ use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
 use janua_state::capability::api_keys::ApiKeyKind;
 use janua_state::capability::tenants::{
-    Create, Erase, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, Tenant,
-    TenantRegistryEntry, Unpublish,
+    Create, Erase, IncompleteTenant, Publish, RemoveIncomplete, Reserve, Tenant, Unpublish,
 };
 use janua_state::command::{Command, EncodedCommand, Rejection};
-use janua_state::pagination::{Page, PageRequest};
 use janua_state::view::View;
 use serde_json::Value;
 use zeroize::Zeroizing;
@@ -27,7 +24,7 @@ use crate::error::RequestError;
 use crate::proposal::idempotency_keys;
 use crate::runtime::{LocalNode, Runtime};
 use crate::settings::{Settings, merge};
-use crate::tenant::{TENANT_KEY, TenantRef};
+use crate::tenant::TENANT_KEY;
 use crate::tokens;
 
 /// Maximum number of records that one command erases, so that no other command waits long.
@@ -116,7 +113,7 @@ impl Runtime {
         let tenant =
             self.make(context, new, &generated.id, number, [&publishable_key, &secret_key]);
         let tenant = tenant.await?;
-        let publish = Publish { id: generated.id, number };
+        let publish = Publish { id: generated.id, number, name: tenant.name.clone() };
         match self.cluster(&context.for_step(), &publish).await {
             Ok(_) => Ok(CreatedTenant { tenant, settings, publishable_key, secret_key }),
             Err(RequestError::Rejected(Rejection::NotFound, _)) => {
@@ -222,23 +219,6 @@ impl Runtime {
         self.remove_incomplete(number).await
     }
 
-    /// Lists the tenants in the order of their ids.
-    pub async fn tenants(
-        &self,
-        request: &PageRequest,
-    ) -> Result<Page<(Tenant, Settings)>, RequestError> {
-        let records = self.node().shards.of(TenantNumber::CLUSTER).read().await?;
-        let view = View::new(&records, TenantNumber::CLUSTER);
-        let page = view.page((), request, |_: &TenantRegistryEntry| ControlFlow::Continue(true))?;
-        let mut items = Vec::with_capacity(page.items.len());
-        for TenantRegistryEntry(number) in page.items {
-            let Some(tenant) = recorded(self.node(), number).await? else { continue };
-            let settings = self.node().defaults.with(&tenant.settings)?;
-            items.push((tenant, settings));
-        }
-        Ok(Page { items, total: page.total, next: page.next })
-    }
-
     /// Changes the records of the cluster, on any leader. Every such step can be repeated.
     pub(crate) async fn cluster<C: Command>(
         &self,
@@ -286,11 +266,4 @@ async fn recorded(
 
 fn lost() -> RequestError {
     RequestError::unavailable("a tenant that was reserved cannot be found again")
-}
-
-impl TenantRef {
-    /// Renames the tenant.
-    pub async fn rename(&self, context: &Context, name: String) -> Result<(), RequestError> {
-        self.propose(&context.for_step(), Rename { name }).await
-    }
 }

@@ -20,7 +20,7 @@ use janua_state::command::Rejection;
 
 use super::tenants::decrypt_setting;
 use crate::error::RequestError;
-use crate::settings::UpstreamProvider;
+use crate::settings::{Settings, UpstreamProvider};
 use crate::tenant::{CachedTenant, TenantRef};
 
 /// Provider in the list for users.
@@ -36,15 +36,34 @@ pub struct ProviderInfo {
     pub known: bool,
 }
 
+/// Provider in the list for administrators.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ProviderSetup {
+    /// Identifier in URL paths.
+    pub id: String,
+    /// Display name.
+    pub name: String,
+    /// True if it can be used.
+    pub enabled: bool,
+    /// Origin of its client id; `None` if it has none.
+    pub source: Option<ProviderSource>,
+    /// The redirect URI to register at the provider.
+    pub callback_url: String,
+}
+
+/// Origin of the client id of a provider.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ProviderSource {
+    Cluster,
+    Tenant,
+}
+
 impl TenantRef {
     /// Lists the built-in providers, then the tenant's other ones.
     pub async fn providers(&self) -> Result<Vec<ProviderInfo>, RequestError> {
         let settings = self.settings().await?;
-        let configured = self.0.node.upstream.configured.keys();
-        let others: BTreeSet<&String> = configured.chain(settings.oauth.keys()).collect();
-        let others = others.into_iter().map(String::as_str).filter(|name| !KNOWN.contains(name));
         let mut listed = Vec::new();
-        for id in KNOWN.into_iter().chain(others) {
+        for id in self.provider_ids(&settings) {
             let enabled = self.find_provider(id).await?.is_some();
             let known = KNOWN.contains(&id);
             if enabled || known {
@@ -68,6 +87,39 @@ impl TenantRef {
         };
         let issuer = self.0.node.upstream.issuer(self.party(None), &provider).await;
         Ok(Some(issuer.unwrap_or_default()))
+    }
+
+    /// Lists the built-in providers, then all others that the deployment or the tenant has configured.
+    pub async fn provider_setups(&self) -> Result<Vec<ProviderSetup>, RequestError> {
+        let (node, settings) = (&self.0.node, self.settings().await?);
+        let mut listed = Vec::new();
+        for id in self.provider_ids(&settings) {
+            let configured = node.upstream.configured.get(id);
+            let (source, redirect_uris) = match (settings.oauth.get(id), configured) {
+                (Some(own), _) if !own.client_id.is_empty() => {
+                    (Some(ProviderSource::Tenant), &[][..])
+                }
+                (_, Some(one)) => (Some(ProviderSource::Cluster), &one.redirect_uris[..]),
+                (_, None) => (None, &[][..]),
+            };
+            let callback_url = start::callback_url(id, redirect_uris, &node.issuer);
+            let enabled = self.find_provider(id).await?.is_some();
+            listed.push(ProviderSetup {
+                id: id.into(),
+                name: name_of(id),
+                enabled,
+                source,
+                callback_url,
+            });
+        }
+        Ok(listed)
+    }
+
+    fn provider_ids<'a>(&'a self, settings: &'a Settings) -> Vec<&'a str> {
+        let configured = self.0.node.upstream.configured.keys();
+        let others: BTreeSet<&String> = configured.chain(settings.oauth.keys()).collect();
+        let others = others.into_iter().map(String::as_str).filter(|name| !KNOWN.contains(name));
+        KNOWN.into_iter().chain(others).collect()
     }
 
     /// Finds a provider of the tenant by name. A disabled connection can be tested.

@@ -268,8 +268,13 @@ fn select_redirect_uri(provider: &Provider, page: &ReturnUrl, public_url: &str) 
     if let Some(page) = ReturnUrl::find(registered, page.as_str()) {
         return page.as_str().to_owned();
     }
-    let path = format!("/auth/oauth/{}/callback", provider.name);
-    let here = provider.redirect_uris.iter().find(|uri| uri.ends_with(&path));
+    callback_url(&provider.name, &provider.redirect_uris, public_url)
+}
+
+/// Returns the callback of a provider at this server: a registered one, or that below the public URL.
+pub(super) fn callback_url(name: &str, registered: &[String], public_url: &str) -> String {
+    let path = format!("/auth/oauth/{name}/callback");
+    let here = registered.iter().find(|uri| uri.ends_with(&path));
     here.cloned().unwrap_or_else(|| format!("{public_url}{path}"))
 }
 

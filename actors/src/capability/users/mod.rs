@@ -4,6 +4,7 @@ mod export;
 mod import;
 mod managed;
 mod search;
+mod support;
 
 use janua_base::ids::UserId;
 use janua_state::capability::email_verification::Register;
@@ -16,6 +17,7 @@ pub use export::{EventsPage, Export, MAX_EVENTS};
 pub use import::{BATCH, ForeignHash, ImportStart, ImportedUser, RunningImport};
 pub use managed::{NewUser, UserUpdate};
 pub use search::Search;
+pub use support::{LoginFailures, LoginMethods, SupportMail};
 
 use janua_base::email::EmailAddress;
 use janua_services::hashing::Plaintext;

@@ -1,4 +1,4 @@
-//! Search for users. An address, an id or an external id is found by an index.
+//! Search for users. An address, an id, an external id or a prefix is found by an index.
 //!
 //! Every other search is a scan. It reads a limited number of accounts, and its cursor continues the search.
 
@@ -8,8 +8,8 @@ use janua_base::email::EmailAddress;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::users::{ManagedUser, Status, User};
-use janua_state::pagination::{Cursor, Page, PageRequest};
+use janua_state::capability::users::{ManagedUser, Order, Status, User};
+use janua_state::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use janua_state::view::View;
 use unicode_normalization::UnicodeNormalization;
 
@@ -19,11 +19,19 @@ use crate::tenant::TenantRef;
 /// Maximum difference between the time in a user's id and the time of creation.
 const SLACK_MS: u64 = 60_000;
 
-/// Filters of a user search.
-#[derive(Debug, Clone, Default)]
+/// The number of records that each attempt of a search may read.
+const BUDGETS: [usize; 3] = [1000, 8000, MAX_RECORDS_READ];
+
+/// The number of entries of an index that cost as much as one account.
+const ENTRIES_PER_ACCOUNT: usize = 8;
+
+/// Filters and order of a user search.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Search {
     /// Part of the address, name or phone number in any case, or the user's id.
     pub text: Option<String>,
+    /// Beginning of the address, the given name or the family name in any case, or the user's id.
+    pub prefix: Option<String>,
     /// Exact address.
     pub email: Option<EmailAddress>,
     /// Id in another system.
@@ -36,35 +44,33 @@ pub struct Search {
     pub created_after: Option<Timestamp>,
     /// Created before this time.
     pub created_before: Option<Timestamp>,
+    pub order: Order,
 }
 
 impl TenantRef {
-    /// Searches for users, in the order of their creation.
+    /// Searches for users.
     pub async fn search_users(
         &self,
         mut search: Search,
-        mut request: PageRequest,
+        request: PageRequest,
     ) -> Result<Page<ManagedUser>, RequestError> {
-        search.text = search.text.as_deref().map(plain).filter(|text| !text.is_empty());
+        for text in [&mut search.text, &mut search.prefix] {
+            *text = text.as_deref().map(plain).filter(|text| !text.is_empty());
+        }
+        if search.text.is_none() {
+            search.text = search.prefix.take_if(|prefix| prefix.parse::<UserId>().is_ok());
+        }
         let records = self.0.shard.read().await?;
         let (tenant, now) = (self.0.clone(), self.0.node.clock.now());
         {
             let view = tenant.view(&records);
-            if let Some(page) = search.by_index(&view, &request)? {
+            if let Some(page) = search.by_key(&view, &request)? {
                 return page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)));
             }
         }
         self.scan(self.party(None), move || {
-            // Ids are in the order of their times.
-            let id_at = |ms| UserId::new(ms, 0);
-            let first = search.created_after.map(|at| id_at(at.0.saturating_sub(SLACK_MS)));
-            let last = search.created_before.map(|at| id_at(at.0.saturating_add(SLACK_MS)));
-            request.cursor = request.cursor.or_else(|| first.map(Cursor::at));
             let view = tenant.view(&records);
-            let page = view.page((), &request, |user: &User| match last {
-                Some(last) if user.profile.id > last => ControlFlow::Break(()),
-                _ => ControlFlow::Continue(search.matches(user)),
-            })?;
+            let page = search.page(&view, &request)?;
             page.try_filter_map(|user| Ok(Some(ManagedUser::new(&view, user, now)?)))
         })
         .await
@@ -72,8 +78,8 @@ impl TenantRef {
 }
 
 impl Search {
-    /// The result of a search that needs no scan. A text that is the address of no user may be a part of one.
-    fn by_index(
+    /// The result of a search for an id or address. A text that is the address of no user may be a part of one.
+    fn by_key(
         &self,
         view: &View<'_>,
         request: &PageRequest,
@@ -88,12 +94,82 @@ impl Search {
         } else if let Some(email) = &self.email {
             view.user_by_email(email.as_str())?.filter(|user| self.matches(user))
         } else if let Some(id) = &self.external_id {
-            return view.users_by_external_id(id, request, |user| self.matches(user)).map(Some);
+            return self.page_of(view, view.users_with_external_id(id)?, request).map(Some);
         } else {
             return Ok(None);
         };
         let found = found.filter(|user| self.matches_filters(user));
-        Ok(Some(Page::of(found, request, |user| user.profile.id)))
+        Ok(Some(Page::of(found, request, |user| self.order.position(user.profile.id))))
+    }
+
+    /// Decision: the index of prefixes is not in the order of the list. It is fast for a rare prefix, and a scan fills
+    /// the page soon for a frequent one. The search tries both with growing budgets.
+    fn page(&self, view: &View<'_>, request: &PageRequest) -> Result<Page<User>, StorageError> {
+        if *self == (Self { order: self.order, ..Self::default() }) {
+            let page = PageBuilder::new(request, MAX_RECORDS_READ).with_total(view.totals()?.users);
+            return view.users(self.order, page, |_| ControlFlow::Continue(true));
+        }
+        if self.prefix.is_some() || self.order == Order::Newest {
+            for budget in BUDGETS {
+                let mut accounts = budget;
+                if let Some(prefix) = &self.prefix {
+                    if let Some(ids) = view.users_with_prefix(prefix, budget)? {
+                        return self.page_of(view, ids, request);
+                    }
+                    accounts /= ENTRIES_PER_ACCOUNT;
+                }
+                let page = self.scan(view, request, accounts)?;
+                let is_complete = page.items.len() == request.limit || page.next.is_none();
+                if is_complete || accounts == MAX_RECORDS_READ {
+                    return Ok(page);
+                }
+            }
+        }
+        self.scan(view, request, MAX_RECORDS_READ)
+    }
+
+    /// One page of the users that an index has found.
+    fn page_of(
+        &self,
+        view: &View<'_>,
+        found: Vec<UserId>,
+        request: &PageRequest,
+    ) -> Result<Page<User>, StorageError> {
+        let only_prefix =
+            Self { prefix: self.prefix.clone(), order: self.order, ..Self::default() };
+        let mut ids = Vec::with_capacity(found.len());
+        for id in found {
+            if *self == only_prefix || view.get::<User>(id)?.is_some_and(|user| self.matches(&user))
+            {
+                ids.push(id);
+            }
+        }
+        ids.sort_unstable_by_key(|id| self.order.position(*id));
+        let page = Page::of(ids, request, |id| self.order.position(*id));
+        page.try_filter_map(|id| view.get::<User>(id))
+    }
+
+    /// Reads at most `max` accounts in the order of the list.
+    fn scan(
+        &self,
+        view: &View<'_>,
+        request: &PageRequest,
+        max: usize,
+    ) -> Result<Page<User>, StorageError> {
+        // Ids are in the order of their times.
+        let position = |ms| self.order.position(UserId::new(ms, 0));
+        let earliest = self.created_after.map(|at| position(at.0.saturating_sub(SLACK_MS)));
+        let latest = self.created_before.map(|at| position(at.0.saturating_add(SLACK_MS)));
+        let (first, last) = match self.order {
+            Order::Oldest => (earliest, latest),
+            Order::Newest => (latest, earliest),
+        };
+        let cursor = request.cursor.clone().or_else(|| first.map(Cursor::at));
+        let request = PageRequest { cursor, ..*request };
+        view.users(self.order, PageBuilder::new(&request, max), |user| match last {
+            Some(last) if self.order.position(user.profile.id) > last => ControlFlow::Break(()),
+            _ => ControlFlow::Continue(self.matches(user)),
+        })
     }
 
     fn matches(&self, user: &User) -> bool {
@@ -107,6 +183,7 @@ impl Search {
         self.status.is_none_or(|status| user.status == status)
             && (self.external_id.is_none() || user.external_id == self.external_id)
             && self.email_verified.is_none_or(|verified| profile.email_verified == verified)
+            && self.prefix.as_deref().is_none_or(|prefix| profile.has_prefix(prefix))
             && self.created_after.is_none_or(|at| profile.created >= at)
             && self.created_before.is_none_or(|at| profile.created < at)
             && self.email.as_ref().is_none_or(|email| profile.email == email.as_str())
@@ -116,10 +193,8 @@ impl Search {
 /// True if the address, name or phone number contains a text in the form of `plain`.
 fn matches_text(user: &User, text: &str) -> bool {
     let profile = &user.profile;
-    let names = [profile.first_name.as_deref(), profile.last_name.as_deref()];
-    let names: Vec<_> = names.into_iter().flatten().collect();
     profile.email.contains(text)
-        || plain(&names.join(" ")).contains(text)
+        || plain(&profile.full_name()).contains(text)
         || profile.phone_number.as_deref().is_some_and(|number| number.contains(text))
 }
 

@@ -163,9 +163,9 @@ pub struct TransferRequest {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Organizations {
-    organizations: Vec<OrganizationSummary>,
+    pub organizations: Vec<OrganizationSummary>,
     #[serde(flatten)]
-    page: PageInfo,
+    pub page: PageInfo,
 }
 
 /// An organization in a list.

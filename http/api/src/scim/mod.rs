@@ -12,7 +12,7 @@ mod tokens;
 use std::time::Duration;
 
 use http::StatusCode;
-use http::header::{ETAG, HeaderName, IF_MATCH, IF_NONE_MATCH};
+use http::header::{ETAG, IF_MATCH, IF_NONE_MATCH};
 use janua_actors::capability::scim::resource::ResourceId;
 use janua_actors::capability::scim::write::{Action, Operation, is_same_version};
 use janua_actors::capability::scim::{SERVICE_PATH, ScimService};
@@ -43,9 +43,10 @@ const LIMIT: Limit = Limit::Clients(&BUCKET);
 /// The media type of SCIM (RFC 7644 §8.1).
 const MEDIA_TYPE: &str = "application/scim+json";
 
+static READ_PERMISSION: Permission = Permission::new("scim:read");
 static WRITE_PERMISSION: Permission = Permission::new("scim:write");
 
-const READ: Access = Access::ClientOr(&Permission::new("scim:read"));
+const READ: Access = Access::ClientOr(&READ_PERMISSION);
 const WRITE: Access = Access::ClientOr(&WRITE_PERMISSION);
 
 /// Errors of changes.
@@ -266,7 +267,7 @@ async fn get(
 ) -> Result<Scim<200>, Error> {
     let id = ResourceId::parse(resource_type, id(&call, resource_type))?;
     let shown = service(&call)?.show(id, Projection::try_from(query)?).await?;
-    let known = versions(&call, &IF_NONE_MATCH).unwrap_or_default();
+    let known = call.entity_tags(&IF_NONE_MATCH).unwrap_or_default();
     let is_known = known.iter().any(|known| known == "*" || is_same_version(known, &shown.version));
     let Scim(mut response) = Scim::<200>::resource(shown);
     if is_known {
@@ -288,15 +289,6 @@ fn id(call: &Call, resource_type: ResourceType) -> &str {
 
 fn existing(call: &Call, resource_type: ResourceType, action: Action) -> Result<Operation, Error> {
     let id = Some(id(call, resource_type).to_owned());
-    let versions = versions(call, &IF_MATCH);
+    let versions = call.entity_tags(&IF_MATCH);
     Ok(Operation { resource_type, id, versions, bulk_id: None, action })
-}
-
-/// The versions in a conditional header; `None` if the request has none.
-fn versions(call: &Call, name: &HeaderName) -> Option<Vec<String>> {
-    if !call.headers.contains_key(name) {
-        return None;
-    }
-    let values = call.headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
-    Some(values.flat_map(|value| value.split(',')).map(|tag| tag.trim().to_owned()).collect())
 }

@@ -1,4 +1,4 @@
-//! SCIM tokens of organizations.
+//! SCIM tokens of organizations, and the state of their directories.
 
 use std::time::Duration;
 
@@ -7,20 +7,22 @@ use janua_actors::capability::scim::GRACE;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
-use janua_http::endpoint::{Access, Endpoint, Limit, delete, post};
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, OptionalJson};
-use janua_http::output::{Created, Done};
+use janua_http::output::{Created, Data, Done};
 use janua_http::serialize;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{WRITE_PERMISSION, base_url};
+use super::{READ_PERMISSION, WRITE_PERMISSION, base_url};
 
 /// The endpoints for tokens.
 pub fn endpoints() -> Vec<Endpoint> {
     let access = Access::Organization(&WRITE_PERMISSION);
     vec![
+        get("/organizations/{orgId}/scim", Access::Organization(&READ_PERMISSION), Limit::Api, show)
+            .describes("Get the state of an organization's directory"),
         post("/organizations/{orgId}/scim/token", access, Limit::Api, issue).describes(
             "Issue a SCIM token, which is returned only once; the present one remains valid for a day",
         ),
@@ -28,6 +30,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Revoke the SCIM tokens of an organization")
             .errors(&[Code::ResourceNotFound]),
     ]
+}
+
+async fn show(call: Call, _: Empty) -> Result<Data<ScimState>, Error> {
+    let (state, token_issued_at) = call.tenant()?.directory_state(call.organization()?).await?;
+    Ok(Data(ScimState {
+        url: base_url(&call),
+        token_issued_at,
+        last_request_at: state.last_request,
+        users: state.users,
+        groups: state.groups,
+    }))
 }
 
 async fn issue(
@@ -57,6 +70,28 @@ pub struct IssueScimTokenRequest {
     #[garde(inner(range(max = 2_592_000)))]
     #[schema(minimum = 0, maximum = 2592000, default = 86400)]
     grace_period: Option<u32>,
+}
+
+/// State of the directory of an organization.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ScimState {
+    /// URL of the SCIM service, for the configuration of the directory.
+    #[schema(example = "https://api.example.com/scim/v2")]
+    url: String,
+    /// Time at which the present token was issued; `null` if there is none.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    token_issued_at: Option<Timestamp>,
+    /// Time of the last request with a token, accurate to a minute.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    last_request_at: Option<Timestamp>,
+    /// Number of members that were provisioned by SCIM.
+    #[schema(example = 25)]
+    users: u32,
+    #[schema(example = 3)]
+    groups: u32,
 }
 
 /// A new SCIM token.

@@ -72,7 +72,7 @@ pub struct StartedLink {
 /// The identities of the user.
 #[derive(Serialize, ToSchema)]
 pub struct IdentityList {
-    identities: Vec<LinkedIdentity>,
+    pub identities: Vec<LinkedIdentity>,
 }
 
 async fn link(

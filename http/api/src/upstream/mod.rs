@@ -2,9 +2,9 @@
 //!
 //! Identities and the exchange of single-use codes have files of their own.
 
-mod answers;
+pub(crate) mod answers;
 mod exchange;
-mod identities;
+pub(crate) mod identities;
 mod posted;
 
 use garde::Validate;

@@ -14,7 +14,7 @@ use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo, PageQuery};
 use janua_http::query::Query;
 use janua_http::resources::{ManagedUser, UserStatus};
-use janua_state::capability::users::{Action, Changes, Status};
+use janua_state::capability::users::{Action, Changes, Order, Status};
 use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -22,7 +22,8 @@ use utoipa::ToSchema;
 use super::import;
 use crate::sessions::{Revoked, Sessions};
 
-const READ: Access = Access::Permission(&Permission::new("users:read"));
+pub(super) const READ: Access = Access::Permission(&Permission::new("users:read"));
+pub(super) const SUPPORT: Access = Access::Permission(&Permission::new("users:support"));
 const WRITE: Access = Access::Permission(&Permission::new("users:write"));
 const DELETE: Access = Access::Permission(&Permission::new("users:delete"));
 
@@ -45,18 +46,18 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
         delete("/users/{userId}", DELETE, Limit::Api, remove)
             .describes("Delete a user and all personal data")
             .errors(&[Code::LastOwner]),
-        post("/users/{userId}/suspend", WRITE, Limit::Api, suspend)
+        post("/users/{userId}/suspend", SUPPORT, Limit::Api, suspend)
             .describes("Suspend a user and end all sessions"),
-        post("/users/{userId}/reactivate", WRITE, Limit::Api, reactivate)
+        post("/users/{userId}/reactivate", SUPPORT, Limit::Api, reactivate)
             .describes("Reactivate a suspended user"),
-        post("/users/{userId}/unlock", WRITE, Limit::Api, unlock)
+        post("/users/{userId}/unlock", SUPPORT, Limit::Api, unlock)
             .describes("Unlock a user after failed logins"),
-        delete("/users/{userId}/mfa", WRITE, Limit::Api, reset_mfa).describes(
+        delete("/users/{userId}/mfa", SUPPORT, Limit::Api, reset_mfa).describes(
             "Remove the authenticator app and the backup codes of a user, and end all sessions",
         ),
         get("/users/{userId}/sessions", READ, Limit::Api, sessions)
             .describes("List the sessions of a user"),
-        delete("/users/{userId}/sessions", WRITE, Limit::Api, end_sessions)
+        delete("/users/{userId}/sessions", SUPPORT, Limit::Api, end_sessions)
             .describes("Revoke all sessions of a user"),
     ]
 }
@@ -159,6 +160,14 @@ pub struct UserQuery {
     #[garde(length(chars, max = 200))]
     #[schema(max_length = 200, example = "alice")]
     search: Option<String>,
+    /// Beginning of the email address, first name or last name, regardless of case, or the user's id. Unlike `search`, it uses an index.
+    #[garde(length(chars, max = 200))]
+    #[schema(max_length = 200, example = "ali")]
+    prefix: Option<String>,
+    /// Order by creation time; `oldest` first by default.
+    #[garde(skip)]
+    #[schema(inline)]
+    order: Option<UserOrder>,
     /// Exact email address.
     #[garde(dive)]
     email: Option<Email>,
@@ -180,12 +189,25 @@ pub struct UserQuery {
     created_before: Option<Time>,
 }
 
+/// Order of a list of users.
+#[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum UserOrder {
+    Newest,
+    Oldest,
+}
+
 impl TryFrom<UserQuery> for Search {
     type Error = Error;
 
     fn try_from(query: UserQuery) -> Result<Self, Error> {
         Ok(Self {
             text: query.search.map(|text| text.trim().to_owned()),
+            prefix: query.prefix.map(|text| text.trim().to_owned()),
+            order: match query.order {
+                Some(UserOrder::Newest) => Order::Newest,
+                Some(UserOrder::Oldest) | None => Order::Oldest,
+            },
             email: query.email.value()?,
             external_id: query.external_id,
             status: query.status.map(Status::from),

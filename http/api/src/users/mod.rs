@@ -4,6 +4,7 @@
 mod export;
 mod import;
 mod managed;
+mod support;
 
 use std::sync::Arc;
 
@@ -63,7 +64,7 @@ fn endpoints() -> Vec<Endpoint> {
         get("/users/me/export", Access::Session, Limit::Api, export::export)
             .describes("Export all data about the current user"),
     ];
-    own.into_iter().chain(managed::admin_endpoints()).collect()
+    own.into_iter().chain(managed::admin_endpoints()).chain(support::endpoints()).collect()
 }
 
 async fn me(call: Call, _: Empty) -> Result<Data<CurrentUser>, Error> {

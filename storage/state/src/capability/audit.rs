@@ -2,6 +2,7 @@
 //! as digests, so that they can be erased and the chain still verifies.
 
 mod audience;
+mod candidates;
 mod canonical;
 mod export;
 mod head;
@@ -41,7 +42,7 @@ use self::canonical::Form;
 use self::index::{AddressEntry, ListBounds, ListEntry};
 use self::retention::Retention;
 use self::tree::MerkleNode;
-use super::{Capability, RecordType};
+use super::{Capability, RecordType, statistics};
 use crate::effect::Topic;
 use crate::event::{Detail, Event, Origin, PendingEvent, Personal};
 use crate::event_type::{EventType, Resource};
@@ -131,6 +132,7 @@ pub(crate) fn append(
             let event = link(context, &head, (origin, seed), pending)?;
             head = Head { sequence: event.sequence, hash: event.hash };
             index::add(context, &event)?;
+            statistics::count(context, pending)?;
             context.put::<Event>(event.sequence, &event)?;
             tree::add_nodes(context, event.sequence)?;
         }

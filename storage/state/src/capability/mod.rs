@@ -21,6 +21,7 @@ pub mod roles;
 pub mod scim;
 pub mod sessions;
 pub mod single_sign_on;
+pub mod statistics;
 pub mod tenants;
 mod types;
 pub mod upstream;
@@ -60,6 +61,7 @@ static CORE: &[&Capability] = &[
     &roles::CAPABILITY,
     &scim::CAPABILITY,
     &single_sign_on::CAPABILITY,
+    &statistics::CAPABILITY,
     &subject_index::CAPABILITY,
     &tenants::CAPABILITY,
     &users::CAPABILITY,

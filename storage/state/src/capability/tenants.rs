@@ -1,10 +1,12 @@
 //! Tenants, their settings and signing keys, and the tenant registry of the cluster.
 
+mod configuration;
 mod reset;
 mod tenant_registry;
 
 use serde::{Deserialize, Serialize};
 
+pub use configuration::Configure;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
@@ -12,10 +14,10 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 pub use reset::{Cause, Erase, RESTORED, ResetClusterId, ResetOperator, ResetTenantKeys};
 pub use tenant_registry::{
-    BackupRecipient, IncompleteTenant, Publish, RemoveIncomplete, Reserve, SetRecoveryKey,
+    BackupRecipient, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, SetRecoveryKey,
     TenantRegistryEntry, Unpublish,
 };
-use tenant_registry::{LastTenantNumber, SlugOwner};
+use tenant_registry::{LastTenantNumber, SlugOwner, TenantCount};
 
 use super::{Capability, CommandType, RecordType, audit};
 use crate::capability::api_keys::ApiKey;
@@ -56,6 +58,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<LastTenantNumber>(),
         RecordType::of::<IncompleteTenant>(),
         RecordType::of::<BackupRecipient>(),
+        RecordType::of::<TenantCount>(),
     ],
     events: &[CREATED, UPDATED, SIGNING_KEYS_REVOKED, RESTORED],
     ..Capability::EMPTY
@@ -95,7 +98,7 @@ pub struct Tenant {
     pub created: Timestamp,
     /// Settings that differ from the deployment's configuration, as a JSON object.
     pub settings: String,
-    /// Number of changes of `settings`.
+    /// Number of changes of `name` and `settings`.
     pub revision: u64,
     /// The tenant's key, encrypted with the cluster key.
     pub key: Encrypted,
@@ -197,18 +200,9 @@ pub struct Create {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateCluster {
     pub cluster: Cluster,
-    pub tenants: Vec<(TenantId, TenantNumber)>,
+    pub tenants: Vec<TenantRegistryEntry>,
     /// Tenants of the keys that do not contain their tenant.
     pub keys: Vec<(SecretHash, TenantNumber)>,
-}
-
-/// Replaces the settings, if their revision is still the one that the proposer has validated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Configure {
-    /// The revision on which the change is based.
-    pub revision: u64,
-    /// The complete new settings.
-    pub settings: String,
 }
 
 /// Replaces the signing key. The old one stays published until its last token has expired.
@@ -225,12 +219,6 @@ pub struct RotateSigningKey {
 pub struct RevokeSigningKeys {
     /// The new signing key.
     pub key: SigningKey,
-}
-
-/// Changes the display name of the tenant.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Rename {
-    pub name: String,
 }
 
 impl Tenant {
@@ -262,9 +250,13 @@ impl Tenant {
         PendingEvent::new(event_type, None).with("tenantId", self.id.as_str())
     }
 
-    fn updated(&self, context: &mut ApplyContext<'_, '_>, field: &str) -> Result<(), StorageError> {
+    fn updated(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        fields: &str,
+    ) -> Result<(), StorageError> {
         self.save(context)?;
-        context.record(self.event(UPDATED).with("fields", field));
+        context.record(self.event(UPDATED).with("fields", fields));
         Ok(())
     }
 }
@@ -296,40 +288,14 @@ impl Command for CreateCluster {
             return Err(Rejection::AlreadyExists.into());
         }
         context.put::<Cluster>((), &self.cluster)?;
-        for (id, number) in &self.tenants {
-            context.put::<TenantRegistryEntry>(id.as_str(), &TenantRegistryEntry(*number))?;
+        for entry in &self.tenants {
+            entry.add(context)?;
         }
         for (hash, number) in &self.keys {
             context.put::<BootstrapKey>(*hash, &BootstrapKey(*number))?;
         }
         context.tenant_changed();
         Ok(())
-    }
-}
-
-impl Command for Configure {
-    const NAME: &'static str = "tenants.configure";
-    type Reply = ();
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let mut tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
-        if tenant.revision != self.revision {
-            return Err(Rejection::Stale.into());
-        }
-        tenant.settings = self.settings;
-        tenant.revision += 1;
-        Ok(tenant.updated(context, "settings")?)
-    }
-}
-
-impl Command for Rename {
-    const NAME: &'static str = "tenants.rename";
-    type Reply = ();
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let mut tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
-        tenant.name = self.name;
-        Ok(tenant.updated(context, "name")?)
     }
 }
 

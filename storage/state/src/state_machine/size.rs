@@ -16,8 +16,9 @@ pub const MAX_CHANGES: usize = 5000;
 /// all sessions of a user.
 const STEP_COST: usize = 2000;
 
-/// The number of records that an entry may write after its command: its outcome with two indexes, and the time.
-const BOOKKEEPING: usize = 4;
+/// The number of records that an entry may write after its command: its outcome with two indexes, the time, and two
+/// records of statistics.
+const BOOKKEEPING: usize = 6;
 
 /// The number of reads that cost as much as one change.
 const READS_PER_CHANGE: usize = 16;

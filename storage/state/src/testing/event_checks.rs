@@ -33,7 +33,7 @@ const SILENT: &[(&str, &str)] = &[
     ("organizations.resend_invitation", "the invitation stays the same"),
     ("scim.continue_group", "a step may only read members whose roles stay"),
     ("scim.continue_remapping", "the change of the connection has the event"),
-    ("scim.record_request", "requests during a setup"),
+    ("scim.record_request", "time of the last request, and requests during a setup"),
     ("sessions.expire", "the end was known at the beginning"),
     ("sessions.record_visit", "times of the last activity"),
     ("sessions.refresh", "the session continues"),

@@ -24,8 +24,8 @@ pub(crate) enum Criterion<'a> {
     Type(&'a str),
     /// An organization that may read the event.
     Organization(OrganizationId),
-    /// The user who has caused an event that is not about them.
-    Actor(UserId),
+    /// The party that has caused an event that is not about it.
+    Actor(&'a str),
 }
 
 impl Criterion<'_> {
@@ -35,15 +35,15 @@ impl Criterion<'_> {
             Self::User(id) => bytes[1..].copy_from_slice(id.as_bytes()),
             Self::Type(name) => {
                 bytes[0] = 1;
-                bytes[1..].copy_from_slice(&SecretHash::of(name).0[..16]);
+                bytes[1..].copy_from_slice(&digest(name));
             }
             Self::Organization(id) => {
                 bytes[0] = 2;
                 bytes[1..].copy_from_slice(id.as_bytes());
             }
-            Self::Actor(id) => {
+            Self::Actor(name) => {
                 bytes[0] = 3;
-                bytes[1..].copy_from_slice(id.as_bytes());
+                bytes[1..].copy_from_slice(&digest(name));
             }
         }
         bytes
@@ -134,10 +134,7 @@ pub(super) fn remove_addresses(context: &mut ApplyContext<'_, '_>, event: &Event
 
 fn criteria(event: &Event) -> impl Iterator<Item = Criterion<'_>> {
     let user = event.user.map(Criterion::User);
-    let actor = event.details.iter().find_map(|(name, detail)| match detail {
-        Detail::Text(actor) if name == ACTOR => actor.parse().ok().map(Criterion::Actor),
-        _ => None,
-    });
+    let actor = event.text(ACTOR).map(Criterion::Actor);
     let single = [user, actor, Some(Criterion::Type(&event.name))].into_iter().flatten();
     single.chain(event.readers().map(Criterion::Organization))
 }
@@ -149,9 +146,9 @@ fn addresses(event: &Event) -> impl Iterator<Item = &str> {
     })
 }
 
-fn digest(address: &str) -> [u8; 16] {
+fn digest(text: &str) -> [u8; 16] {
     let mut digest = [0; 16];
-    digest.copy_from_slice(&SecretHash::of(address).0[..16]);
+    digest.copy_from_slice(&SecretHash::of(text).0[..16]);
     digest
 }
 
@@ -176,9 +173,17 @@ impl<'v> EventList<'v> {
 
     /// Position of the first event after a sequence.
     pub fn position_after(&self, sequence: u64) -> Result<u64, StorageError> {
-        first_position(self.bounds.first, self.bounds.end, |position| {
-            Ok(self.sequence(position)?.is_none_or(|found| found <= sequence))
-        })
+        let ListBounds { first, end } = self.bounds;
+        let is_before =
+            |position| Ok(self.sequence(position)?.is_none_or(|found| found <= sequence));
+        // Most queries include the whole list, or none of it. They need no search.
+        if first == end || is_before(end - 1)? {
+            return Ok(end);
+        }
+        if self.sequence(first)?.is_some_and(|found| found > sequence) {
+            return Ok(first);
+        }
+        first_position(first, end, is_before)
     }
 
     /// Visits the sequences from a position on.

@@ -6,19 +6,22 @@ use janua_base::error::StorageError;
 use janua_base::ids::{EventId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 
-use super::index::{Criterion, EventList, first_position};
-use super::{Head, chain_hash};
-use crate::event::{Event, EventType};
-use crate::pagination::{Cursor, Page, PageRequest};
+use super::candidates::Candidates;
+use super::index::first_position;
+use super::{Head, Visibility, chain_hash};
+use crate::event::{ACTOR, Event, EventType};
+use crate::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use crate::view::View;
 
-/// Maximum number of events that one read of a stream inspects.
+/// Maximum number of events that one read of a stream, a count or the search for the last event inspects.
 const INSPECTED: usize = 1000;
 
 /// Conditions that events must meet, all together.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct EventFilter {
     pub user: Option<UserId>,
+    /// The party that has caused the events, as their detail `actor` names it.
+    pub actor: Option<String>,
     /// The types; any if there are none.
     pub types: Vec<EventType>,
     /// The organization that reads the events. They have the form in which it may.
@@ -45,16 +48,14 @@ impl EventFilter {
     pub fn matches(&self, event: &Event) -> bool {
         self.user.is_none_or(|user| event.user == Some(user))
             && event.is_visible_to(self.organization)
+            && (self.actor.is_none() || self.shown_actor(event) == self.actor.as_deref())
             && (self.types.is_empty() || self.types.iter().any(|one| one.audit_name == event.name))
     }
 
-    fn criteria(&self) -> Vec<Criterion<'_>> {
-        let mut criteria: Vec<_> = self.user.map(Criterion::User).into_iter().collect();
-        criteria.extend(self.organization.map(Criterion::Organization));
-        if let [only] = &*self.types {
-            criteria.push(Criterion::Type(only.audit_name));
-        }
-        criteria
+    /// The actor of an event, unless the reader may not see it.
+    fn shown_actor<'e>(&self, event: &'e Event) -> Option<&'e str> {
+        let is_guest = |id| event.audience.contains(&(id, Visibility::Guest));
+        event.text(ACTOR).filter(|_| !self.organization.is_some_and(is_guest))
     }
 }
 
@@ -62,7 +63,7 @@ impl View<'_> {
     /// Finds events, newest first. Returns each with the result of its verification.
     ///
     /// With at most one condition besides the time, it reads only the events of the page. With several conditions, it
-    /// reads the events that meet the rarest of them.
+    /// reads a limited number of the events that meet the rarest of them.
     pub fn find_events(
         &self,
         filter: &EventFilter,
@@ -74,58 +75,54 @@ impl View<'_> {
             let before = cursor.position().try_into().map_or(0, u64::from_be_bytes);
             range.end = range.end.min(before).max(range.start);
         }
-        let known_total = request.cursor.as_ref().and_then(Cursor::total);
-        let (offset, limit) = (request.offset, request.limit);
-        let page_end = offset.saturating_add(limit);
-        let criteria = filter.criteria();
-        let is_indexed = criteria.len() <= 1 && filter.types.len() <= 1;
-        let mut lists = Vec::with_capacity(criteria.len());
-        for criterion in criteria {
-            let list = EventList::open(*self, criterion)?;
-            let first = list.position_after(range.start.saturating_sub(1))?;
-            let end = list.position_after(range.end.saturating_sub(1))?.max(first);
-            lists.push((list, first..end));
+        let mut candidates = Candidates::of(*self, filter, range)?;
+        let without_offset = PageRequest { offset: 0, ..request.clone() };
+        let mut page = PageBuilder::new(request, MAX_RECORDS_READ);
+        if candidates.is_exact {
+            let count = u32::try_from(candidates.count()).unwrap_or(u32::MAX);
+            let total = request.cursor.as_ref().and_then(Cursor::total).unwrap_or(count);
+            page = PageBuilder::new(&without_offset, usize::MAX).with_total(total);
+            candidates.skip(request.offset as u64)?;
         }
-        let rarest = lists.into_iter().min_by_key(|(_, positions)| positions.end - positions.start);
-        let positions = rarest.as_ref().map_or(range, |(_, positions)| positions.clone());
-        let read = |position: u64| {
-            let sequence = match &rarest {
-                Some((list, _)) => list.sequence(position)?,
-                None => Some(position),
-            };
-            sequence.map_or(Ok(None), |sequence| self.get::<Event>(sequence))
-        };
-        let mut events = Vec::new();
-        let count = if is_indexed {
-            for position in positions.clone().rev().skip(offset).take(limit) {
-                events.extend(read(position)?);
+        while let Some(sequence) = candidates.pop()? {
+            let event = self.get::<Event>(sequence)?.filter(|event| filter.matches(event));
+            if page.add(&sequence.to_be_bytes(), event).is_break() {
+                break;
             }
-            usize::try_from(positions.end - positions.start).unwrap_or(usize::MAX)
-        } else {
-            let mut count = 0;
-            for position in positions.rev() {
-                let Some(event) = read(position)?.filter(|event| filter.matches(event)) else {
-                    continue;
-                };
-                if count >= offset && events.len() < limit {
-                    events.push(event);
-                }
-                count += 1;
-                if known_total.is_some() && count > page_end {
-                    break;
-                }
-            }
-            count
-        };
-        let total = known_total.unwrap_or_else(|| u32::try_from(count).unwrap_or(u32::MAX));
-        let last = events.last().filter(|_| count > page_end);
-        let next = last.map(|event| Cursor::with_total(event.sequence, total));
-        let mut items = Vec::with_capacity(events.len());
-        for event in events {
+        }
+        page.finish().try_filter_map(|event| {
             let is_valid = self.is_chained(&event)?;
-            items.extend(event.shown_to(filter.organization).map(|event| (event, is_valid)));
+            Ok(event.shown_to(filter.organization).map(|event| (event, is_valid)))
+        })
+    }
+
+    /// The newest event that meets the conditions apart from the time, if it is a recent one.
+    pub fn last_event(&self, filter: &EventFilter) -> Result<Option<Event>, StorageError> {
+        let mut candidates = Candidates::of(*self, filter, self.sequences_between(None, None)?)?;
+        for _ in 0..INSPECTED {
+            let Some(sequence) = candidates.pop()? else { break };
+            if let Some(event) = self.get::<Event>(sequence)?.filter(|one| filter.matches(one)) {
+                return Ok(event.shown_to(filter.organization));
+            }
         }
-        Ok(Page { items, total, next })
+        Ok(None)
+    }
+
+    /// The number of events after a sequence that meet the conditions apart from the time. With several conditions,
+    /// a high number is an upper bound.
+    pub fn count_events(&self, filter: &EventFilter, after: u64) -> Result<u64, StorageError> {
+        let all = self.sequences_between(None, None)?;
+        let sequences = all.start.max(after + 1).min(all.end)..all.end;
+        let mut candidates = Candidates::of(*self, filter, sequences)?;
+        let mut matching = 0;
+        if !candidates.is_exact {
+            for _ in 0..INSPECTED {
+                let Some(sequence) = candidates.pop()? else { break };
+                let event = self.get::<Event>(sequence)?;
+                matching += u64::from(event.is_some_and(|event| filter.matches(&event)));
+            }
+        }
+        Ok(matching + candidates.count())
     }
 
     /// Reads the next events of a stream.

@@ -81,7 +81,8 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
         .with("lockedUntil", user.locked_until.map(|until| until.to_string()))
         .with("sessionCount", user.sessions)
         .with("deviceCount", user.devices)
-        .with("identityCount", user.identities)
+        .with("identityCount", user.providers.len())
+        .with("providers", &user.providers)
         .with("passkeyCount", user.passkeys)
         .with_external_id(user.external_id.as_deref(), owner);
     Ok(Some(match profile.pending_email {

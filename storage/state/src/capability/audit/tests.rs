@@ -203,7 +203,7 @@ fn all_filters_combine() {
         for types in &types {
             for (from, to) in times.iter().flat_map(|from| times.map(|to| (*from, to))) {
                 let filter =
-                    EventFilter { user, types: types.clone(), organization: None, from, to };
+                    EventFilter { user, types: types.clone(), from, to, ..EventFilter::default() };
                 let in_time = |event: &&Event| {
                     from.is_none_or(|from| event.time >= from)
                         && to.is_none_or(|to| event.time.unix_seconds() <= to.unix_seconds())

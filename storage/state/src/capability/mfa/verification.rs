@@ -6,6 +6,7 @@
 //! passwords. An attacker who guesses codes already has the password, and a valid password must not
 //! reset the count. While codes are locked, a passkey works.
 
+use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -22,6 +23,7 @@ use crate::event::PendingEvent;
 use crate::one_time_token::OneTimeToken;
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
+use crate::view::View;
 
 /// The number of wrong codes that use up a temporary token.
 pub const GUESSES: u32 = 5;
@@ -241,4 +243,15 @@ pub(crate) fn unlock(context: &mut ApplyContext<'_, '_>, user: UserId) -> Result
     let had_any = !keys.is_empty();
     keys.into_iter().for_each(|key| context.delete_key(key));
     Ok(had_any)
+}
+
+impl View<'_> {
+    /// The end of the lock after too many wrong codes, if there is one.
+    pub fn codes_locked_until(
+        &self,
+        user: UserId,
+        now: Timestamp,
+    ) -> Result<Option<Timestamp>, StorageError> {
+        Ok(self.list::<FailedCodes>(user)?.iter().filter_map(|codes| codes.0.closed(now)).max())
+    }
 }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::counts::RoleHolder;
 use super::{FrozenAccount, Member};
 use crate::capability::roles::RoleId;
+use crate::capability::users::search::fold;
 use crate::capability::users::{Profile, User};
 use crate::pagination::{Page, PageBuilder, PageRequest};
 use crate::record::{self, Record};
@@ -17,9 +18,6 @@ use crate::view::View;
 
 /// Maximum number of entries of an index that one request reads.
 const MAX_RECORDS_READ: usize = 2_000;
-
-/// Maximum number of bytes of a name in the index.
-const MAX_BYTES: usize = 80;
 
 /// Entry of the search index of an organization. Its key contains a name or address in lower case, and the user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,20 +56,9 @@ impl ListFilter {
 
 /// The names under which a user is found, sorted.
 fn names(profile: &Profile) -> Vec<String> {
-    let parts = [profile.first_name.as_deref(), profile.last_name.as_deref()];
-    let full = parts.into_iter().flatten().collect::<Vec<_>>().join(" ");
-    let last = profile.last_name.clone().unwrap_or_default();
-    let mut names: Vec<_> = [&profile.email, &full, &last].map(|name| fold(name)).into();
-    names.retain(|name| !name.is_empty());
-    names.sort();
-    names.dedup();
-    names
-}
-
-/// A text in the form in which the index contains it.
-fn fold(text: &str) -> String {
-    let text = text.trim().to_lowercase().replace('\0', "");
-    text[..text.floor_char_boundary(MAX_BYTES)].to_owned()
+    let mut names = profile.indexed_names();
+    names.insert(fold(&profile.email));
+    names.into_iter().collect()
 }
 
 fn key(name: &str) -> Vec<u8> {

@@ -291,12 +291,20 @@ impl Command for Remove {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.user()?;
-        let passkey = context.get::<Passkey>((user.profile.id, self.id))?;
-        let passkey = passkey.ok_or(Rejection::NotFound)?;
-        user.require_other_login_method(context)?;
-        passkey.remove_from_account(context);
-        subject_index::revoke_tokens(context, &user)
+        remove(context, &user, self.id)
     }
+}
+
+/// Removes a passkey, unless it is the last login method.
+pub(crate) fn remove(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+    id: CredentialId,
+) -> Result<(), ApplyError> {
+    let passkey = context.get::<Passkey>((user.profile.id, id))?.ok_or(Rejection::NotFound)?;
+    user.require_other_login_method(context)?;
+    passkey.remove_from_account(context);
+    subject_index::revoke_tokens(context, user)
 }
 
 impl View<'_> {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::group_members::GroupUpdate;
 use super::index::{self, IndexedValues};
 use super::roles::GroupRoles;
-use super::{GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope, authority, roles};
+use super::{DirectoryState, GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope, authority, roles};
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::command::{ApplyError, Rejection};
 use crate::event::{EventType, PendingEvent};
@@ -114,7 +114,8 @@ pub(super) fn save(
     record(context, scope, if before.is_some() { GROUP_UPDATED } else { GROUP_CREATED }, id);
     match before {
         Some(before) if before.role != group.role => GroupUpdate::start(context, scope, id),
-        _ => Ok(()),
+        Some(_) => Ok(()),
+        None => Ok(DirectoryState::change(context, scope, |state| state.groups += 1)?),
     }
 }
 
@@ -145,6 +146,7 @@ pub(super) fn delete(
     roles::require_grantable(context, scope, group.role)?;
     index::replace(context, scope, *id.as_bytes(), &group.indexed, &IndexedValues::default())?;
     context.delete::<ScimGroup>((scope, id));
+    DirectoryState::change(context, scope, |state| state.groups = state.groups.saturating_sub(1))?;
     record(context, scope, GROUP_DELETED, id);
     GroupUpdate::start(context, scope, id)
 }

@@ -5,6 +5,7 @@
 
 mod accounts;
 mod authority;
+mod directory;
 mod dry_run;
 mod group_members;
 mod groups;
@@ -19,6 +20,7 @@ mod write;
 
 use serde::{Deserialize, Serialize};
 
+pub use directory::DirectoryState;
 pub use dry_run::DryRun;
 pub use group_members::{
     ContinueGroup, FormerGroups, GroupMember, GroupUpdate, PendingMembers, UserGroup,
@@ -67,6 +69,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<FormerGroups>(),
         RecordType::of::<ScimClientRequests>(),
         RecordType::of::<Remapping>(),
+        RecordType::of::<DirectoryState>(),
     ],
     events: &[GROUP_CREATED, GROUP_UPDATED, GROUP_DELETED, TOKEN_REVOKED],
     hooks: Hooks {

@@ -4,6 +4,7 @@ use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::{DirectoryState, Scope};
 use crate::capability::single_sign_on::SetupLink;
 use crate::command::{ApplyError, Command};
 use crate::record::Record;
@@ -45,7 +46,7 @@ impl Record for ScimClientRequests {
     }
 }
 
-/// Records a request, if the organization has a setup link.
+/// Records the time of a request. Its details are kept only while the organization has a setup link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordRequest {
     pub organization: OrganizationId,
@@ -63,6 +64,8 @@ impl Command for RecordRequest {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let Self { organization, request, status, reason } = self;
+        let (scope, now) = (Scope::Organization(organization), context.now);
+        DirectoryState::change(context, scope, |state| state.last_request = Some(now))?;
         if context.list::<SetupLink>(organization)?.is_empty() {
             return Ok(());
         }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::index::{self, IndexedValues};
 use super::status::set_active;
-use super::{Scope, accounts, authority, group_members, roles};
+use super::{DirectoryState, Scope, accounts, authority, group_members, roles};
 use crate::capability::organizations::Member;
 use crate::capability::users::{Delete, EndSessions, Status, UPDATED, User};
 use crate::command::{ApplyError, Command, Rejection};
@@ -290,6 +290,9 @@ pub(crate) fn remove_user(
             &IndexedValues::default(),
         )?;
         context.delete::<ScimUser>((scope, user));
+        DirectoryState::change(context, scope, |state| {
+            state.users = state.users.saturating_sub(1)
+        })?;
     }
     Ok(())
 }
@@ -309,6 +312,9 @@ impl ScimUser {
     ) -> Result<(), StorageError> {
         index::replace(context, scope, *self.user.as_bytes(), &self.indexed, &indexed)?;
         self.indexed = indexed;
+        if !context.contains::<Self>((scope, self.user))? {
+            DirectoryState::change(context, scope, |state| state.users += 1)?;
+        }
         context.put::<Self>((scope, self.user), self)
     }
 }

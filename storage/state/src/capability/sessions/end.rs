@@ -179,16 +179,24 @@ impl Command for Revoke {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let mut user = context.user()?;
-        let (_, own_session) = context.user_session()?;
-        let session = context.get::<Session>((user.profile.id, self.session))?;
-        end(context, &mut user, &session.ok_or(Rejection::NotFound)?, EndReason::Revoked)?;
-        if self.session != own_session {
-            // The other session may have requested it.
-            user.profile.pending_email = None;
-        }
-        Ok(user.save(context)?)
+        let user = context.user()?;
+        revoke(context, user, self.session)
     }
+}
+
+/// Ends one session of a user, and saves the user.
+pub(crate) fn revoke(
+    context: &mut ApplyContext<'_, '_>,
+    mut user: User,
+    id: SessionId,
+) -> Result<(), ApplyError> {
+    let session = context.get::<Session>((user.profile.id, id))?.ok_or(Rejection::NotFound)?;
+    end(context, &mut user, &session, EndReason::Revoked)?;
+    if context.user_session() != Ok((user.profile.id, id)) {
+        // The revoked session may have requested it.
+        user.profile.pending_email = None;
+    }
+    Ok(user.save(context)?)
 }
 
 impl Command for RevokeOthers {

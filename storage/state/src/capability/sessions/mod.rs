@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 pub use browser::{Browser, BrowserLogin, Holder, PresentedCookie, RecordVisit};
 pub use end::{EndAll, EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
-pub(crate) use end::{end_all, end_restricted};
+pub(crate) use end::{end_all, end_restricted, revoke};
 pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshedSession, Rotation};
 pub use selection::SelectOrganization;
 pub(crate) use start::start;

@@ -18,13 +18,37 @@ use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
-/// Number of a tenant, by its id.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct TenantRegistryEntry(pub TenantNumber);
+/// A tenant, by its id. Slug and name are copies for the search.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TenantRegistryEntry {
+    pub id: TenantId,
+    pub number: TenantNumber,
+    pub slug: String,
+    pub name: String,
+    /// The revision of the tenant from which the name was copied.
+    pub revision: u64,
+}
 
 impl Record for TenantRegistryEntry {
     const KIND: u8 = 4;
     type Key<'a> = &'a str;
+}
+
+impl TenantRegistryEntry {
+    /// Adds a tenant that the registry does not contain.
+    pub(super) fn add(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        context.put::<Self>(self.id.as_str(), self)?;
+        context.put::<TenantCount>((), &TenantCount(context.view().tenant_count()? + 1))
+    }
+}
+
+/// The number of entries of the tenant registry.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct TenantCount(u32);
+
+impl Record for TenantCount {
+    const KIND: u8 = 175;
+    type Key<'a> = ();
 }
 
 /// Number of a tenant, by its slug.
@@ -88,7 +112,13 @@ pub struct Publish {
     /// The public id.
     pub id: TenantId,
     pub number: TenantNumber,
+    /// The display name.
+    pub name: String,
 }
+
+/// Copies the name of a tenant into the tenant registry, unless that has a later one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rename(pub TenantRegistryEntry);
 
 /// Removes a tenant from the tenant registry. The records in its shard are erased afterwards.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -163,7 +193,7 @@ impl Command for Publish {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         require_tenant_registry(context)?;
         match context.get::<TenantRegistryEntry>(self.id.as_str())? {
-            Some(TenantRegistryEntry(known)) if known == self.number => return Ok(()),
+            Some(known) if known.number == self.number => return Ok(()),
             Some(_) => return Err(Rejection::SlugTaken.into()),
             None => {}
         }
@@ -171,9 +201,25 @@ impl Command for Publish {
         if unsettled.id != self.id || unsettled.leaving {
             return Err(Rejection::NotFound.into());
         }
-        context.put::<TenantRegistryEntry>(self.id.as_str(), &TenantRegistryEntry(self.number))?;
+        let (id, name, slug) = (self.id.clone(), self.name, unsettled.slug);
+        TenantRegistryEntry { id, number: self.number, slug, name, revision: 0 }.add(context)?;
         context.delete::<IncompleteTenant>(self.number);
         context.tenant_changed();
+        Ok(())
+    }
+}
+
+impl Command for Rename {
+    const NAME: &'static str = "tenants.rename";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        require_tenant_registry(context)?;
+        let Self(entry) = self;
+        let known = context.get::<TenantRegistryEntry>(entry.id.as_str())?;
+        if known.is_some_and(|old| old.number == entry.number && old.revision < entry.revision) {
+            context.put::<TenantRegistryEntry>(entry.id.as_str(), &entry)?;
+        }
         Ok(())
     }
 }
@@ -186,8 +232,10 @@ impl Command for Unpublish {
         require_tenant_registry(context)?;
         let entry =
             context.get::<TenantRegistryEntry>(self.id.as_str())?.ok_or(Rejection::NotFound)?;
-        let TenantRegistryEntry(number) = entry;
+        let number = entry.number;
         context.delete::<TenantRegistryEntry>(self.id.as_str());
+        let count = context.view().tenant_count()?.saturating_sub(1);
+        context.put::<TenantCount>((), &TenantCount(count))?;
         let Self { id, slug } = self;
         let unsettled = IncompleteTenant { id, number, slug, since: context.now, leaving: true };
         context.put::<IncompleteTenant>(number, &unsettled)?;
@@ -235,25 +283,18 @@ fn require_tenant_registry(context: &ApplyContext<'_, '_>) -> Result<(), Rejecti
 impl View<'_> {
     /// All tenants.
     pub fn tenant_registry(&self) -> Result<Vec<(TenantId, TenantNumber)>, StorageError> {
-        let prefix = record::range::<TenantRegistryEntry>(self.tenant, ());
-        let mut found = Vec::new();
-        self.records.scan(&prefix, None, &mut |key, value| {
-            let id = std::str::from_utf8(&key[prefix.len()..]).ok();
-            found.push((id.and_then(|id| id.parse().ok()), record::decode(value)));
-            ControlFlow::Continue(())
-        })?;
-        let entries = found.into_iter().map(|(id, entry)| {
-            let unnamed =
-                || StorageError::Damaged("a tenant in the tenant registry has no id".into());
-            let TenantRegistryEntry(number) = entry?;
-            Ok((id.ok_or_else(unnamed)?, number))
-        });
-        entries.collect()
+        let entries = self.list::<TenantRegistryEntry>(())?;
+        Ok(entries.into_iter().map(|entry| (entry.id, entry.number)).collect())
+    }
+
+    /// The count of all tenants.
+    pub fn tenant_count(&self) -> Result<u32, StorageError> {
+        Ok(self.get(())?.map_or(0, |TenantCount(count)| count))
     }
 
     /// The number of the tenant with this id.
     pub fn tenant_number(&self, id: &TenantId) -> Result<Option<TenantNumber>, StorageError> {
-        Ok(self.get(id.as_str())?.map(|TenantRegistryEntry(number)| number))
+        Ok(self.get::<TenantRegistryEntry>(id.as_str())?.map(|entry| entry.number))
     }
 
     /// The tenant of an API key from the configuration.
@@ -264,7 +305,7 @@ impl View<'_> {
     /// The numbers of all tenants.
     pub fn tenant_numbers(&self) -> Result<Vec<TenantNumber>, StorageError> {
         let entries = self.list::<TenantRegistryEntry>(())?;
-        Ok(entries.into_iter().map(|TenantRegistryEntry(number)| number).collect())
+        Ok(entries.into_iter().map(|entry| entry.number).collect())
     }
 
     /// The numbers of all tenants with records in the shard.

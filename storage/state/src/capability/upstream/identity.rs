@@ -232,12 +232,21 @@ impl Command for Unlink {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = context.user()?;
-        let identity = context.get::<Identity>((user.profile.id, &self.provider))?;
-        let identity = identity.ok_or(Rejection::NotFound)?;
-        user.require_other_login_method(context)?;
-        identity.unlink(context);
-        subject_index::revoke_tokens(context, &user)
+        unlink(context, &user, &self.provider)
     }
+}
+
+/// Unlinks the account at a provider, unless it is the last login method.
+pub(crate) fn unlink(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+    provider: &str,
+) -> Result<(), ApplyError> {
+    let identity = context.get::<Identity>((user.profile.id, provider))?;
+    let identity = identity.ok_or(Rejection::NotFound)?;
+    user.require_other_login_method(context)?;
+    identity.unlink(context);
+    subject_index::revoke_tokens(context, user)
 }
 
 impl View<'_> {

@@ -10,7 +10,7 @@ mod login;
 pub use continuation::{CODE_TTL_MS, CompletedLogin, FlowOutcome, LoginCode, NextStep, RedeemCode};
 pub use flow::{Begin, Claim, Flow, Purpose, Release};
 pub use identity::{Identity, Unlink};
-pub(crate) use identity::{IdentityOwner, unlink_former_organizations};
+pub(crate) use identity::{IdentityOwner, unlink, unlink_former_organizations};
 pub use link::{CompleteLink, LinkIdentity, LinkedIdentity, OfferLink, PendingLink};
 pub use login::CompleteProviderLogin;
 

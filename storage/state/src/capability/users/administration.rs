@@ -5,11 +5,11 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::erasure;
 use super::{
     Changes, EmailOwner, NewUser, Profile, Status, SuspendedBy, UPDATED, User, reactivate, suspend,
 };
-use crate::capability::organizations::{self, search, suspensions};
+use super::{erasure, search};
+use crate::capability::organizations::{self, suspensions};
 use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::{self, Lockout};
 use crate::capability::sessions::{self, EndReason};
@@ -100,8 +100,8 @@ pub struct ManagedUser {
     pub sessions: u32,
     /// The number of known devices.
     pub devices: u32,
-    /// The number of linked accounts at providers.
-    pub identities: u32,
+    /// The providers at which an account is linked.
+    pub providers: Vec<String>,
     /// The number of passkeys.
     pub passkeys: u32,
     /// Id in another system, or in the directory that has provisioned the account.
@@ -130,7 +130,11 @@ impl ManagedUser {
             locked_until: lockout.and_then(|lockout| lockout.closed(now)),
             sessions: user.sessions,
             devices: count(user.devices.len()),
-            identities: count(view.identities_of(id)?.len()),
+            providers: view
+                .identities_of(id)?
+                .into_iter()
+                .map(|one| one.account.provider)
+                .collect(),
             passkeys: count(view.list::<Passkey>(id)?.len()),
             external_id,
             app_metadata: user.app_metadata,

@@ -9,7 +9,7 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{DELETED, EmailOwner, Profile, User};
+use super::{DELETED, EmailOwner, Profile, User, search};
 use crate::capability::audit::index::Criterion;
 use crate::capability::audit::{Relations, Snapshot};
 use crate::capability::organizations::{INVITE_CREATED, INVITE_REVOKED};
@@ -96,9 +96,10 @@ impl Erasure {
                 return Ok(true);
             }
         }
+        let actor = self.user.to_string();
         for (criterion, after) in [
             (Criterion::User(self.user), &mut self.after),
-            (Criterion::Actor(self.user), &mut self.after_caused),
+            (Criterion::Actor(&actor), &mut self.after_caused),
         ] {
             for sequence in context.view().sequences_of(criterion, *after, left)? {
                 // An import may have given the id to a new account.
@@ -171,6 +172,7 @@ pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Resu
     // The first recorded outcomes, which are nearly always all of them.
     idempotency::erase(context, id)?;
     user.clone().set_external_id(context, None)?;
+    search::remove(context, &user.profile);
     context.delete::<User>(id);
     // The erasure leaves this id, by which receivers find their copy. An id that contains an address is omitted.
     let external_id = user.shown_external_id().filter(|id| !id.contains('@'));

@@ -1,14 +1,12 @@
 //! Index of users by their id in another system. Several users may have the same one.
 
-use std::ops::ControlFlow;
-
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::User;
-use crate::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
-use crate::record::{self, Record};
+use crate::pagination::MAX_RECORDS_READ;
+use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -60,17 +58,9 @@ impl View<'_> {
         }
     }
 
-    /// One page of the selected users with an external id.
-    pub fn users_by_external_id(
-        &self,
-        id: &str,
-        request: &PageRequest,
-        is_selected: impl Fn(&User) -> bool,
-    ) -> Result<Page<User>, StorageError> {
-        let range = record::range::<ExternalIdHolder>(self.tenant, (id, 0_u8));
-        self.page_of_range(&range, PageBuilder::new(request, MAX_RECORDS_READ), |value| {
-            let ExternalIdHolder(user) = record::decode(value)?;
-            Ok(ControlFlow::Continue(self.get::<User>(user)?.filter(&is_selected)))
-        })
+    /// The users with an external id, up to the number of records that a request reads.
+    pub fn users_with_external_id(&self, id: &str) -> Result<Vec<UserId>, StorageError> {
+        let entries = self.first::<ExternalIdHolder>((id, 0_u8), MAX_RECORDS_READ)?;
+        Ok(entries.into_iter().map(|(_, ExternalIdHolder(user))| user).collect())
     }
 }

@@ -5,6 +5,8 @@ mod erasure;
 mod external_ids;
 mod import;
 mod registration;
+pub(crate) mod search;
+mod support;
 mod suspension;
 
 use std::collections::BTreeSet;
@@ -17,6 +19,8 @@ pub(crate) use erasure::delete;
 pub use erasure::{Erasure, FormerAddress};
 pub use import::{Import, ImportOutcome, ImportResult, ImportedUser};
 pub use registration::{NewUser, RegisteredUser, Registration};
+pub use search::Order;
+pub use support::{Credential, RemoveCredential};
 pub use suspension::SuspendedBy;
 pub(crate) use suspension::{reactivate, suspend};
 
@@ -27,7 +31,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 
 use super::{Capability, CommandType, RecordType};
-use crate::capability::organizations::{self, search};
+use crate::capability::organizations;
 use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::confirmed_user;
 use crate::capability::{phones, sessions};
@@ -51,6 +55,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Manage>(),
         CommandType::of::<EndSessions>(),
         CommandType::of::<Delete>(),
+        CommandType::of::<RemoveCredential>(),
     ],
     records: &[
         RecordType::of::<User>(),
@@ -58,6 +63,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<external_ids::ExternalIdHolder>(),
         RecordType::of::<Erasure>(),
         RecordType::of::<FormerAddress>(),
+        RecordType::of::<search::NameHolder>(),
+        RecordType::of::<search::NewestFirst>(),
     ],
     events: &[CREATED, UPDATED, DELETED, SUSPENDED, REACTIVATED],
     ..Capability::EMPTY

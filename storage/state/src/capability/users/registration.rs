@@ -7,7 +7,7 @@ use janua_base::password::Password;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{CREATED, EmailOwner, Profile, Status, User};
+use super::{CREATED, EmailOwner, Profile, Status, User, search};
 use crate::capability::sessions::{self, Method, NewSession, StartedSession};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::PendingEvent;
@@ -124,6 +124,7 @@ impl NewUser {
             profile: self.profile(context.now),
         };
         user.set_external_id(context, external_id)?;
+        search::add(context, &user.profile)?;
         Ok(user)
     }
 }

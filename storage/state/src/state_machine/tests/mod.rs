@@ -25,6 +25,8 @@ mod remaining_commands;
 mod repetitions;
 mod scim;
 mod single_sign_on;
+mod statistics;
+mod support;
 mod tenants;
 mod time;
 

@@ -78,11 +78,12 @@ fn changes_of_tenants_have_events() {
     };
     let create =
         tenants::Create { tenant, signing_key: key(1), api_keys: Vec::new(), replace: false };
+    let (name, paths) = ("Acme Ltd".into(), vec!["name".into()]);
+    let configure = Configure { revision: 1, name, settings: "{}".into(), paths };
     let mut world = World::new();
     world.must_all([
         request(Principal::System, &create),
-        request(Principal::Operator, &Configure { revision: 1, settings: "{}".into() }),
-        request(Principal::Operator, &tenants::Rename { name: "Acme Ltd".into() }),
+        request(Principal::Operator, &configure),
         request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
         request(Principal::System, &ResetTenantKeys { key: key(4), cause: Cause::Restored }),

@@ -5,7 +5,8 @@ use janua_base::ids::TenantId;
 use super::*;
 use crate::capability::sessions::{EndAll, EndReason, Session};
 use crate::capability::tenants::{
-    Erase, IncompleteTenant, Publish, RemoveIncomplete, Reserve, Unpublish,
+    Erase, IncompleteTenant, Publish, RemoveIncomplete, Rename, Reserve, TenantRegistryEntry,
+    Unpublish,
 };
 
 const CLUSTER: TenantNumber = TenantNumber::CLUSTER;
@@ -33,7 +34,8 @@ impl World {
     }
 
     fn publish(&mut self, name: &str, number: TenantNumber) -> Result<(), Rejection> {
-        self.propose_for(CLUSTER, Publish { id: id(&format!("ten_{name}")), number })
+        let publish = Publish { id: id(&format!("ten_{name}")), number, name: name.into() };
+        self.propose_for(CLUSTER, publish)
     }
 
     fn known(&self) -> Vec<String> {
@@ -56,6 +58,28 @@ fn a_tenant_is_known_once_it_is_enlisted_and_not_before() {
     assert!(
         View::new(&world.records, CLUSTER).list::<IncompleteTenant>(()).expect("a list").is_empty()
     );
+}
+
+#[test]
+fn the_registry_keeps_the_latest_name_of_a_tenant_and_counts_it_once() {
+    let mut world = World::new();
+    let number = world.reserve("acme").expect("a number");
+    for _ in 0..2 {
+        world.publish("acme", number).expect("a tenant");
+    }
+    let entry = |name: &str, number, revision| {
+        let (id, slug) = (id("ten_acme"), "acme".into());
+        TenantRegistryEntry { id, number, slug, name: name.into(), revision }
+    };
+    let latest = entry("Second", number, 2);
+    for copy in [latest.clone(), entry("First", number, 1), entry("Deleted", TenantNumber(9), 7)] {
+        world.propose_for(CLUSTER, Rename(copy)).expect("a copy");
+    }
+    let registry = View::new(&world.records, CLUSTER);
+    assert_eq!(registry.list::<TenantRegistryEntry>(()).expect("a list"), [latest]);
+    assert_eq!(registry.tenant_count().expect("a count"), 1);
+    world.unpublish("acme").expect("a tenant");
+    assert_eq!(View::new(&world.records, CLUSTER).tenant_count().expect("a count"), 0);
 }
 
 #[test]

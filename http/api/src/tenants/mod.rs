@@ -1,12 +1,18 @@
-//! Tenants: public signing keys for everyone, settings for the operator.
+//! Tenants: public signing keys for everyone, settings for the operator. The module `current` has the endpoints for a
+//! tenant's own servers and administrators.
+
+mod current;
+
+use std::sync::Arc;
 
 use garde::Validate;
-use http::header::{CACHE_CONTROL, VARY};
+use http::header::{CACHE_CONTROL, IF_MATCH, VARY};
 use http::{HeaderValue, StatusCode};
-use janua_actors::capability::tenants::NewTenant;
+use janua_actors::capability::tenants::{NewTenant, TenantChanges, TenantFilter, TenantInfo};
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantId;
+use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::cors;
@@ -15,15 +21,15 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{self, FieldValue, RequiredName, Slug, string};
 use janua_http::input::{Empty, Json, Schemas};
 use janua_http::openapi::Tag;
-use janua_http::output::{self, Created, Data, Done, Raw};
-use janua_http::pagination::{ListId, PageInfo, PageQuery};
-use janua_http::query::Query;
-use janua_state::capability::tenants::Tenant as Record;
+use janua_http::output::{self, Created, Data, Done, Raw, Tagged};
+use janua_http::pagination::{Filtered, ListId, PageInfo};
+use janua_http::serialize;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use utoipa::ToSchema;
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema};
 
+pub use self::current::capability as current_capability;
 use super::tenant_settings;
 
 /// OpenAPI tag of the public keys.
@@ -47,7 +53,8 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get the public keys of a tenant's access tokens (RFC 7517)")
             .sends(StatusCode::OK, "application/json", key_set)
             .errors(&[Code::ResourceNotFound]),
-        get("/admin/tenants", Access::Operator, Limit::Api, list).describes("List the tenants"),
+        get("/admin/tenants", Access::Operator, Limit::Api, list)
+            .describes("List or search the tenants"),
         post("/admin/tenants", Access::Operator, Limit::Api, create)
             .describes("Create a tenant; the response contains its first API keys only once")
             .errors(&[Code::SlugTaken]),
@@ -56,7 +63,7 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::ResourceNotFound]),
         patch("/admin/tenants/{tenantId}", Access::Operator, Limit::Api, configure)
             .describes("Update a tenant's name, and its settings with a JSON merge patch")
-            .errors(&[Code::ResourceNotFound]),
+            .errors(&[Code::ResourceNotFound, Code::PreconditionFailed]),
         delete("/admin/tenants/{tenantId}", Access::Operator, Limit::Api, remove)
             .describes("Delete a tenant with all its data")
             .errors(&[Code::ResourceNotFound]),
@@ -92,15 +99,19 @@ async fn jwks_of(call: Call, _: Empty) -> Result<Raw, Error> {
     Ok(Raw(response))
 }
 
-async fn show(call: Call, _: Empty) -> Result<Data<Tenant>, Error> {
-    let tenant = addressed(&call).await?;
-    let settings = tenant.settings().await?.as_ref().clone();
-    Tenant::of(&tenant, settings).await.map(Data)
+async fn show(call: Call, _: Empty) -> Result<Tagged<Tenant>, Error> {
+    let info = addressed(&call).await?.info().await?;
+    Ok(Tagged(info.etag(), info.into()))
 }
 
-async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Tenants>, Error> {
-    let list = ListId::new(&call, "tenants", &());
-    let (tenants, page) = list.split(call.app.runtime()?.tenants(&list.request(page)?).await?);
+async fn list(
+    call: Call,
+    Filtered(query, page): Filtered<TenantQuery>,
+) -> Result<Data<Tenants>, Error> {
+    let list = ListId::new(&call, "tenants", &query.search);
+    let filter = TenantFilter { search: query.search, only: None };
+    let found = call.app.runtime()?.tenants(filter, &list.request(page)?).await?;
+    let (tenants, page) = list.split(found);
     Ok(Data(Tenants { tenants, page }))
 }
 
@@ -135,20 +146,12 @@ async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
     Ok(Done("Tenant deleted successfully"))
 }
 
-async fn configure(call: Call, Json(body): Json<ConfigureRequest>) -> Result<Data<Tenant>, Error> {
-    let tenant = addressed(&call).await?;
-    // Apply the settings first: if they are rejected, nothing has changed.
-    let settings = match body.settings {
-        Some(patch) => {
-            tenant_settings::check(&patch)?;
-            tenant.configure(&call.context(), &Value::Object(patch)).await?
-        }
-        None => tenant.settings().await?.as_ref().clone(),
-    };
-    if let Some(name) = body.name.value()? {
-        tenant.rename(&call.context(), name).await?;
-    }
-    Tenant::of(&tenant, settings).await.map(Data)
+async fn configure(
+    call: Call,
+    Json(body): Json<ConfigureRequest>,
+) -> Result<Tagged<Tenant>, Error> {
+    let info = body.apply(&call, &addressed(&call).await?).await?;
+    Ok(Tagged(info.etag(), info.into()))
 }
 
 async fn rotate_signing_key(call: Call, _: Empty) -> Result<Data<SigningKey>, Error> {
@@ -227,8 +230,29 @@ pub struct ConfigureRequest {
     settings: Option<Map<String, Value>>,
 }
 
+impl ConfigureRequest {
+    /// Changes a tenant, if it has the entity tag of the header `If-Match`.
+    async fn apply(self, call: &Call, tenant: &TenantRef) -> Result<TenantInfo, Error> {
+        let settings = self.settings.unwrap_or_default();
+        tenant_settings::check(&settings)?;
+        let (name, expected) = (self.name.value()?, call.entity_tags(&IF_MATCH));
+        Ok(tenant.configure(&call.context(), &TenantChanges { name, settings, expected }).await?)
+    }
+}
+
+/// Filter of the list of tenants.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(default)]
+pub struct TenantQuery {
+    /// Part of the name, slug or id, regardless of case.
+    #[garde(length(chars, max = 200))]
+    #[schema(max_length = 200, example = "acme")]
+    search: Option<String>,
+}
+
 /// A tenant with its settings.
 #[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct Tenant {
     #[schema(example = "ten_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
@@ -238,17 +262,32 @@ pub struct Tenant {
     slug: String,
     #[schema(schema_with = tenant_settings::complete)]
     settings: Settings,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    created_at: Timestamp,
+    /// Number of its users.
+    #[schema(example = 1250)]
+    users: u32,
+    /// The shard that contains its data.
+    #[schema(example = 1)]
+    shard: u16,
+    /// Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one.
+    #[schema(example = "\"2.7\"")]
+    etag: String,
 }
 
-impl Tenant {
-    async fn of(tenant: &TenantRef, settings: Settings) -> Result<Self, Error> {
-        Ok((tenant.record().await?, settings).into())
-    }
-}
-
-impl From<(Record, Settings)> for Tenant {
-    fn from((record, settings): (Record, Settings)) -> Self {
-        Self { id: record.id.to_string(), name: record.name, slug: record.slug, settings }
+impl From<TenantInfo> for Tenant {
+    fn from(info: TenantInfo) -> Self {
+        Self {
+            etag: info.etag(),
+            id: info.tenant.id.to_string(),
+            name: info.tenant.name,
+            slug: info.tenant.slug,
+            settings: Arc::unwrap_or_clone(info.settings),
+            created_at: info.tenant.created,
+            users: info.users,
+            shard: info.shard.0,
+        }
     }
 }
 

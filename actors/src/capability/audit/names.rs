@@ -1,0 +1,72 @@
+//! Names of the users, actors and organizations of events.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use janua_base::error::StorageError;
+use janua_base::ids::{ApiKeyId, OrganizationId, UserId};
+use janua_state::capability::organizations::{Member, Organization};
+use janua_state::capability::users::{Profile, User};
+use janua_state::event::{ACTOR, Event};
+use janua_state::view::View;
+
+use crate::error::RequestError;
+use crate::tenant::TenantRef;
+
+impl TenantRef {
+    /// Returns the present names for the ids in some events. Deleted users, keys and organizations have none.
+    ///
+    /// Invariant: a `reader` that is an organization learns only the names in its list of members, and its own.
+    pub async fn names_in(
+        &self,
+        events: &[(Event, bool)],
+        reader: Option<OrganizationId>,
+    ) -> Result<BTreeMap<String, String>, RequestError> {
+        let mut ids = BTreeSet::new();
+        for (event, _) in events {
+            ids.extend(event.user.map(|id| id.to_string()));
+            ids.extend(event.organization.map(|id| id.to_string()));
+            ids.extend(event.text(ACTOR).map(str::to_owned));
+        }
+        let records = self.0.shard.read().await?;
+        let view = self.0.view(&records);
+        let mut names = BTreeMap::new();
+        for id in ids {
+            names.extend(name_of(&view, &id, reader)?.map(|name| (id, name)));
+        }
+        Ok(names)
+    }
+}
+
+fn name_of(
+    view: &View<'_>,
+    id: &str,
+    reader: Option<OrganizationId>,
+) -> Result<Option<String>, StorageError> {
+    if let Ok(user) = id.parse::<UserId>() {
+        return Ok(account(view, user, reader)?.map(|user| person(&user.profile)));
+    }
+    if let Ok(organization) = id.parse::<OrganizationId>() {
+        return Ok(view.get::<Organization>(organization)?.map(|found| found.name));
+    }
+    match id.parse::<ApiKeyId>() {
+        Ok(key) if reader.is_none() => Ok(view.api_key_by_id(key)?.map(|found| found.name)),
+        _ => Ok(None),
+    }
+}
+
+fn account(
+    view: &View<'_>,
+    user: UserId,
+    reader: Option<OrganizationId>,
+) -> Result<Option<User>, StorageError> {
+    let Some(organization) = reader else { return view.get(user) };
+    view.get::<Member>((organization, user))?.map_or(Ok(None), |member| view.account_of(&member))
+}
+
+/// Decision: the text always contains the address, because a user can choose the name of anybody else.
+fn person(profile: &Profile) -> String {
+    match profile.full_name() {
+        name if name.trim().is_empty() => profile.email.clone(),
+        name => format!("{name} ({})", profile.email),
+    }
+}

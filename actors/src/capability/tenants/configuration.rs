@@ -1,0 +1,157 @@
+//! Name and settings of a tenant, and their changes.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_state::capability::tenants::{Configure, Rename, Tenant, TenantRegistryEntry};
+use janua_state::command::Rejection;
+use serde_json::{Map, Value};
+
+use super::{MAX_ATTEMPTS, encrypt_settings};
+use crate::capability::scim::write::is_same_version;
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::proposal::PreparedCommand;
+use crate::settings::{Settings, merge};
+use crate::tenant::TenantRef;
+
+/// A tenant, as its administrators see it.
+#[derive(Debug, Clone)]
+pub struct TenantInfo {
+    pub tenant: Tenant,
+    /// Its complete settings.
+    pub settings: Arc<Settings>,
+    /// The number of its users.
+    pub users: u32,
+    pub shard: ShardId,
+}
+
+impl TenantInfo {
+    /// The entity tag of name and settings (RFC 9110 §8.8.3).
+    pub fn etag(&self) -> String {
+        etag(&self.tenant)
+    }
+
+    /// The paths of the settings that the tenant has set itself.
+    pub fn overrides(&self) -> Vec<String> {
+        let mut own = own_settings(&self.tenant);
+        if let Value::Object(sections) = &mut own {
+            // A section remains after its last value was reset.
+            sections.retain(|_, value| value.as_object().is_none_or(|fields| !fields.is_empty()));
+        }
+        changed_paths("settings", &Value::Object(Map::new()), &own)
+    }
+}
+
+/// Changes of a tenant.
+#[derive(Debug, Clone, Default)]
+pub struct TenantChanges {
+    /// Display name.
+    pub name: Option<String>,
+    /// JSON Merge Patch (RFC 7396) of the settings.
+    pub settings: Map<String, Value>,
+    /// The entity tags of which the tenant must have one; `None` for any.
+    pub expected: Option<Vec<String>>,
+}
+
+impl TenantRef {
+    /// Reads the tenant with its settings and its size.
+    pub async fn info(&self) -> Result<TenantInfo, RequestError> {
+        let cached = self.cached().await?;
+        let records = self.0.shard.read().await?;
+        let users = self.0.view(&records).totals()?.users;
+        let (tenant, settings) = (cached.tenant.clone(), cached.settings.clone());
+        Ok(TenantInfo { tenant, settings, users, shard: self.0.shard.id() })
+    }
+
+    /// The settings of the deployment, which apply where the tenant has none.
+    pub fn default_settings(&self) -> &Settings {
+        &self.0.node.defaults
+    }
+
+    /// Changes name and settings together.
+    pub async fn configure(
+        &self,
+        context: &Context,
+        changes: &TenantChanges,
+    ) -> Result<TenantInfo, RequestError> {
+        // Another request may change the settings meanwhile. Then the patch is applied to the result.
+        for _ in 0..MAX_ATTEMPTS {
+            match self.propose_with(context, self.prepare_changes(changes)).await {
+                Err(RequestError::Rejected(Rejection::Stale, _)) => continue,
+                configured => configured?,
+            };
+            self.renew_signing_key(context).await?;
+            let info = self.info().await?;
+            if changes.name.is_some() {
+                self.copy_name_to_registry(info.tenant.clone()).await?;
+            }
+            return Ok(info);
+        }
+        Err(RequestError::unavailable("the settings change faster than they can be read"))
+    }
+
+    async fn prepare_changes(
+        &self,
+        changes: &TenantChanges,
+    ) -> Result<PreparedCommand<()>, RequestError> {
+        let (node, cached) = (&self.0.node, self.cached().await?);
+        let tenant = &cached.tenant;
+        let is_current = |tag: &String| tag == "*" || is_same_version(tag, &etag(tenant));
+        if changes.expected.as_ref().is_some_and(|tags| !tags.iter().any(is_current)) {
+            return Err(Rejection::PreconditionFailed.into());
+        }
+        let before = own_settings(tenant);
+        let (mut after, patch) = (before.clone(), Value::Object(changes.settings.clone()));
+        merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
+        node.settled(&after)?;
+
+        let complete = |own: &Value| {
+            let mut all = serde_json::to_value(&node.defaults).unwrap_or_default();
+            merge(&mut all, own);
+            all
+        };
+        let mut paths = changed_paths("settings", &complete(&before), &complete(&after));
+        let name = changes.name.clone().unwrap_or_else(|| tenant.name.clone());
+        if name != tenant.name {
+            paths.insert(0, "name".into());
+        }
+        if paths.is_empty() {
+            // Only the source of values may have changed: the tenant, or the deployment.
+            paths = changed_paths("settings", &before, &after);
+        }
+        let (revision, settings) = (tenant.revision, after.to_string());
+        PreparedCommand::new(&Configure { revision, name, settings, paths })
+    }
+
+    /// If this step fails, the client repeats the request, and with it the step.
+    async fn copy_name_to_registry(&self, tenant: Tenant) -> Result<(), RequestError> {
+        let Tenant { id, number, slug, name, revision, .. } = tenant;
+        let rename = Rename(TenantRegistryEntry { id, number, slug, name, revision });
+        self.0.node.propose_anywhere(TenantNumber::CLUSTER, &Context::system(), &rename).await
+    }
+}
+
+/// The number distinguishes a tenant from a deleted one with the same id.
+fn etag(tenant: &Tenant) -> String {
+    format!("\"{}.{}\"", tenant.number, tenant.revision)
+}
+
+fn own_settings(tenant: &Tenant) -> Value {
+    serde_json::from_str(&tenant.settings).unwrap_or_default()
+}
+
+/// The paths below `at` whose values differ. A list is one value.
+fn changed_paths(at: &str, before: &Value, after: &Value) -> Vec<String> {
+    if before == after {
+        return Vec::new();
+    }
+    let objects = [before, after].into_iter().filter_map(Value::as_object);
+    let names: BTreeSet<&String> = objects.flat_map(Map::keys).collect();
+    if names.is_empty() {
+        return vec![at.to_owned()];
+    }
+    let below = |name: &String| changed_paths(&format!("{at}.{name}"), &before[name], &after[name]);
+    names.into_iter().flat_map(below).collect()
+}

@@ -1,0 +1,100 @@
+//! The list of tenants. The tenant registry selects a page, and the shards of its tenants complete it.
+
+use std::collections::HashMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use futures::future::try_join_all;
+use janua_base::error::StorageError;
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_state::capability::statistics::Totals;
+use janua_state::capability::tenants::{Tenant, TenantRegistryEntry};
+use janua_state::pagination::{Page, PageRequest};
+use janua_state::view::View;
+
+use super::TenantInfo;
+use crate::error::RequestError;
+use crate::runtime::Runtime;
+use crate::settings::Settings;
+
+/// The number of tenants that are read at the same time.
+const READ_AT_ONCE: usize = 16;
+
+/// Filters of the list of tenants.
+#[derive(Debug, Clone, Default)]
+pub struct TenantFilter {
+    /// Part of the name, slug or id, in any case.
+    pub search: Option<String>,
+    /// The tenants that the caller may see; `None` for all.
+    pub only: Option<Vec<TenantId>>,
+}
+
+impl TenantFilter {
+    fn page(
+        self,
+        registry: &View<'_>,
+        request: &PageRequest,
+    ) -> Result<Page<TenantRegistryEntry>, StorageError> {
+        let text = self.search.unwrap_or_default().trim().to_lowercase();
+        let matches = |entry: &TenantRegistryEntry| {
+            entry.slug.contains(&text)
+                || entry.id.as_str().contains(&text)
+                || entry.name.to_lowercase().contains(&text)
+        };
+        match self.only {
+            Some(mut ids) => {
+                ids.sort_by(|one, other| one.as_str().cmp(other.as_str()));
+                ids.dedup();
+                let mut entries = Vec::new();
+                for id in &ids {
+                    let entry = registry.get::<TenantRegistryEntry>(id.as_str())?;
+                    entries.extend(entry.filter(matches).map(|entry| (id.as_str(), entry)));
+                }
+                let page = Page::of(entries, request, |(id, _)| *id);
+                page.try_filter_map(|(_, entry)| Ok(Some(entry)))
+            }
+            None if text.is_empty() => registry.page_of_all(request, registry.tenant_count()?),
+            None => registry.page((), request, |entry| ControlFlow::Continue(matches(entry))),
+        }
+    }
+}
+
+impl Runtime {
+    /// Lists tenants in the order of their ids.
+    pub async fn tenants(
+        &self,
+        filter: TenantFilter,
+        request: &PageRequest,
+    ) -> Result<Page<TenantInfo>, RequestError> {
+        let node = self.node();
+        let records = node.shards.of(TenantNumber::CLUSTER).read().await?;
+        let page = filter.page(&View::new(&records, TenantNumber::CLUSTER), request)?;
+        // Many tenants have the same settings, and merging them costs more than reading them.
+        let mut merged: HashMap<String, Arc<Settings>> = HashMap::new();
+        let mut items = Vec::with_capacity(page.items.len());
+        for entries in page.items.chunks(READ_AT_ONCE) {
+            let reads: Vec<_> =
+                entries.iter().map(|entry| self.read_tenant(entry.number)).collect();
+            for (tenant, totals) in try_join_all(reads).await?.into_iter().flatten() {
+                let settings = match merged.get(&tenant.settings) {
+                    Some(known) => known.clone(),
+                    None => Arc::new(node.defaults.with(&tenant.settings)?),
+                };
+                merged.insert(tenant.settings.clone(), settings.clone());
+                let shard = node.shards.shard_of(tenant.number);
+                items.push(TenantInfo { tenant, settings, users: totals.users, shard });
+            }
+        }
+        Ok(Page { items, total: page.total, next: page.next })
+    }
+
+    /// Reads a tenant from the leader of its shard; `None` if it was deleted in the meantime.
+    async fn read_tenant(
+        &self,
+        number: TenantNumber,
+    ) -> Result<Option<(Tenant, Totals)>, RequestError> {
+        let tenant = self.node().get_anywhere::<Tenant>(number, ()).await?;
+        let totals = self.node().get_anywhere::<Totals>(number, ()).await?;
+        Ok(tenant.map(|tenant| (tenant, totals.unwrap_or_default())))
+    }
+}

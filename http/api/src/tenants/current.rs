@@ -1,0 +1,214 @@
+//! The tenant of the request, for its own servers and administrators: settings, statistics and signing key.
+
+use garde::Validate;
+use janua_actors::capability::tenants::TenantInfo;
+use janua_actors::capability::upstream::{self, ProviderSetup};
+use janua_actors::settings::Settings;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, patch, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::openapi::Tag;
+use janua_http::output::{Data, Tagged};
+use janua_http::query::Query;
+use janua_state::capability::statistics::{DayCounts, KEPT_DAYS};
+use janua_state::permission::Permission;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{ConfigureRequest, SigningKey, Tenant};
+use crate::tenant_settings;
+
+const READ: Access = Access::Permission(&Permission::new("tenant:read"));
+const WRITE: Access = Access::Permission(&Permission::new("tenant:write"));
+
+/// Number of days of the statistics if the request names none.
+const USUAL_DAYS: u64 = 30;
+
+/// OpenAPI tag of these endpoints.
+const TAG: Tag = Tag {
+    name: "tenant",
+    description: "Settings and statistics of the caller's tenant",
+    segments: &["tenant"],
+};
+
+/// The endpoints for the tenant of the request.
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG)
+}
+
+fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get("/tenant", READ, Limit::Api, show)
+            .describes("Get the tenant with its settings, their defaults and its providers"),
+        patch("/tenant", WRITE, Limit::Api, configure)
+            .describes("Update the tenant's name, and its settings with a JSON merge patch")
+            .errors(&[Code::PreconditionFailed]),
+        get("/tenant/stats", READ, Limit::Api, statistics).describes(
+            "Get the numbers of users and organizations, and sign-ups and logins by day",
+        ),
+        post("/tenant/signing-keys/rotate", WRITE, Limit::Api, rotate_signing_key).describes(
+            "Rotate the signing key; the old key stays published until its tokens expire",
+        ),
+    ]
+}
+
+async fn show(call: Call, _: Empty) -> Result<Tagged<CurrentTenant>, Error> {
+    CurrentTenant::of(&call, call.tenant()?.info().await?).await
+}
+
+async fn configure(
+    call: Call,
+    Json(body): Json<ConfigureRequest>,
+) -> Result<Tagged<CurrentTenant>, Error> {
+    CurrentTenant::of(&call, body.apply(&call, call.tenant()?).await?).await
+}
+
+async fn statistics(
+    call: Call,
+    Query(query): Query<StatsQuery>,
+) -> Result<Data<TenantStats>, Error> {
+    let (totals, days) = call.tenant()?.statistics(query.days.unwrap_or(USUAL_DAYS)).await?;
+    let days = days.into_iter().map(DayStats::from).collect();
+    Ok(Data(TenantStats { users: totals.users, organizations: totals.organizations, days }))
+}
+
+async fn rotate_signing_key(call: Call, _: Empty) -> Result<Data<SigningKey>, Error> {
+    Ok(Data(SigningKey { kid: call.tenant()?.rotate_signing_key(&call.context()).await? }))
+}
+
+/// The tenant of the request, with the context of its settings.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CurrentTenant {
+    #[serde(flatten)]
+    tenant: Tenant,
+    /// The settings of the deployment.
+    #[schema(schema_with = tenant_settings::complete)]
+    defaults: Settings,
+    /// Paths of the settings that the tenant has set, including secrets. All others have their default.
+    #[schema(example = json!(["settings.redirectUrls"]))]
+    overrides: Vec<String>,
+    providers: Vec<TenantProvider>,
+    /// Base URL of the API and of the hosted pages.
+    #[schema(example = "https://id.example.com")]
+    public_url: String,
+    mail_server: MailServerState,
+}
+
+impl CurrentTenant {
+    async fn of(call: &Call, info: TenantInfo) -> Result<Tagged<Self>, Error> {
+        let tenant = call.tenant()?;
+        let providers = tenant.provider_setups().await?;
+        let mail_server = match call.app.runtime()?.is_mail_server_working() {
+            None => MailServerState::None,
+            Some(true) => MailServerState::Working,
+            Some(false) => MailServerState::Failing,
+        };
+        let etag = info.etag();
+        let current = Self {
+            defaults: tenant.default_settings().clone(),
+            overrides: info.overrides(),
+            providers: providers.into_iter().map(Into::into).collect(),
+            public_url: call.app.settings.public_url.clone(),
+            mail_server,
+            tenant: info.into(),
+        };
+        Ok(Tagged(etag, current))
+    }
+}
+
+/// State of the deployment's mail server.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum MailServerState {
+    /// There is none. Mails are stored for the operator.
+    None,
+    Working,
+    /// The last attempt to reach it has failed.
+    Failing,
+}
+
+/// An identity provider that the tenant can use.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TenantProvider {
+    #[schema(example = "google")]
+    id: String,
+    #[schema(example = "Google")]
+    name: String,
+    /// True if users can sign in with it.
+    enabled: bool,
+    /// Origin of its client id; `null` if it has none.
+    source: Option<ProviderSource>,
+    /// The redirect URI to register at the provider.
+    #[schema(example = "https://id.example.com/auth/oauth/google/callback")]
+    callback_url: String,
+}
+
+/// Origin of the client id of a provider.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ProviderSource {
+    /// The configuration of the deployment.
+    Cluster,
+    /// The settings of the tenant.
+    Tenant,
+}
+
+impl From<ProviderSetup> for TenantProvider {
+    fn from(provider: ProviderSetup) -> Self {
+        let ProviderSetup { id, name, enabled, source, callback_url } = provider;
+        let source = source.map(|source| match source {
+            upstream::ProviderSource::Cluster => ProviderSource::Cluster,
+            upstream::ProviderSource::Tenant => ProviderSource::Tenant,
+        });
+        Self { id, name, enabled, source, callback_url }
+    }
+}
+
+/// The period of the statistics.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(default)]
+pub struct StatsQuery {
+    /// Number of days up to today; 30 by default.
+    #[garde(inner(range(min = 1, max = KEPT_DAYS)))]
+    #[schema(minimum = 1, maximum = 90, default = 30, example = 7)]
+    days: Option<u64>,
+}
+
+/// Statistics of a tenant.
+#[derive(Serialize, ToSchema)]
+pub struct TenantStats {
+    #[schema(example = 1250)]
+    users: u32,
+    #[schema(example = 40)]
+    organizations: u32,
+    /// Every day of the period, oldest first.
+    days: Vec<DayStats>,
+}
+
+/// The counts of one day in UTC.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct DayStats {
+    #[schema(format = Date, example = "2025-01-15")]
+    date: String,
+    /// New accounts, without imported ones.
+    #[schema(example = 12)]
+    sign_ups: u64,
+    #[schema(example = 340)]
+    logins: u64,
+    #[schema(example = 9)]
+    failed_logins: u64,
+}
+
+impl From<DayCounts> for DayStats {
+    fn from(counts: DayCounts) -> Self {
+        let DayCounts { start, sign_ups, logins, failed_logins } = counts;
+        let mut date = start.to_string();
+        date.truncate("YYYY-MM-DD".len());
+        Self { date, sign_ups, logins, failed_logins }
+    }
+}

@@ -1,0 +1,200 @@
+//! Support for users who cannot sign in: their login methods, sessions and organizations, and mails to them.
+
+use garde::Validate;
+use janua_actors::capability::organizations::{OrganizationFilter, OrganizationInfo};
+use janua_actors::capability::users::SupportMail;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use janua_http::call::Call;
+use janua_http::endpoint::{Endpoint, Limit, delete, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::limits::counted::Counted;
+use janua_http::output::{Accepted, Data, Done};
+use janua_http::pagination::{ListId, PageQuery};
+use janua_http::query::Query;
+use janua_http::resources::{ManagedUser, Passkey, SecondFactorStatus, Session};
+use janua_http::serialize;
+use janua_state::capability::users::Credential;
+use janua_state::event::Event;
+use janua_state::pagination::{Page, PageRequest};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::managed::{READ, SUPPORT};
+use crate::organizations::{OrganizationSummary, Organizations};
+use crate::passkeys::Passkeys;
+use crate::upstream::answers::LinkedIdentity;
+use crate::upstream::identities::IdentityList;
+
+/// The endpoints for support staff.
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get("/users/{userId}/overview", READ, Limit::Api, overview).describes(
+            "Get a user with login methods, sessions, organizations and the last failed login",
+        ),
+        get("/users/{userId}/mfa", READ, Limit::Api, second_factors)
+            .describes("Get the second factors of a user"),
+        get("/users/{userId}/passkeys", READ, Limit::Api, passkeys)
+            .describes("List the passkeys of a user"),
+        get("/users/{userId}/identities", READ, Limit::Api, identities)
+            .describes("List the linked provider accounts of a user"),
+        get("/users/{userId}/organizations", READ, Limit::Api, organizations)
+            .describes("List the organizations of a user"),
+        delete("/users/{userId}/passkeys/{credentialId}", SUPPORT, Limit::Api, remove_passkey)
+            .describes("Remove a passkey of a user, unless it is the last login method")
+            .errors(&[Code::LastLoginMethod]),
+        delete("/users/{userId}/identities/{provider}", SUPPORT, Limit::Api, unlink)
+            .describes("Unlink a provider account of a user, unless it is the last login method")
+            .errors(&[Code::LastLoginMethod]),
+        delete("/users/{userId}/sessions/{sessionId}", SUPPORT, Limit::Api, revoke_session)
+            .describes("Revoke one session of a user"),
+        post("/users/{userId}/mails", SUPPORT, Limit::Api, send_mail)
+            .describes("Send a password reset, a verification or a magic link to a user"),
+    ]
+}
+
+async fn overview(call: Call, _: Empty) -> Result<Data<UserOverview>, Error> {
+    let (tenant, id) = (call.tenant()?, call.parameter("userId")?);
+    let user = tenant.user(id).await?;
+    let methods = tenant.login_methods(id).await?;
+    let failures = tenant.login_failures(id).await?;
+    let sessions = tenant.sessions(id, &PageRequest::all()).await?;
+    let sessions = sessions.try_filter_map(|one| Session::of(&call, one, None).map(Some))?;
+    let organizations = organizations_of(&call, id, PageRequest::all()).await?;
+    Ok(Data(UserOverview {
+        user: ManagedUser(user),
+        mfa: methods.factors.into(),
+        passkeys: methods.passkeys.into_iter().map(Into::into).collect(),
+        identities: methods.identities.into_iter().map(Into::into).collect(),
+        sessions: sessions.items,
+        organizations: organizations.items.into_iter().map(Into::into).collect(),
+        codes_locked_until: failures.codes_locked_until,
+        last_failed_login: failures.last.map(FailedLogin::from),
+    }))
+}
+
+async fn second_factors(call: Call, _: Empty) -> Result<Data<SecondFactorStatus>, Error> {
+    let methods = call.tenant()?.login_methods(call.parameter("userId")?).await?;
+    Ok(Data(methods.factors.into()))
+}
+
+async fn passkeys(call: Call, _: Empty) -> Result<Data<Passkeys>, Error> {
+    let methods = call.tenant()?.login_methods(call.parameter("userId")?).await?;
+    Ok(Data(Passkeys { passkeys: methods.passkeys.into_iter().map(Into::into).collect() }))
+}
+
+async fn identities(call: Call, _: Empty) -> Result<Data<IdentityList>, Error> {
+    let methods = call.tenant()?.login_methods(call.parameter("userId")?).await?;
+    Ok(Data(IdentityList { identities: methods.identities.into_iter().map(Into::into).collect() }))
+}
+
+async fn organizations(
+    call: Call,
+    Query(page): Query<PageQuery>,
+) -> Result<Data<Organizations>, Error> {
+    let user = call.parameter("userId")?;
+    // An unknown user is an error.
+    call.tenant()?.user(user).await?;
+    let list = ListId::new(&call, "organizations", &user);
+    let (organizations, page) =
+        list.split(organizations_of(&call, user, list.request(page)?).await?);
+    Ok(Data(Organizations { organizations, page }))
+}
+
+async fn organizations_of(
+    call: &Call,
+    user: UserId,
+    request: PageRequest,
+) -> Result<Page<OrganizationInfo>, Error> {
+    let filter = OrganizationFilter { user: Some(user), ..OrganizationFilter::default() };
+    Ok(call.tenant()?.organizations(None, filter, request).await?)
+}
+
+async fn remove_passkey(call: Call, _: Empty) -> Result<Done, Error> {
+    remove(&call, Credential::Passkey(call.parameter("credentialId")?)).await?;
+    Ok(Done("Passkey removed successfully"))
+}
+
+async fn unlink(call: Call, _: Empty) -> Result<Done, Error> {
+    remove(&call, Credential::Identity(call.parameter("provider")?)).await?;
+    Ok(Done("Provider unlinked successfully"))
+}
+
+async fn revoke_session(call: Call, _: Empty) -> Result<Done, Error> {
+    remove(&call, Credential::Session(call.parameter("sessionId")?)).await?;
+    Ok(Done("Session revoked successfully"))
+}
+
+async fn remove(call: &Call, credential: Credential) -> Result<(), Error> {
+    let user = call.parameter("userId")?;
+    Ok(call.tenant()?.remove_credential(&call.context(), user, credential).await?)
+}
+
+async fn send_mail(
+    call: Call,
+    Json(body): Json<SendMailRequest>,
+) -> Result<Counted<Accepted>, Error> {
+    let mail = match body.kind {
+        UserMailKind::PasswordReset => SupportMail::PasswordReset,
+        UserMailKind::Verification => SupportMail::Verification,
+        UserMailKind::MagicLink => SupportMail::MagicLink,
+    };
+    let user = call.parameter("userId")?;
+    let sent = call.tenant()?.send_support_mail(&call.context(), user, mail).await?;
+    Ok(Counted(Accepted("The mail is on its way"), sent.level))
+}
+
+/// Purpose of a mail to a user.
+#[derive(Clone, Copy, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum UserMailKind {
+    PasswordReset,
+    Verification,
+    MagicLink,
+}
+
+/// Request to send a mail to a user.
+#[derive(Deserialize, Validate, ToSchema)]
+#[schema(examples(json!({ "kind": "password_reset" })))]
+pub struct SendMailRequest {
+    #[garde(skip)]
+    kind: UserMailKind,
+}
+
+/// A user with everything that affects their logins.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct UserOverview {
+    user: ManagedUser,
+    mfa: SecondFactorStatus,
+    passkeys: Vec<Passkey>,
+    identities: Vec<LinkedIdentity>,
+    sessions: Vec<Session>,
+    organizations: Vec<OrganizationSummary>,
+    /// End of the lock after too many wrong codes of a second factor.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    codes_locked_until: Option<Timestamp>,
+    last_failed_login: Option<FailedLogin>,
+}
+
+/// A failed login.
+#[derive(Serialize, ToSchema)]
+pub struct FailedLogin {
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    at: Timestamp,
+    #[schema(example = "passkey")]
+    method: String,
+    /// The reason, unless it was a wrong password or code.
+    #[schema(example = "signature")]
+    reason: Option<String>,
+}
+
+impl From<Event> for FailedLogin {
+    fn from(event: Event) -> Self {
+        let text = |name| event.text(name).map(str::to_owned);
+        Self { at: event.time, method: text("method").unwrap_or_default(), reason: text("reason") }
+    }
+}

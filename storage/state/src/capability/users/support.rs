@@ -1,0 +1,39 @@
+//! Help for a user who has lost a device or an account at a provider.
+
+use janua_base::ids::{CredentialId, SessionId, UserId};
+use serde::{Deserialize, Serialize};
+
+use super::User;
+use crate::capability::{passkeys, sessions, upstream};
+use crate::command::{ApplyError, Command, Rejection};
+use crate::state_machine::ApplyContext;
+
+/// A login method or session of a user. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Credential {
+    Passkey(CredentialId),
+    /// The account at the provider with this name.
+    Identity(String),
+    Session(SessionId),
+}
+
+/// Removes a credential of another person, by the rules that apply to that person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoveCredential {
+    pub user: UserId,
+    pub credential: Credential,
+}
+
+impl Command for RemoveCredential {
+    const NAME: &'static str = "users.remove_credential";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let user = context.get::<User>(self.user)?.ok_or(Rejection::NotFound)?;
+        match self.credential {
+            Credential::Passkey(id) => passkeys::remove(context, &user, id),
+            Credential::Identity(provider) => upstream::unlink(context, &user, &provider),
+            Credential::Session(id) => sessions::revoke(context, user, id),
+        }
+    }
+}

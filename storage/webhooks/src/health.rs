@@ -1,0 +1,44 @@
+//! Health of a webhook: its backlog, and the results of its last deliveries.
+
+use janua_base::error::StorageError;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::audit::EventFilter;
+use janua_state::event_type::{EventType, matches};
+use janua_state::view::View;
+
+use crate::{Cursor, DeliveryLog, Webhook};
+
+/// Health of a webhook.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Health {
+    /// The number of its events behind the cursor, which have had no attempt yet.
+    pub backlog: u64,
+    /// Time of the last successful attempt.
+    pub last_success: Option<Timestamp>,
+    /// Time of the first failed attempt after it.
+    pub failing_since: Option<Timestamp>,
+}
+
+impl Webhook {
+    /// Reads the health from the recorded progress.
+    pub fn health(&self, view: &View<'_>) -> Result<Health, StorageError> {
+        let cursor = view.get::<Cursor>(self.id)?.unwrap_or_default();
+        let DeliveryLog(delivered) = view.get(self.id)?.unwrap_or_default();
+        // An inactive webhook continues with the next event after its activation.
+        let backlog =
+            if self.is_active { view.count_events(&self.filter(), cursor.position)? } else { 0 };
+        let last_success = delivered.iter().map(|delivery| delivery.last_attempt.at).max();
+        Ok(Health { backlog, last_success, failing_since: cursor.failing_since })
+    }
+
+    /// The conditions of the events that the webhook receives.
+    fn filter(&self) -> EventFilter {
+        let mut filter = EventFilter { organization: self.organization, ..EventFilter::default() };
+        if self.events.iter().all(|pattern| pattern != "*") {
+            let is_received =
+                |one: &EventType| self.events.iter().any(|pattern| matches(pattern, one.name));
+            filter.types = EventType::all().copied().filter(is_received).collect();
+        }
+        filter
+    }
+}
