@@ -31,5 +31,6 @@ mod tenants;
 mod tls;
 mod upstream;
 mod users;
+mod webhook_health;
 mod webhook_history;
 mod webhooks;

@@ -65,6 +65,8 @@ enum Row {
     Restart,
     /// Search for an address and permission check for a resource, with many entries
     Lookups,
+    /// Requests of the console's pages with many users and tenants, against few
+    Console,
     /// Permission checks, pages and searches in an organization with many members
     Members,
     /// Verification of an exported audit log, against sha256sum
@@ -154,6 +156,7 @@ async fn measure(row: Row, effort: Effort, table: &mut Table) {
         Row::Memory => rows::memory::measure(effort, table).await,
         Row::Many => rows::many::measure(effort, table).await,
         Row::Restart => rows::restart::measure(effort, table).await,
+        Row::Console => rows::console::measure(effort, table).await,
         Row::Lookups => rows::lookups::measure(effort, table).await,
         Row::Members => rows::members::measure(effort, table).await,
         Row::Audit => rows::audit::measure(effort, table).await,

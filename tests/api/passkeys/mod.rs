@@ -316,3 +316,19 @@ async fn the_passkey_of_a_deleted_account_is_rejected() {
     let options = again.session.begin_passkey_registration().await;
     assert_eq!(options["excludeCredentials"], json!([]));
 }
+
+#[tokio::test]
+async fn a_server_lists_and_removes_the_passkey_of_a_user() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    let begun = alice.session.post("/auth/passkeys/register/begin", json!({})).await.expect_ok(200);
+    let credential = Authenticator::new().create_passkey(begun.data()).await;
+    let registered = alice.session.complete_passkey_registration(credential).await.expect_ok(201);
+    let path = format!("/users/{}/passkeys", alice.id);
+    let listed = answer(node.server(Method::GET, &path)).await.expect_ok(200);
+    assert_eq!(listed.data(), alice.session.get("/passkeys").await.data());
+    let path = format!("{path}/{}", registered.text_of("credentialId"));
+    answer(node.server(Method::DELETE, &path)).await.expect_ok(200);
+    answer(node.server(Method::DELETE, &path)).await.expect_error(404, "resource_not_found");
+    assert_eq!(alice.session.get("/passkeys").await.data()["passkeys"], json!([]));
+}

@@ -168,3 +168,29 @@ async fn the_service_describes_itself_without_a_credential() {
         }
     }
 }
+
+#[tokio::test]
+async fn an_organization_shows_the_state_of_its_directory() {
+    let node = Node::start().await;
+    let acme = Acme::new(&node, "alice").await;
+    let path = format!("/organizations/{}/scim", acme.id);
+    let state = async || {
+        let read = acme.owner.session.get(&path).await.expect_ok(200);
+        assert!(read.text_of("url").ends_with("/scim/v2"));
+        let data = read.data();
+        let [token, request] = ["tokenIssuedAt", "lastRequestAt"].map(|at| data[at].is_string());
+        json!([token, request, data["users"], data["groups"]])
+    };
+    assert_eq!(state().await, json!([true, false, 0, 0]));
+    let directory = &acme.directory;
+    let (bob, carol) = (directory.create_user("bob").await, directory.create_user("carol").await);
+    let group = directory.create_group("Sales", &[&bob]).await;
+    let deactivate = json!([{ "op": "replace", "path": "active", "value": false }]);
+    directory.patch(&bob, deactivate).await.expect_status(200);
+    assert_eq!(state().await, json!([true, true, 2, 1]));
+    for resource in [carol, group] {
+        directory.delete(&resource).await.expect_status(204);
+    }
+    acme.owner.session.delete(&format!("{path}/token")).await.expect_ok(200);
+    assert_eq!(state().await, json!([false, true, 1, 0]));
+}

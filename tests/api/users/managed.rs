@@ -7,7 +7,7 @@ use janua_tests::{Node, Response, Session};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-const MANAGED: [&str; 20] = [
+const MANAGED: [&str; 22] = [
     "id",
     "email",
     "firstName",
@@ -26,6 +26,7 @@ const MANAGED: [&str; 20] = [
     "sessionCount",
     "deviceCount",
     "identityCount",
+    "providers",
     "passkeyCount",
     "appMetadata",
     "externalId",

@@ -3,6 +3,7 @@
 pub mod audit;
 pub mod audit_query;
 pub mod cluster;
+pub mod console;
 pub mod isolation;
 pub mod login;
 pub mod lookups;

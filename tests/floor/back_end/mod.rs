@@ -1,7 +1,11 @@
 //! The requests of a product's back end: lookups, its own fields of organizations, and its permissions.
 
+mod audit_names;
 mod lookups;
 mod permissions;
+mod tenant;
+mod user_lists;
+mod user_support;
 
 use http::Request;
 use serde_json::{Value, json};
@@ -81,6 +85,12 @@ impl Product {
     async fn column(&self, path: &str, list: &str, field: &str) -> Value {
         let page = self.get(path).await;
         page[list].as_array().unwrap().iter().map(|entry| entry[field].clone()).collect()
+    }
+
+    /// Creates a secret key with these scopes.
+    async fn key_with(&self, scopes: &[&str]) -> String {
+        let key = json!({ "name": "Back office", "type": "secret", "scopes": scopes });
+        text(&self.must("POST /api-keys", key).await["key"])
     }
 
     async fn add(&self, person: &Person, role: &str) {

@@ -1,0 +1,93 @@
+//! Support staff help a user who cannot sign in.
+
+use serde_json::{Value, json};
+
+use super::{Product, data, text};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn support_sees_what_the_user_sees_and_the_last_failure() {
+    let product = Product::new().await;
+    let (bob, key) = (&product.bob, product.key_with(&["users:read"]).await);
+    let read = async |part: &str| {
+        data(product.send(&key, &format!("GET /users/{}/{part}", bob.id), Value::Null).await)
+    };
+    let overview = read("overview").await;
+    assert_eq!(
+        (&overview["lastFailedLogin"], &overview["user"]["id"]),
+        (&Value::Null, &json!(bob.id))
+    );
+    for (part, own) in [
+        ("mfa", "/users/me/mfa"),
+        ("passkeys", "/passkeys"),
+        ("identities", "/users/me/identities"),
+        ("organizations", "/organizations"),
+    ] {
+        let own = data(product.server.get(own, &bob.token).await);
+        assert_eq!(read(part).await, own, "{part}");
+        assert_eq!(&overview[part], if part == "mfa" { &own } else { &own[part] }, "{part}");
+        let unknown = format!("GET /users/usr_01jhmz5ajs9p9tbgc0n4d5x9xq/{part}");
+        product.call(&unknown, Value::Null).await.expect_error(404, "resource_not_found");
+    }
+    let guess = json!({ "email": "bob@example.com", "password": "wrong-password" });
+    assert_eq!(product.server.post("/auth/login", guess).await.status, 401);
+    assert_eq!(read("overview").await["lastFailedLogin"]["method"], "password");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn support_ends_sessions_and_suspends_but_sets_no_password() {
+    let product = Product::new().await;
+    let (alice, bob) = (&product.alice, &product.bob);
+    let key = product.key_with(&["users:support"]).await;
+    let act = async |method: &str, user: &str, path: &str| {
+        product.send(&key, &format!("{method} /users/{user}{path}"), json!({})).await
+    };
+    let session = product.column(&format!("/users/{}/sessions", bob.id), "sessions", "id").await;
+    let path = format!("/sessions/{}", text(&session[0]));
+    act("DELETE", &alice.id, &path).await.expect_error(404, "resource_not_found");
+    data(act("DELETE", &bob.id, &path).await);
+    product.server.get("/users/me", &bob.token).await.expect_error(401, "session_revoked");
+    for path in ["/suspend", "/reactivate", "/unlock"] {
+        data(act("POST", &bob.id, path).await);
+    }
+    for path in ["/sessions", "/mfa"] {
+        data(act("DELETE", &bob.id, path).await);
+    }
+    for method in ["PATCH", "DELETE"] {
+        act(method, &bob.id, "").await.expect_error(403, "insufficient_permissions");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn support_sends_mails_within_the_limits_and_sees_no_link() {
+    let product = Product::new().await;
+    let path = format!("/users/{}", product.bob.id);
+    let mail = async |kind: &str| {
+        product.call(&format!("POST {path}/mails"), json!({ "kind": kind })).await
+    };
+    for (kind, page) in [
+        ("password_reset", "/ui/reset"),
+        ("verification", "/ui/verify"),
+        ("magic_link", "/ui/magic-link"),
+    ] {
+        let outbox =
+            async || data(product.server.get("/admin/outbox", &product.server.operator).await);
+        let count = |outbox: Value| {
+            let is_wanted = |one: &&Value| {
+                one["to"] == "bob@example.com" && text(&one["links"][0]).contains(page)
+            };
+            outbox["mails"].as_array().unwrap().iter().filter(is_wanted).count()
+        };
+        let before = count(outbox().await);
+        let sent = mail(kind).await;
+        assert_eq!((sent.status, sent.json().get("data")), (202, None), "{sent:?}");
+        assert_eq!(count(outbox().await), before + 1, "{kind}");
+    }
+    for status in [202, 202, 429] {
+        assert_eq!(mail("password_reset").await.status, status);
+    }
+    mail("invitation").await.expect_error(400, "validation_error");
+    product.must(&format!("PATCH {path}"), json!({ "emailVerified": true })).await;
+    mail("verification").await.expect_error(400, "validation_error");
+    product.must(&format!("POST {path}/suspend"), json!({})).await;
+    mail("magic_link").await.expect_error(400, "validation_error");
+}
