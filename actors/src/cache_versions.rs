@@ -33,6 +33,7 @@ impl CacheVersions {
                 Effect::Tenant(tenant) => bump(self.slot(tenant)),
                 Effect::Message(_)
                 | Effect::Events(..)
+                | Effect::Login { .. }
                 | Effect::Records { .. }
                 | Effect::SessionEnded(_) => {}
                 Effect::Everything => self.0.iter().for_each(bump),

@@ -142,6 +142,9 @@ pub enum RequestError {
         /// Reason for the operator. It is never returned to clients.
         reason: String,
     },
+    /// A majority of the shard's voters has been unreachable for longer than an election takes.
+    #[error("shard {0} has lost its quorum")]
+    QuorumLost(ShardId),
     /// Consistent data cannot be read or written at the moment.
     #[error("service unavailable")]
     Unavailable {

@@ -4,13 +4,16 @@
 pub mod backup;
 mod cache_versions;
 pub mod capability;
+mod cluster;
 pub mod context;
+mod deliveries;
 pub mod error;
 pub mod event_notifier;
 pub mod extension;
 #[cfg(test)]
 mod fixture;
 pub mod gateway;
+mod health;
 mod issuer;
 pub mod mail;
 mod outbox;

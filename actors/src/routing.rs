@@ -115,7 +115,8 @@ impl LocalNode {
         hint: Option<u64>,
     ) -> Result<Leader, RequestError> {
         let no_such_shard = || RequestError::unavailable(format!("there is no shard {shard}"));
-        let mut leadership = self.shards.get(shard).ok_or_else(no_such_shard)?.leadership();
+        let handle = self.shards.get(shard).ok_or_else(no_such_shard)?;
+        let (mut leadership, mut quorum) = (handle.leadership(), handle.quorum_changes());
         let stopped = || RequestError::unavailable("the shard has stopped");
         let Some(gateway) = self.gateway.get() else {
             let led = leadership.wait_for(|now| now.leads || now.stopped).await;
@@ -125,9 +126,10 @@ impl LocalNode {
         let (mut links, mut leaders) = (gateway.changes(), gateway.leader_changes());
         let again = Instant::now() + RETRY_DELAY;
         loop {
+            let is_quorum_lost = *quorum.borrow_and_update();
             {
                 let now = leadership.borrow_and_update();
-                if now.leads {
+                if now.leads && !is_quorum_lost {
                     return Ok(Leader::Local);
                 }
                 if now.stopped && !gateway.has_peers() {
@@ -143,6 +145,10 @@ impl LocalNode {
                 |leader: &u64| *leader != gateway.node() && gateway.is_responsive(*leader);
             let candidates = || known.into_iter().chain(hint).filter(reached);
             let untried = candidates().find(|leader| !contacted.contains(leader));
+            // A reachable leader may have a quorum that this node cannot reach, so it has one attempt.
+            if is_quorum_lost && untried.is_none() {
+                return Err(RequestError::QuorumLost(shard));
+            }
             let tried = candidates().next();
             let in_turn = untried.or(tried.filter(|_| Instant::now() >= again));
             if let Some(node) = in_turn {
@@ -151,6 +157,7 @@ impl LocalNode {
             tokio::select! {
                 () = changed(&mut leadership) => {}
                 () = changed(&mut links) => {}
+                () = changed(&mut quorum) => {}
                 () = changed(&mut leaders) => {}
                 () = sleep_until(again), if tried.is_some() => {}
             }
@@ -172,8 +179,8 @@ impl Runtime {
         self.node().shards.shard_of(number)
     }
 
-    /// Returns the location of a shard's leader. Waits without a timeout until the leader is known
-    /// and can be reached.
+    /// Returns the location of a shard's leader. Waits until the leader is known and can be reached,
+    /// or until the quorum is lost.
     ///
     /// Nodes in `contacted` have replied that they do not lead. They are contacted again only if there is
     /// no other candidate, and no `hint` from one of them.

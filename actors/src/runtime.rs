@@ -24,6 +24,7 @@ use janua_storage::replication;
 use parking_lot::RwLock;
 use ractor::ActorRef;
 
+use crate::backup::{ActiveBackups, Schedule};
 use crate::cache_versions::CacheVersions;
 use crate::capability::api_keys::KeyUses;
 use crate::capability::audit::OpenStreams;
@@ -31,7 +32,7 @@ use crate::error::RequestError;
 use crate::event_notifier::EventNotifier;
 use crate::extension::{Extension, ExtensionFactory};
 use crate::gateway::{Gateway, Links};
-use crate::mail::{self, MailLimits, MailWarning};
+use crate::mail::{self, MailHealth, MailLimits};
 use crate::outbox::OutboxSenderMessage;
 use crate::replica_reads::ReadBatches;
 use crate::replica_reads::scope::{self, ScopedClock};
@@ -83,6 +84,8 @@ pub struct Options {
     pub geoip: Option<PathBuf>,
     /// Name server for the verification of domains; `None` for those of the system.
     pub dns: Option<SocketAddr>,
+    /// Scheduled backups, if they are configured.
+    pub backups: Option<Schedule>,
     /// True for a command that opens a data directory. It runs no background job, and therefore sends nothing.
     pub is_offline: bool,
 }
@@ -109,6 +112,7 @@ impl Default for Options {
             extensions: Vec::new(),
             geoip: None,
             dns: None,
+            backups: None,
             is_offline: false,
         }
     }
@@ -130,7 +134,9 @@ pub struct LocalNode {
     pub(crate) issuer: String,
     pub(crate) mail: mail::Options,
     pub(crate) mail_limits: MailLimits,
-    pub(crate) mail_warning: MailWarning,
+    pub(crate) mail_health: MailHealth,
+    pub(crate) backup_schedule: Option<Schedule>,
+    pub(crate) active_backups: ActiveBackups,
     pub(crate) outbox_sender: RwLock<Option<ActorRef<OutboxSenderMessage>>>,
     pub(crate) cluster_key: Key,
     pub(crate) fresh_for: Duration,
@@ -239,7 +245,9 @@ impl Runtime {
             issuer: options.issuer,
             mail: options.mail,
             mail_limits: options.mail_limits,
-            mail_warning: MailWarning::default(),
+            mail_health: MailHealth::default(),
+            backup_schedule: options.backups,
+            active_backups: ActiveBackups::default(),
             outbox_sender: RwLock::default(),
             cluster_key,
             sessions_per_user: options.sessions_per_user,
@@ -260,7 +268,11 @@ impl Runtime {
         node.create_extensions(options.extensions)?;
         for shard in node.shards.shards().iter() {
             let node = node.clone();
-            replication::observe(shard, move |effects| node.apply_effects(effects));
+            let id = shard.id();
+            replication::observe(shard, move |effects| {
+                node.apply_effects(effects);
+                node.count_logins(id, effects);
+            });
         }
         let supervisor = Supervisor::start(node.clone(), options.is_offline).await?;
         let inner = Inner { node, supervisor, tenants: DashMap::new(), numbers: DashMap::new() };

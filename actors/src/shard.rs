@@ -34,6 +34,11 @@ impl ShardHandle {
         self.0.leadership()
     }
 
+    /// See [`Shard::quorum_changes`].
+    pub(crate) fn quorum_changes(&self) -> watch::Receiver<bool> {
+        self.0.quorum_changes()
+    }
+
     /// The current term and leader, as long as this node's replica receives updates from the
     /// leader.
     pub(crate) fn known_leader(&self) -> Option<(u64, u64)> {
@@ -56,6 +61,9 @@ impl ShardHandle {
     pub async fn read(&self) -> Result<View, RequestError> {
         if let Some(records) = scope::records_of(self.id()) {
             return Ok(records);
+        }
+        if self.0.has_lost_quorum() {
+            return Err(self.not_leader());
         }
         self.0.read().await.map_err(|unavailable| self.read_error(&unavailable))
     }
@@ -100,7 +108,7 @@ impl ShardHandle {
     /// Proposes a command. If the outcome is unknown, the error states that. A queued proposal continues
     /// if the caller is cancelled.
     pub async fn write(&self, proposal: Proposal) -> Result<Outcome, RequestError> {
-        if scope::covers(self.id()) {
+        if scope::covers(self.id()) || self.0.has_lost_quorum() {
             return Err(self.not_leader());
         }
         // Boxed to keep the futures of all requests small.

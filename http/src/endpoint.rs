@@ -330,7 +330,7 @@ impl Endpoint {
 
     /// True if the endpoint belongs on the separate admin listener, if one is configured.
     pub fn is_administrative(&self) -> bool {
-        self.path.starts_with("/admin/") || self.path == "/metrics"
+        self.path.starts_with("/admin/") || ["/metrics", "/health/cluster"].contains(&self.path)
     }
 
     /// True if the endpoint reports the health of the node.

@@ -122,7 +122,7 @@ pub fn payload() -> Object {
         ObjectBuilder::new().description(Some("The object that the event is about, with its `id`"));
     let data = ObjectBuilder::new().property("object", object).required("object");
     let organization = SchemaType::from_iter([Type::String, Type::Null]);
-    let fields = ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence"];
+    let fields = ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence", "epoch"];
     let schema = ObjectBuilder::new()
         .property("id", string("evt_01jhmz5ajs9p9tbgc0n4d5x9xq"))
         .property("type", string("user.created").enum_values(Some(names)))
@@ -133,6 +133,7 @@ pub fn payload() -> Object {
         )
         .property("timestamp", string("2025-01-15T10:30:00Z"))
         .property("apiVersion", string("2025-01-15"))
-        .property("sequence", ObjectBuilder::new().schema_type(Type::Integer).examples([1042]));
+        .property("sequence", ObjectBuilder::new().schema_type(Type::Integer).examples([1042]))
+        .property("epoch", ObjectBuilder::new().schema_type(Type::Integer).examples([1]));
     fields.into_iter().fold(schema, |schema, name| schema.required(name)).build()
 }

@@ -1,4 +1,4 @@
-//! `janua backup`: writes an encrypted backup of a running cluster to one file.
+//! `janua backup`: writes an encrypted backup of a running cluster to one file, or to standard output.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{IsTerminal, Write};
@@ -11,7 +11,7 @@ use janua_engine::backup::Checksum;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryKey, RecoveryPublicKey};
 use janua_services::clock::{Clock, SystemClock};
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::failure::{Failure, failed};
 use crate::offline::block_on;
@@ -24,7 +24,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// `janua backup`
 #[derive(Debug, Args)]
 pub struct Backup {
-    /// The file to write; it must not exist
+    /// The file to write, which must not exist; `-` is standard output, and all else then goes to standard error
     file: PathBuf,
     /// The recovery key that the backup is encrypted to.
     #[command(flatten)]
@@ -38,6 +38,22 @@ pub struct Backup {
     /// Print one JSON object per event instead of text
     #[arg(long)]
     json: bool,
+}
+
+impl Backup {
+    /// True if standard output receives the backup, and must receive nothing else.
+    pub fn is_piped(&self) -> bool {
+        self.file == Path::new("-")
+    }
+
+    fn report(&self, object: &Value, text: &str) -> Result<(), Failure> {
+        if !self.is_piped() {
+            return print_result(self.json, object, text);
+        }
+        let text = if self.json { format!("{object}\n") } else { text.into() };
+        let written = std::io::stderr().write_all(text.as_bytes());
+        written.map_err(|error| failed(format!("standard error cannot be written: {error}")))
+    }
 }
 
 /// Source of a recovery key: a file, or the variable JANUA_RECOVERY_KEY.
@@ -77,13 +93,20 @@ struct BackupSummary {
 /// Takes a backup.
 pub fn run(command: &Backup) -> Result<(), Failure> {
     let file = &command.file;
-    if file.exists() {
+    if command.is_piped() && std::io::stdout().is_terminal() {
+        return Err(Failure::Usage("standard output is a terminal: redirect it, or name a file".into()));
+    }
+    if !command.is_piped() && file.exists() {
         return Err(failed(format!("{} exists already", file.display())));
     }
     let given = command.key.read()?;
     let node = command.remote.node()?;
     block_on(async {
-        let (to, summary) = write_backup(&node, given, command).await?;
+        let (to, summary) = if command.is_piped() {
+            pipe_backup(&node, given, command).await?
+        } else {
+            write_backup(&node, given, command).await?
+        };
         let fingerprint = to.fingerprint();
         let BackupSummary { bytes, sha256 } = summary;
         let object = json!({
@@ -97,7 +120,7 @@ pub fn run(command: &Backup) -> Result<(), Failure> {
             "{}: {bytes} bytes, encrypted to the recovery key {fingerprint}\nSHA-256 {sha256}\n",
             file.display()
         );
-        print_result(command.json, &object, &text)
+        command.report(&object, &text)
     })
 }
 
@@ -127,7 +150,7 @@ async fn ensure_recovery_key(
     }
     let recipient = match requested {
         Some(requested) => requested,
-        None => create_recovery_key(command.json)?,
+        None => create_recovery_key(command)?,
     };
     let body = json!({
         "publicKey": recipient.public.to_string(),
@@ -139,7 +162,7 @@ async fn ensure_recovery_key(
 }
 
 /// Creates a recovery key. It is printed first: without it, the backup could not be decrypted.
-fn create_recovery_key(json: bool) -> Result<Recipient, Failure> {
+fn create_recovery_key(command: &Backup) -> Result<Recipient, Failure> {
     let clock: &dyn Clock = &SystemClock::default();
     let key = RecoveryKey::new(clock.random());
     let recipient = key.recipient().map_err(failed)?;
@@ -154,8 +177,18 @@ fn create_recovery_key(json: bool) -> Result<Recipient, Failure> {
          only once:\n\n  {}\n\n",
         *text
     );
-    print_result(json, &object, &text)?;
+    command.report(&object, &text)?;
     Ok(recipient)
+}
+
+async fn pipe_backup(
+    node: &OperatorClient,
+    given: Option<RecoveryKey>,
+    command: &Backup,
+) -> Result<(RecoveryPublicKey, BackupSummary), Failure> {
+    let write_failure = |error| failed(format!("standard output cannot be written: {error}"));
+    let to = ensure_recovery_key(node, given, command).await?;
+    Ok((to, download(node, &mut std::io::stdout(), write_failure).await?))
 }
 
 /// Downloads into a temporary file, and renames it when it is complete.
@@ -174,13 +207,11 @@ async fn write_backup(
         |error: std::io::Error| failed(format!("{} cannot be written: {error}", partial.display()));
     let mut options = OpenOptions::new();
     let out = options.write(true).create(true).truncate(true).mode(0o600).open(&partial);
-    let out = out.map_err(write_failure)?;
+    let mut out = out.map_err(write_failure)?;
     let written = async {
         let to = ensure_recovery_key(node, given, command).await?;
-        let summary = download(node, out).await.map_err(|error| match error {
-            DownloadError::Failure(failure) => failure,
-            DownloadError::Io(error) => write_failure(error),
-        })?;
+        let summary = download(node, &mut out, write_failure).await?;
+        out.sync_all().map_err(write_failure)?;
         Ok::<_, Failure>((to, summary))
     };
     match written.await {
@@ -199,21 +230,20 @@ async fn write_backup(
     }
 }
 
-enum DownloadError {
-    Failure(Failure),
-    Io(std::io::Error),
-}
-
-async fn download(node: &OperatorClient, mut out: File) -> Result<BackupSummary, DownloadError> {
+async fn download(
+    node: &OperatorClient,
+    out: &mut impl Write,
+    write_failure: impl Fn(std::io::Error) -> Failure,
+) -> Result<BackupSummary, Failure> {
     let request = node.request(Method::GET, "/admin/backup");
-    let mut response = node.send(request).await.map_err(DownloadError::Failure)?;
+    let mut response = node.send(request).await?;
     let mut checksum = Checksum::default();
     let (mut bytes, mut reported_at) = (0, Instant::now());
     let reports_progress = std::io::stderr().is_terminal();
     while let Some(chunk) =
-        response.chunk().await.map_err(|error| DownloadError::Failure(node.failure(&error)))?
+        response.chunk().await.map_err(|error| node.failure(&error))?
     {
-        out.write_all(&chunk).map_err(DownloadError::Io)?;
+        out.write_all(&chunk).map_err(&write_failure)?;
         checksum.add(&chunk);
         bytes += chunk.len() as u64;
         if reports_progress && reported_at.elapsed() >= PROGRESS_INTERVAL {
@@ -221,7 +251,7 @@ async fn download(node: &OperatorClient, mut out: File) -> Result<BackupSummary,
             print_error(&format!("{} MiB received", bytes >> 20));
         }
     }
-    out.sync_all().map_err(DownloadError::Io)?;
+    out.flush().map_err(write_failure)?;
     print_error(&format!("{bytes} bytes received"));
     Ok(BackupSummary { bytes, sha256: checksum.hex() })
 }

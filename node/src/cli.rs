@@ -21,7 +21,8 @@ use crate::tenant::{KeyCommand, TenantCommand};
 #[command(name = "janua", version, propagate_version = true, max_term_width = 100)]
 #[command(
     after_help = "`janua serve` alone starts a node on 127.0.0.1:3000 with its data in ./data.\n\
-    Exit codes: 0 success, 1 failure, 2 invalid command line or configuration, 130 second signal."
+    Exit codes: 0 success, 1 failure, 2 invalid command line or configuration, 3 cluster not healthy, \
+    130 second signal."
 )]
 pub struct Cli {
     /// The subcommand.

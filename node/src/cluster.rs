@@ -1,10 +1,12 @@
 //! `janua cluster …`: status and administration of a running cluster.
 
 use clap::Subcommand;
+use janua_services::clock::{Clock, SystemClock};
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::cli::Settings;
+use crate::cluster_health::{lost_quorum, verdict};
 use crate::failure::{Failure, failed};
 use crate::founding;
 use crate::offline::block_on;
@@ -18,7 +20,7 @@ use crate::serve::wiring;
 /// `janua cluster …`
 #[derive(Debug, Subcommand)]
 pub enum ClusterCommand {
-    /// Show the nodes, the shards and their leaders
+    /// Show the health, the nodes and the shards; the exit code is 3 unless the cluster is healthy
     Status {
         /// The node to contact.
         #[command(flatten)]
@@ -89,6 +91,15 @@ pub enum ClusterCommand {
         #[arg(long)]
         json: bool,
     },
+    /// Resume webhooks, mail and other deliveries, which are paused after a restore
+    Resume {
+        /// The node to contact.
+        #[command(flatten)]
+        remote: Remote,
+        /// Print the response as JSON
+        #[arg(long)]
+        json: bool,
+    },
     /// Create a new cluster from this stopped node, after a quorum is permanently lost
     Recover(Recover),
 }
@@ -96,9 +107,9 @@ pub enum ClusterCommand {
 /// Runs a `janua cluster` command.
 pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
     match command {
-        ClusterCommand::Status { remote, json } => {
-            let status = call(remote, Method::GET, "/admin/cluster")?;
-            print_result(*json, &status, &table(&status))
+        ClusterCommand::Status { remote, json } => print_status(remote, *json),
+        ClusterCommand::Resume { remote, json } => {
+            print_message(&call(remote, Method::POST, "/admin/cluster/resume")?, *json)
         }
         ClusterCommand::Remove { node, no_wait, remote, json } => {
             removal::run(remote, node, !no_wait, *json)
@@ -119,6 +130,20 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
         }
         ClusterCommand::Recover(command) => recover::run(command),
     }
+}
+
+/// Prints the status. Without a quorum, it prints the view of the contacted node, which needs none.
+fn print_status(remote: &Remote, json: bool) -> Result<(), Failure> {
+    let now = || SystemClock::default().now();
+    let mut view = call(remote, Method::GET, "/health/cluster")?;
+    if let Some(text) = lost_quorum(&view, now()) {
+        view["health"] = "unavailable".into();
+        print_result(json, &view, &text)?;
+        return Err(Failure::Unhealthy);
+    }
+    let status = call(remote, Method::GET, "/admin/cluster")?;
+    print_result(json, &status, &format!("{}\n{}", verdict(&status, now()), table(&status)))?;
+    if status["health"] == "healthy" { Ok(()) } else { Err(Failure::Unhealthy) }
 }
 
 /// Prints the cluster secret from the configuration or the data directory.
@@ -189,7 +214,9 @@ fn table(status: &Value) -> String {
     for node in list(&status["nodes"]) {
         let leads: Vec<_> = list(&node["leads"]).iter().map(text).collect();
         let version = &node["version"]["data"];
-        let shown = ["id", "name", "state"].map(|field| text(&node[field])).into_iter();
+        let is_lost = node["reachable"] == false;
+        let state = if is_lost { "unreachable".into() } else { text(&node["state"]) };
+        let shown = [text(&node["id"]), text(&node["name"]), state].into_iter();
         let reached = ["httpAddress", "clusterAddress"].map(|field| text(&node[field]));
         nodes.push(shown.chain([text(version)]).chain(reached).chain([leads.join(" ")]).collect());
     }

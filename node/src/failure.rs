@@ -21,6 +21,8 @@ pub enum Failure {
     ConfigurationReported,
     /// Failed check that is already reported: exit code 1.
     CheckReported,
+    /// A cluster that is not healthy, which is already reported: exit code 3.
+    Unhealthy,
 }
 
 /// Creates the failure of an operation, with one line for the operator.
@@ -53,6 +55,7 @@ impl Failure {
             }
             Self::ConfigurationReported => ExitCode::from(2),
             Self::CheckReported => ExitCode::FAILURE,
+            Self::Unhealthy => ExitCode::from(3),
         }
     }
 
@@ -64,7 +67,7 @@ impl Failure {
             }
             Self::Operation(line) => json!({ "code": "failed", "message": line }),
             Self::Usage(line) => json!({ "code": "usage", "message": line }),
-            Self::ConfigurationReported | Self::CheckReported => return None,
+            Self::ConfigurationReported | Self::CheckReported | Self::Unhealthy => return None,
         };
         Some(json!({ "error": error }))
     }

@@ -5,6 +5,7 @@ mod audit_verify;
 mod backup;
 mod cli;
 mod cluster;
+mod cluster_health;
 mod config;
 mod config_check;
 mod demo;
@@ -44,6 +45,7 @@ fn main() -> ExitCode {
         }
         Err(error) => error.exit(),
     };
+    let as_json = as_json && !matches!(&command, Command::Backup(backup) if backup.is_piped());
     let done = match command {
         Command::Serve(serve) => serve::run(&serve),
         Command::Demo(demo) => demo::run(&demo),

@@ -17,7 +17,7 @@ const SECONDS: [f64; 12] =
 /// Histogram buckets for batch sizes.
 const AT_ONCE: [f64; 10] = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0];
 
-const COUNTERS: [(&str, &str); 20] = [
+const COUNTERS: &[(&str, &str)] = &[
     ("janua_actor_failures_total", "Actors that failed and were restarted"),
     ("janua_cluster_refused_total", "Connections to the cluster's port that were refused"),
     ("janua_forwarding_retries_total", "Requests that were sent to a leader again"),
@@ -30,6 +30,7 @@ const COUNTERS: [(&str, &str); 20] = [
     ("janua_pool_rejected_total", "Jobs that a pool rejected because their party had too many"),
     ("janua_http_connections_refused_total", "Connections of clients that were refused"),
     ("janua_http_requests_total", "Requests that were answered; unmatched are those to no route"),
+    ("janua_logins_total", "Logins in the shards that this node leads"),
     ("janua_messages_total", "Attempts to send a mail or a text message"),
     ("janua_raft_elections_total", "Elections that this node has started"),
     ("janua_raft_late_beats_total", "Heartbeats that came late because the machine was too busy"),
@@ -50,20 +51,28 @@ const COUNTERS: [(&str, &str); 20] = [
 ];
 
 /// Counters with labels. `register_labelled` creates the series whose labels are known.
-const LABELLED: [&str; 8] = [
+const LABELLED: &[&str] = &[
     "janua_actor_failures_total",
     "janua_gateway_calls_total",
     "janua_gateway_lost_total",
     "janua_gateway_shed_total",
     "janua_http_connections_refused_total",
     "janua_http_requests_total",
+    "janua_logins_total",
     "janua_messages_total",
     "janua_webhook_deliveries_total",
 ];
 
-const GAUGES: [(&str, &str); 12] = [
+const GAUGES: &[(&str, &str)] = &[
+    ("janua_backup_age_seconds", "Time since the start of the last complete backup"),
     ("janua_build_info", "Version of the program"),
+    ("janua_cluster_nodes", "Nodes of the cluster"),
+    ("janua_cluster_nodes_reachable", "Nodes that this node reaches, including itself"),
+    ("janua_cluster_shards_without_quorum", "Shards of which this node reaches no majority of voters"),
+    ("janua_deliveries_paused", "1 while webhooks and mail are paused after a restore, else 0"),
     ("janua_disk_bytes", "Size of the log and of the state on disk"),
+    ("janua_disk_capacity_bytes", "Size of the file system of the data directory"),
+    ("janua_disk_free_bytes", "Free space in the file system of the data directory"),
     ("janua_http_connections", "Connections of clients"),
     ("janua_http_requests_in_flight", "Requests that are being answered"),
     ("janua_ready", "1 if the node is ready for requests"),
@@ -113,7 +122,7 @@ pub fn start(log: &Log) -> Result<PrometheusHandle, Failure> {
 }
 
 fn describe() {
-    for (name, text) in COUNTERS {
+    for (name, text) in COUNTERS.iter().copied() {
         describe_counter!(name, text);
         // An alert on an increase needs the series before the first event.
         if !LABELLED.contains(&name) {
@@ -121,7 +130,7 @@ fn describe() {
         }
     }
     register_labelled();
-    for (name, text) in GAUGES {
+    for (name, text) in GAUGES.iter().copied() {
         describe_gauge!(name, text);
     }
     gauge!("janua_mail_failing").set(0.0);
@@ -143,6 +152,9 @@ fn register_labelled() {
             counter!("janua_messages_total", "channel" => channel, "outcome" => outcome)
                 .absolute(0);
         }
+    }
+    for outcome in ["failure", "success"] {
+        counter!("janua_logins_total", "outcome" => outcome).absolute(0);
     }
     for outcome in ["delivered", "failed"] {
         counter!("janua_webhook_deliveries_total", "outcome" => outcome).absolute(0);

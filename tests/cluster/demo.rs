@@ -37,6 +37,7 @@ async fn a_demo_loses_nothing_while_its_nodes_are_killed() {
     let last = done.event("ended");
     let count = |name: &str| last[name].as_u64().unwrap_or_else(|| panic!("no {name} in {last}"));
     assert_eq!(count("lost"), 0, "{last}");
+    assert!(count("failed") <= count("retried"), "{last}");
     assert!(count("kills") >= 1, "{last}");
     assert!(count("acknowledged") >= 20, "{last}");
     assert_eq!(count("checked"), count("acknowledged"), "{last}");

@@ -122,8 +122,8 @@ fn is_declared(path: &Path) -> bool {
 }
 
 /// Commands that change only records of the cluster, which have no events.
-const OF_CLUSTER: [&str; 5] =
-    ["Drain", "CreateCluster", "SetRecoveryKey", "ResetClusterId", "ResetOperator"];
+const OF_CLUSTER: [&str; 4] =
+    ["CreateCluster", "SetRecoveryKey", "ResetClusterId", "ResetOperator"];
 
 /// These tests check that each change has an event.
 #[test]

@@ -3,6 +3,7 @@
 //! No service reads or changes replicated state. Each has its own settings and its own error type.
 //! Services with limited capacity share it among parties through the pools in [`fair`].
 
+pub mod backup_store;
 pub mod breaches;
 pub mod clock;
 pub mod dns;

@@ -135,6 +135,7 @@ impl State {
                     | Kind::Outbox
                     | Kind::Watch
                     | Kind::ReadIndex
+                    | Kind::MailStatus
                     | Kind::Unknown,
                     _,
                 ) => inbound.start_call(&self.gateway, part),

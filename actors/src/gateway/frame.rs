@@ -59,6 +59,8 @@ pub enum Kind {
     Watch = 18,
     /// Requests the commit position for a batch of reads at a replica.
     ReadIndex = 19,
+    /// Requests the state of the receiver's mail delivery.
+    MailStatus = 20,
     /// A call type of a newer version. It is never sent.
     Unknown = 127,
 }
@@ -67,7 +69,7 @@ pub enum Kind {
 const ASIDES: u8 = 128;
 
 impl Kind {
-    const ALL: [Self; 20] = [
+    const ALL: [Self; 21] = [
         Self::Request,
         Self::Hash,
         Self::Write,
@@ -88,6 +90,7 @@ impl Kind {
         Self::Outbox,
         Self::Watch,
         Self::ReadIndex,
+        Self::MailStatus,
     ];
 }
 

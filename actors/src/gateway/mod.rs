@@ -238,6 +238,12 @@ impl Gateway {
         self.reaches(peer) && self.0.others.is_up(peer)
     }
 
+    /// The other nodes that respond.
+    pub(crate) fn responsive_peers(&self) -> Vec<u64> {
+        let peers: Vec<u64> = self.0.peers.borrow().iter().map(|peer| peer.id).collect();
+        peers.into_iter().filter(|peer| self.is_responsive(*peer)).collect()
+    }
+
     /// Returns when a peer has been silent for longer than high load would explain.
     pub async fn wait_for_silence(&self, peer: u64) {
         let mut leader_changes = self.leader_changes();
@@ -342,6 +348,7 @@ impl Gateway {
                 Kind::Outbox => {
                     whole(mail::stored::answer(&self.0.local.upgrade()?, &part.bytes).await)
                 }
+                Kind::MailStatus => whole(mail::status::answer(&self.0.local.upgrade()?).await),
                 Kind::BackUp => backup::part(&self.0.local.upgrade()?, &part.bytes).await,
                 Kind::Watch => session::serve_watcher(&self.0.local.upgrade()?, &part.bytes),
                 _ => None,

@@ -7,6 +7,7 @@ mod limits;
 mod message;
 mod notices;
 mod render;
+pub(crate) mod status;
 pub(crate) mod stored;
 mod texts;
 
@@ -14,15 +15,15 @@ pub use limits::MailLimits;
 pub use message::PostLoginRedirect;
 pub(crate) use message::{InvitationText, MailContent, MailKind};
 pub(crate) use render::Rendered;
+pub(crate) use status::MailHealth;
+pub use status::{MailFailure, MailStatus};
 pub use stored::StoredMail;
 
 use janua_base::ids::TenantId;
 use janua_services::smtp::{Relay, is_sender};
 use janua_state::outbox::Channel;
-use parking_lot::RwLock;
 
 use crate::error::RequestError;
-use crate::runtime::Runtime;
 use crate::settings::Mail;
 
 /// Configuration of mail delivery.
@@ -50,31 +51,6 @@ impl Options {
     /// Returns the way of new mails. Without a mail server, they are stored.
     pub(crate) fn channel(&self) -> Channel {
         if self.relay.is_some() { Channel::Mail } else { Channel::Stored }
-    }
-}
-
-/// Problem of mail delivery, for the readiness of the node and its metrics.
-#[derive(Default)]
-pub(crate) struct MailWarning(RwLock<Option<&'static str>>);
-
-impl MailWarning {
-    /// Records the problem, or its end. Returns true if this is a change.
-    pub fn set(&self, warning: Option<&'static str>) -> bool {
-        metrics::gauge!("janua_mail_failing").set(u8::from(warning.is_some()));
-        std::mem::replace(&mut *self.0.write(), warning) != warning
-    }
-}
-
-impl Runtime {
-    /// False if the last attempt of this node to reach the mail server has failed; `None` without a mail server.
-    pub fn is_mail_server_working(&self) -> Option<bool> {
-        self.node().mail.relay.as_ref().map(|_| self.node().mail_warning.0.read().is_none())
-    }
-
-    /// Returns problems that the operator has to correct while the node continues to serve.
-    pub fn warnings(&self) -> Vec<String> {
-        let warning = *self.node().mail_warning.0.read();
-        warning.map(str::to_owned).into_iter().collect()
     }
 }
 

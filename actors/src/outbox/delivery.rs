@@ -22,14 +22,6 @@ const MAX_TENANTS: usize = 1000;
 /// Delay before another attempt to remove a sent message.
 const REMOVE_AGAIN: Duration = Duration::from_millis(200);
 
-/// Warning while the mail server rejects this sender. It contains no reply of the server, because
-/// everybody can read the readiness of a node.
-const SENDER_REJECTED: &str = "the mail server rejects mails of this sender: check mail.from, \
-    mail.ehlo_name and mail.smtp_url; the log has its reply, and the mails are kept";
-
-/// Warning while mails wait.
-const UNAVAILABLE: &str = "the mail server does not accept mails at the moment; they are kept";
-
 /// Failure to send a mail or a text message.
 #[derive(Debug)]
 pub enum DeliveryError {
@@ -85,6 +77,7 @@ impl Deliveries {
 
     /// Sends one message, if it is still in the outbox.
     pub async fn send(&self, address: MessageAddress) -> DeliveryResult {
+        self.node.wait_until_deliveries_resume().await;
         let (tenant, message) = match self.read(address).await {
             Ok(Some(found)) => found,
             Ok(None) => return DeliveryResult::Gone,
@@ -125,19 +118,9 @@ impl Deliveries {
     ) -> Result<(), DeliveryError> {
         let Rendered { from, to, subject, text, html, .. } = &tenant.rendered(message).await?;
         let mail = Mail { id: message.id, date: message.created, from, to, subject, text, html };
-        let sent = server.send(mail).await.map_err(DeliveryError::from);
-        let warning = match &sent {
-            Ok(()) => None,
-            Err(DeliveryError::SenderRejected(_)) => Some(SENDER_REJECTED),
-            Err(DeliveryError::Temporary(_)) => Some(UNAVAILABLE),
-            Err(DeliveryError::Permanent(_)) => return sent,
-        };
-        if self.node.mail_warning.set(warning)
-            && let Err(DeliveryError::SenderRejected(reason)) = &sent
-        {
-            tracing::error!(id = %message.id, reason, "{SENDER_REJECTED}");
-        }
-        sent
+        let sent = server.send(mail).await;
+        self.node.mail_health.record(&sent, self.node.clock.now());
+        Ok(sent.map(drop)?)
     }
 
     /// Reads and renders a mail that was stored instead of sent.

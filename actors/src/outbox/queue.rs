@@ -110,6 +110,11 @@ impl Queue {
         !std::mem::replace(&mut self.is_failing, true)
     }
 
+    /// Iterates over all messages that are waiting or in progress.
+    pub fn messages(&self) -> impl Iterator<Item = &MessageAddress> {
+        self.known.keys()
+    }
+
     /// True if there are no messages.
     pub fn is_empty(&self) -> bool {
         self.known.is_empty()

@@ -12,6 +12,7 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_state::outbox::{Channel, MessageAddress};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
+use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 
 use super::delivery::{Deliveries, DeliveryResult};
@@ -35,6 +36,8 @@ pub(crate) enum OutboxSenderMessage {
     SendDue,
     /// An attempt has ended with this result.
     DeliveryEnded(MessageAddress, DeliveryResult),
+    /// Requests the number of mails that this node still has to send.
+    CountMails(oneshot::Sender<u64>),
 }
 
 /// Local message: it is never sent to other nodes.
@@ -89,6 +92,10 @@ impl Actor for OutboxSender {
             OutboxSenderMessage::BecameLeader(shard) => state.scan_outboxes(shard, &myself),
             OutboxSenderMessage::OutboxRead(messages) => {
                 messages.into_iter().for_each(|message| state.add(message));
+            }
+            OutboxSenderMessage::CountMails(reply) => {
+                let mails = state.queues.get(&Receiver::MailServer).into_iter().flat_map(Queue::messages);
+                let _ = reply.send(mails.filter(|mail| state.leads(mail.tenant)).count() as u64);
             }
             OutboxSenderMessage::SendDue => state.next_look = None,
             OutboxSenderMessage::DeliveryEnded(message, result) => {

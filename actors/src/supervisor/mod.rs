@@ -16,6 +16,7 @@ use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
 
 use self::sweeper::Sweeper;
+use crate::backup;
 use crate::capability::api_keys::KeyUses;
 use crate::capability::tenants;
 use crate::context::Context;
@@ -173,6 +174,7 @@ impl Actor for Supervisor {
                         sweeper.sweep().await;
                     }
                 });
+                ractor::concurrency::spawn(backup::run_background_jobs(state.node.clone()));
                 if state.rounds.is_multiple_of(SLOW_ROUNDS) {
                     let tenants = std::mem::take(&mut state.used);
                     ractor::concurrency::spawn(maintain_tenants(state.node.clone(), tenants));

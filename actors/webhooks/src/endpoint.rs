@@ -172,6 +172,7 @@ impl State {
     /// Performs the next action: at most one request.
     async fn act(&mut self) -> Result<Next, RequestError> {
         let tenant = self.arguments.webhooks.tenant.clone();
+        tenant.node().wait_until_deliveries_resume().await;
         let mut progress = match self.progress.take() {
             Some(progress) => progress,
             None => self.load().await?,

@@ -87,6 +87,8 @@ pub struct SignedPayload {
 pub enum TestError {
     /// The webhook has reached its limit of requests.
     Exhausted(Exhausted<&'static str>),
+    /// Deliveries are paused after a restore.
+    Paused,
     Request(RequestError),
 }
 
@@ -271,6 +273,9 @@ impl Webhooks {
         id: WebhookId,
     ) -> Result<(Delivery, Value, Option<Level<&'static str>>), TestError> {
         let webhook = self.get(context, id).await?;
+        if self.tenant.node().are_deliveries_paused() {
+            return Err(TestError::Paused);
+        }
         let clock = &self.tenant.node().clock;
         let level = self.count(id).map_err(TestError::Exhausted)?;
         let ((ms, random), (_, event_random)) = (clock.id_bits(), clock.id_bits());

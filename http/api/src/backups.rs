@@ -1,13 +1,15 @@
 //! Backups, for the operator.
 //!
 //! A backup is one encrypted stream. It contains every write that was acknowledged before the
-//! backup began. This module also manages the recovery key that backups are encrypted to.
+//! backup began. This module also lists the last backups, and manages their recovery key.
 
 use bytes::Bytes;
 use futures::stream;
 use garde::Validate;
 use http::header::CONTENT_TYPE;
 use http::{HeaderName, HeaderValue, StatusCode};
+use janua_actors::backup::RunningBackup;
+use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -16,8 +18,13 @@ use janua_http::error::{Code, Detail, Error};
 use janua_http::input::{Empty, Json, Schemas};
 use janua_http::json;
 use janua_http::output::{Data, Raw, Response};
+use janua_http::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_http::serialize;
 use janua_http::stream::{Body, Broken};
+use janua_state::capability::backups::{self, BackupResult};
 use janua_state::command::Rejection;
+use janua_state::pagination::Page;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::schema::{KnownFormat, SchemaFormat, Type};
@@ -36,6 +43,8 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Create a backup, encrypted to the recovery key")
             .sends(StatusCode::OK, "application/octet-stream", binary)
             .errors(&[Code::RecoveryKeyConflict]),
+        get("/admin/backups", Access::Operator, Limit::Api, list)
+            .describes("List the last 50 backups, newest first"),
         get("/admin/backup/recovery-key", Access::Operator, Limit::Api, show)
             .describes("Get the recovery key of backups"),
         put("/admin/backup/recovery-key", Access::Operator, Limit::Api, set)
@@ -95,18 +104,128 @@ impl From<Option<RecoveryPublicKey>> for RecoveryKey {
     }
 }
 
+/// A page of backups.
+#[derive(Serialize, ToSchema)]
+pub struct Backups {
+    backups: Vec<Backup>,
+    /// Null if no backups are scheduled.
+    schedule: Option<BackupSchedule>,
+    #[serde(flatten)]
+    page: PageInfo,
+}
+
+/// Configuration of scheduled backups.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct BackupSchedule {
+    #[schema(example = 3600)]
+    interval_seconds: u64,
+    /// Number of backups that are kept.
+    #[schema(example = 24)]
+    keep: usize,
+    /// Directory or bucket.
+    #[schema(example = "s3://backups/janua/")]
+    location: String,
+}
+
+/// A backup.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Backup {
+    #[schema(example = "9f86d081884c7d65")]
+    id: String,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    started_at: Timestamp,
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    finished_at: Option<Timestamp>,
+    status: BackupStatus,
+    /// Size of a complete backup; otherwise 0.
+    #[schema(example = 48213)]
+    bytes: u64,
+    /// Checksum of a complete backup.
+    #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
+    sha256: Option<String>,
+    /// Fingerprint of the recovery key.
+    #[schema(example = "300c9c9603b92a4b")]
+    key_fingerprint: String,
+    /// `schedule`, `operator`, or the id of an administrator.
+    #[schema(example = "schedule")]
+    actor: String,
+    /// Id of the node that wrote the backup.
+    #[schema(example = 1)]
+    node: u64,
+    /// File or object of a scheduled backup, which may have been removed since; null for a download.
+    #[schema(example = "s3://backups/janua/janua-20260115T103000.000Z-5b3f0f6e….backup")]
+    location: Option<String>,
+    /// Reason of a failure.
+    #[schema(example = "the backup was interrupted")]
+    error: Option<String>,
+}
+
+/// State of a backup.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum BackupStatus {
+    Running,
+    Complete,
+    Failed,
+}
+
+impl From<backups::Backup> for Backup {
+    fn from(backup: backups::Backup) -> Self {
+        let id = backup.public_id();
+        let backups::Backup { node, actor, key_fingerprint, location, started, end, .. } = backup;
+        let (finished_at, result) = end.unzip();
+        let (status, bytes, sha256, error) = match result {
+            None => (BackupStatus::Running, 0, None, None),
+            Some(BackupResult::Complete { bytes, sha256 }) => (BackupStatus::Complete, bytes, Some(sha256), None),
+            Some(BackupResult::Failed(error)) => (BackupStatus::Failed, 0, None, Some(error)),
+        };
+        Self { id, started_at: started, finished_at, status, bytes, sha256, key_fingerprint, actor, node, location, error }
+    }
+}
+
 async fn back_up(call: Call, _: Empty) -> Result<Raw, Error> {
     let runtime = call.app.runtime()?;
     if call.is_head {
         let key = runtime.recovery_key().await?.ok_or(Rejection::RecoveryKeyConflict)?;
         return Ok(backup(Body::stream(stream::empty()), key));
     }
-    let (archive, key) = runtime.back_up().await?;
-    let chunks = stream::unfold(archive, |mut archive| async move {
-        let chunk = archive.next().await?;
-        Some((chunk.map(Bytes::from).map_err(Broken::from), archive))
+    let running = runtime.back_up(&call.context()).await?;
+    let key = running.key;
+    Ok(backup(Body::stream(stream::unfold(Some(running), next_chunk)), key))
+}
+
+/// Returns the next chunk of a download. Its result is recorded before the response ends.
+async fn next_chunk(running: Option<RunningBackup>) -> Option<(Result<Bytes, Broken>, Option<RunningBackup>)> {
+    let mut running = running?;
+    match running.next().await {
+        Some(Ok(chunk)) => Some((Ok(chunk.into()), Some(running))),
+        Some(Err(error)) => {
+            running.fail(error.to_string()).await;
+            Some((Err(error.into()), None))
+        }
+        None => {
+            running.complete().await;
+            None
+        }
+    }
+}
+
+async fn list(call: Call, Query(query): Query<PageQuery>) -> Result<Data<Backups>, Error> {
+    let (runtime, list) = (call.app.runtime()?, ListId::new(&call, "backups", &()));
+    let position = |backup: &backups::Backup| (u64::MAX - backup.started.0, backup.id);
+    let mut all = runtime.backup_history().await?.backups;
+    all.sort_by_key(position);
+    let (backups, page) = list.split(Page::of(all, &list.request(query)?, position));
+    let schedule = runtime.backup_schedule().map(|schedule| BackupSchedule {
+        interval_seconds: schedule.interval.as_secs(),
+        keep: schedule.keep,
+        location: schedule.store.location(""),
     });
-    Ok(backup(Body::stream(chunks), key))
+    Ok(Data(Backups { backups, schedule, page }))
 }
 
 fn backup(body: Body, key: RecoveryPublicKey) -> Raw {

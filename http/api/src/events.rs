@@ -58,6 +58,7 @@ async fn list(call: Call, Query(query): Query<EventsQuery>) -> Result<Data<Event
         events: batch.events.iter().map(audit::to_payload).collect(),
         next: batch.last,
         has_more: batch.has_more,
+        epoch: batch.epoch,
     }))
 }
 
@@ -146,6 +147,9 @@ pub struct Events {
     next: u64,
     /// True if there are more events now.
     has_more: bool,
+    /// Present epoch of the log. It increases with a restore; a copy must then be loaded again.
+    #[schema(example = 1)]
+    epoch: u32,
 }
 
 /// Returns the schema of names and patterns of event types, separated by commas.

@@ -7,6 +7,7 @@ mod cluster;
 mod email_verification;
 pub mod events;
 mod magic_links;
+mod mail;
 mod mfa;
 mod organizations;
 mod outbox;
@@ -46,6 +47,7 @@ pub fn capabilities() -> Vec<Capability> {
         tenants::current_capability(),
         tenants::capability(),
         outbox::capability(),
+        mail::capability(),
         api_keys::capability(),
         audit::capability(),
         events::capability(),

@@ -59,6 +59,9 @@ impl From<RequestError> for Error {
                 tracing::debug!(%shard, reason, "the outcome of a write is unknown");
                 unavailable().on(RetryReason::OutcomeUnknown(shard))
             }
+            RequestError::QuorumLost(_) => {
+                Self::unavailable("The cluster has lost its quorum; try again later", ONE_SECOND)
+            }
             RequestError::Unavailable { reason } => {
                 tracing::warn!(reason, "a request could not be served");
                 unavailable()

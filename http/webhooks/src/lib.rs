@@ -162,6 +162,10 @@ async fn test(call: Call, _: Empty) -> Result<Counted<Data<Delivery>, &'static s
     let tested = webhooks_of(&call)?.test(&call.context(), id).await;
     let (delivery, body, level) = tested.map_err(|error| match error {
         TestError::Exhausted(exhausted) => Error::from(exhausted),
+        TestError::Paused => {
+            let message = "Webhooks are paused after a restore, until the operator resumes them";
+            Error::unavailable(message, std::time::Duration::from_secs(60))
+        }
         TestError::Request(error) => error.into(),
     })?;
     Ok(Counted(Data((delivery, Some(body)).into()), level))

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::File;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use janua_actors::redirect::is_listable;
 use janua_base::ids::TenantId;
@@ -17,7 +17,7 @@ use tracing_subscriber::EnvFilter;
 use url::Url;
 
 use super::layers::Layers;
-use super::{Config, Secret, WebUrl};
+use super::{Config, Secret, WebUrl, backup};
 
 /// Minimum length of a secret, in characters.
 const SECRET_LENGTH: usize = 32;
@@ -35,6 +35,7 @@ const DAY: u64 = 24 * 3600;
 pub fn combinations(config: &Config, layers: &mut Layers) {
     http(config, layers);
     cluster(config, layers);
+    backup::check(config, layers);
     secrets(config, layers);
     tokens_and_passwords(config, layers);
     mail_and_passkeys(config, layers);
@@ -75,7 +76,7 @@ fn cluster(config: &Config, layers: &mut Layers) {
     layers.require(
         advertise,
         "cluster.advertise",
-        "must be a host and a port, such as node-1.internal:7000, or empty",
+        "must be a host and a port at which other nodes reach this one, such as node-1.internal:7000: no URL, and not 0.0.0.0; or empty",
     );
     let reachable = cluster.advertise.is_some() || !cluster.listen.ip().is_unspecified();
     layers.require(
@@ -233,10 +234,13 @@ fn is_secret(secret: &Secret, prefix: &str) -> bool {
         && !text.contains(char::is_whitespace)
 }
 
+/// True for an address to which another machine can connect.
 fn is_host_and_port(text: &str) -> bool {
-    let parts = text.rsplit_once(':');
-    parts.is_some_and(|(host, port)| {
-        !host.is_empty() && port.parse::<u16>().is_ok_and(|port| port > 0)
+    if let Ok(address) = text.parse::<SocketAddr>() {
+        return !address.ip().to_canonical().is_unspecified() && address.port() > 0;
+    }
+    text.rsplit_once(':').is_some_and(|(host, port)| {
+        is_plain(host, b"-_.") && port.parse::<u16>().is_ok_and(|port| port > 0)
     })
 }
 
@@ -289,6 +293,7 @@ pub fn warnings(config: &Config) -> Vec<String> {
     if config.webhooks.allowed_networks.iter().any(|network| network.contains(&METADATA_SERVICE)) {
         warnings.push(format!("webhooks.allowed_networks contains {METADATA_SERVICE}, the metadata service of cloud providers: every registered user can send requests to it"));
     }
+    warnings.extend(backup::warning(config));
     warnings.extend(expired_certificate(config));
     warnings.extend(misspelled_variables(std::env::vars_os().map(|(name, _)| name)));
     if let Some(file) = &config.geoip.database

@@ -47,6 +47,9 @@ pub fn check(config: &Config, layers: &mut Layers) {
         });
         require("mail.smtp_ca", trusted);
     }
+    if let Some(file) = &config.backup.ca_file {
+        require("backup.ca_file", authority(file).map(drop));
+    }
     for (name, provider) in &config.oauth {
         if let Some(file) = &provider.ca_file {
             require(&format!("oauth.{name}.ca_file"), authority(file).map(drop));
@@ -65,7 +68,7 @@ pub fn key_material(file: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
     }
 }
 
-/// Reads the certificate authority of an identity provider.
+/// Reads the certificate authority of another server.
 pub fn authority(file: &Path) -> Result<Trust, String> {
     Trust::with_authority(&read(file)?)
         .map_err(|error| format!("{} is not a certificate authority: {error}", file.display()))

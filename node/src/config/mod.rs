@@ -3,6 +3,7 @@
 //! Each key is read in one line of `Config::read`, so that a test can find unused keys. This module
 //! starts and creates nothing; only `files` opens files that keys name.
 
+mod backup;
 mod check;
 pub mod files;
 mod layers;
@@ -95,6 +96,7 @@ sections! {
         previous_secret: Option<Secret>,
         shards: Number<1, 1024>,
         replicas: Number<1, 5>,
+        quorum_timeout: Span,
         max_data_version: Option<Number<1, { version::NEWEST as u64 }>>,
     }
     /// Storage and its encryption.
@@ -105,6 +107,21 @@ sections! {
         key_secret: Option<Secret>,
         previous_key_file: Option<PathBuf>,
         previous_key_secret: Option<Secret>,
+    }
+    /// Scheduled backups.
+    backup: Backup {
+        interval: Option<Span>,
+        keep: Number<1, 100_000>,
+        directory: Option<PathBuf>,
+        bucket: Option<String>,
+        endpoint: Option<WebUrl>,
+        region: String,
+        prefix: Option<String>,
+        access_key_id: Option<String>,
+        secret_access_key: Option<Secret>,
+        ca_file: Option<PathBuf>,
+        part_bytes: Number<{ 5 << 20 }, { 1 << 30 }>,
+        timeout: Span,
     }
     /// Assignment of requests to tenants.
     tenancy: Tenancy {

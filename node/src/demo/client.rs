@@ -109,13 +109,16 @@ impl Client {
     pub async fn send(&self, request: &Request<'_>, excluded: Option<usize>) -> (usize, Outcome) {
         let key = format!("demo-{}", self.keys.fetch_add(1, Ordering::Relaxed));
         let first = self.choose(excluded);
-        match self.send_to(first, request, &key).await {
+        let (node, outcome) = match self.send_to(first, request, &key).await {
             Outcome::Unknown => {
+                self.statistics.retried();
                 let second = self.choose(excluded.or(Some(first)));
                 (second, self.send_to(second, request, &key).await)
             }
             answer => (first, answer),
-        }
+        };
+        self.statistics.record_request(!matches!(outcome, Outcome::Unknown));
+        (node, outcome)
     }
 
     /// Returns the next ready node other than `excluded`, or any other node if none is ready.
@@ -140,9 +143,7 @@ impl Client {
         if !request.body.is_null() {
             builder = builder.json(&request.body);
         }
-        let outcome = outcome(builder).await.unwrap_or(Outcome::Unknown);
-        self.statistics.record_request(!matches!(outcome, Outcome::Unknown));
-        outcome
+        outcome(builder).await.unwrap_or(Outcome::Unknown)
     }
 }
 

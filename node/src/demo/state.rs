@@ -118,10 +118,10 @@ impl State {
 
     /// Summarizes the demo on one line.
     pub fn summary(&self) -> String {
-        let Counts { acknowledged, checked, lost, .. } = &self.counts;
+        let Counts { acknowledged, checked, lost, retried, failed, .. } = &self.counts;
         format!(
             "{acknowledged} writes acknowledged, {checked} checked at another node, {lost} lost; \
-             nodes killed: {}",
+             requests retried {retried}, failed {failed}; nodes killed: {}",
             self.kills
         )
     }

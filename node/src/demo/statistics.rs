@@ -9,7 +9,8 @@ use serde::Serialize;
 #[derive(Debug, Default)]
 pub struct Statistics {
     answered: AtomicU64,
-    unanswered: AtomicU64,
+    retried: AtomicU64,
+    failed: AtomicU64,
     acknowledged: AtomicU64,
     checked: AtomicU64,
     lost: AtomicU64,
@@ -22,8 +23,10 @@ pub struct Statistics {
 pub struct Counts {
     /// Requests that succeeded or were rejected.
     pub answered: u64,
-    /// Requests without a response, or with a temporary error such as 503.
-    pub unanswered: u64,
+    /// Requests that were sent again, after no response or a temporary error such as 503.
+    pub retried: u64,
+    /// Requests whose retry has failed as well.
+    pub failed: u64,
     /// Writes that succeeded.
     pub acknowledged: u64,
     /// Acknowledged writes that another node confirmed.
@@ -36,9 +39,14 @@ pub struct Counts {
 }
 
 impl Statistics {
-    /// Counts a request.
+    /// Counts a request that is sent again.
+    pub fn retried(&self) {
+        increment(&self.retried);
+    }
+
+    /// Counts a request after its last attempt.
     pub fn record_request(&self, answered: bool) {
-        increment(if answered { &self.answered } else { &self.unanswered });
+        increment(if answered { &self.answered } else { &self.failed });
     }
 
     /// Counts an acknowledged write.
@@ -64,7 +72,8 @@ impl Statistics {
         let (checked, lost) = (count(&self.checked), count(&self.lost));
         Counts {
             answered: count(&self.answered),
-            unanswered: count(&self.unanswered),
+            retried: count(&self.retried),
+            failed: count(&self.failed),
             acknowledged: count(&self.acknowledged),
             checked,
             lost,

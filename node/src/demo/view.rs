@@ -116,8 +116,8 @@ fn write_summary(state: &State) -> Paragraph<'_> {
     let below = match &counts.first_loss {
         Some(loss) => Line::from(format!("lost first: {loss}")).red(),
         None => Line::from(format!(
-            "requests unanswered {}   nodes killed {}",
-            counts.unanswered, state.kills
+            "requests retried {}, failed {}   nodes killed {}",
+            counts.retried, counts.failed, state.kills
         )),
     };
     let lines = vec![Line::from(vec![verified.into(), lost]), below];
@@ -181,7 +181,7 @@ mod tests {
             "leader   1   -   3   1",
             " Requests answered a second: 57 ",
             "acknowledged 20   checked later at another node 18   lost 0",
-            "requests unanswered 0   nodes killed 4",
+            "requests retried 0, failed 0   nodes killed 4",
             "1-3, arrows: select   k: kill / restart   s: suspend / resume   q: quit",
         ] {
             assert!(view.contains(row), "no {row:?} in\n{view}");

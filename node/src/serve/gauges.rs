@@ -3,9 +3,12 @@
 use std::fs;
 
 use janua_engine::Shards;
+use janua_http::app::App;
 use janua_http::server::tls_expiry;
 use janua_http::settings::TlsFiles;
 use metrics::gauge;
+
+use super::monitoring::DiskSpace;
 
 /// Sets all gauges that are not maintained elsewhere.
 pub fn update(shards: Option<&Shards>, tls: Option<&TlsFiles>) {
@@ -21,6 +24,28 @@ pub fn update(shards: Option<&Shards>, tls: Option<&TlsFiles>) {
     }
     if let Some(shards) = shards {
         update_shards(shards);
+    }
+}
+
+/// Sets the gauges of a node that has started.
+pub fn update_cluster(app: &App, disk: Option<DiskSpace>) {
+    if let Some(disk) = disk {
+        gauge!("janua_disk_free_bytes").set(disk.free as f64);
+        gauge!("janua_disk_capacity_bytes").set(disk.capacity as f64);
+    }
+    if let Ok(membership) = app.membership() {
+        let view = membership.local_view();
+        let reachable = view.nodes.iter().filter(|node| node.is_reachable).count();
+        gauge!("janua_cluster_nodes").set(view.nodes.len() as f64);
+        gauge!("janua_cluster_nodes_reachable").set(reachable as f64);
+        gauge!("janua_cluster_shards_without_quorum").set(view.without_quorum.len() as f64);
+    }
+    if let Ok(runtime) = app.runtime() {
+        let is_paused = runtime.deliveries_paused_since().is_some();
+        gauge!("janua_deliveries_paused").set(u8::from(is_paused));
+        if let Some(started) = runtime.last_complete_backup() {
+            gauge!("janua_backup_age_seconds").set(runtime.clock().now().since(started));
+        }
     }
 }
 

@@ -3,7 +3,9 @@
 mod descriptors;
 mod gauges;
 pub mod membership;
+mod monitoring;
 mod rejoin;
+mod sampling;
 pub mod wiring;
 
 use std::convert::Infallible;
@@ -21,8 +23,7 @@ use janua_base::encryption::Key;
 use janua_base::secret::Secret;
 use janua_engine::files::RealDisk;
 use janua_engine::{Claim, Components, Shards};
-use janua_http::app::{App, Services};
-use janua_http::settings::TlsFiles;
+use janua_http::app::App;
 use janua_services::clock::{SharedClock, SystemClock};
 use janua_storage::cluster_key::{self, ClusterKeyError};
 use janua_storage::membership::{Membership, NodeOptions, TimeAndSeed};
@@ -36,6 +37,7 @@ use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use self::membership::ClusterPort;
+use self::monitoring::Monitoring;
 use crate::cli::Serve;
 use crate::config::{self, Config};
 use crate::failure::{Failure, failed};
@@ -104,9 +106,10 @@ async fn serve(
     let clock: SharedClock = Arc::new(clock);
     let storage = Arc::new(OnceLock::new());
     let _upkeep = upkeep(metrics.clone());
+    let monitoring = Monitoring::new(config, settings.tls.clone(), &clock, metrics);
     let tls = settings.tls.is_some();
     let addresses = (public.local_addr(), admin.as_ref().map(TcpListener::local_addr));
-    let services = services(&storage, &clock, metrics, settings.tls.clone());
+    let services = monitoring.services(&storage);
     let app = App::new(settings, services, janua::endpoints()).map_err(failed)?;
 
     // The server reports liveness from here on, and serves requests once the rest is open.
@@ -123,6 +126,7 @@ async fn serve(
         app.set_membership(membership.clone());
     }
     app.open(opened.runtime.clone());
+    let _sampling = monitoring.start(&app, &opened.shards);
     output.print_addresses(
         addresses.0.map_err(failed)?,
         addresses.1.transpose().map_err(failed)?,
@@ -192,6 +196,7 @@ async fn open(
             supersedes: founding::superseded(directory),
             replicas: wiring::replicas(config),
             removal_delay: wiring::shutdown_delay(config),
+            quorum_timeout: config.cluster.quorum_timeout.0,
             secrets,
         };
         let stamp: TimeAndSeed = Arc::new(move || (clock.now(), clock.random()));
@@ -331,25 +336,6 @@ async fn start_actors(
         })?;
     }
     Ok((runtime, key, founded))
-}
-
-fn services(
-    storage: &Arc<OnceLock<Arc<Shards>>>,
-    clock: &SharedClock,
-    metrics: PrometheusHandle,
-    tls: Option<TlsFiles>,
-) -> Services {
-    let (storage, measured) = (storage.clone(), storage.clone());
-    Services {
-        clock: clock.clone(),
-        unready: Box::new(move || {
-            storage.get().map(|shards| shards.health().reasons).unwrap_or_default()
-        }),
-        metrics: Box::new(move || {
-            gauges::update(measured.get().map(|shards| &**shards), tls.as_ref());
-            metrics.render()
-        }),
-    }
 }
 
 /// Aggregates metric samples regularly, so that they do not accumulate in memory without scrapes.

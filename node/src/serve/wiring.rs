@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use janua::ExtensionOptions;
+use janua_actors::backup::Schedule;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Settings, Tokens, Webauthn};
@@ -14,6 +15,7 @@ use janua_base::secret::Secret;
 use janua_base::version;
 use janua_engine::Options as Storage;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
+use janua_services::backup_store::{BackupStore, Bucket as BucketClient, BucketSettings};
 use janua_services::hashing::Cost;
 use janua_services::outbound::{OutboundSettings, Proxy};
 use janua_services::smtp::Relay;
@@ -121,10 +123,40 @@ pub fn actor_options(config: &Config) -> Result<Actors, Failure> {
         extensions: janua::actors(extension_options(config)),
         geoip: config.geoip.database.clone(),
         dns: config.dns.server,
+        backups: backup_schedule(config)?,
         mail: mail(config)?,
         mail_limits: mail_limits(&config.limits),
         ..Actors::default()
     })
+}
+
+fn backup_schedule(config: &Config) -> Result<Option<Schedule>, Failure> {
+    let Some(interval) = config.backup.interval else { return Ok(None) };
+    let keep = saturate(config.backup.keep);
+    Ok(backup_store(config)?.map(|store| Schedule::new(interval.0, keep, store)))
+}
+
+/// Returns the place of scheduled backups, if one is configured.
+pub fn backup_store(config: &Config) -> Result<Option<BackupStore>, Failure> {
+    let backup = &config.backup;
+    let (Some(name), Some(secret_access_key)) = (&backup.bucket, secret(backup.secret_access_key.as_ref())) else {
+        return Ok(backup.directory.clone().map(BackupStore::Directory));
+    };
+    let trust = backup.ca_file.as_deref().map(authority).transpose();
+    let settings = BucketSettings {
+        name: name.clone(),
+        endpoint: backup.endpoint.as_ref().map(|url| url.as_str().into()),
+        region: backup.region.clone(),
+        prefix: backup.prefix.clone().unwrap_or_default(),
+        access_key_id: backup.access_key_id.clone().unwrap_or_default(),
+        secret_access_key,
+        trust: trust.map_err(|problem| failed(format!("backup.ca_file: {problem}")))?,
+        part_bytes: saturate(backup.part_bytes),
+        timeout: backup.timeout.0,
+    };
+    let bucket = BucketClient::new(settings, outbound(config)?);
+    let bucket = bucket.map_err(|error| failed(format!("backup.bucket: {error}")))?;
+    Ok(Some(BackupStore::Bucket(Box::new(bucket))))
 }
 
 /// Returns the settings of outgoing HTTP calls.

@@ -12,6 +12,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
 use openraft::{BasicNode, ChangeMembers, RaftMetrics, ServerState, TokioInstant};
 use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::error::Unavailable;
@@ -100,6 +101,34 @@ impl Shard {
         let running = self.running()?;
         let metrics = running.metrics.borrow_watched();
         lease::leads(&metrics).then(|| Members::of(&metrics))
+    }
+
+    /// Returns the voters according to this node's replica: two sets during a change, and none without a replica.
+    pub fn voters(&self) -> Vec<BTreeSet<u64>> {
+        let Some(running) = self.running() else { return Vec::new() };
+        let metrics = running.metrics.borrow_watched();
+        let sets = metrics.membership_config.get_joint_config();
+        if is_member(&metrics) { sets.clone() } else { Vec::new() }
+    }
+
+    /// Records that the quorum is lost, or that it has returned.
+    pub fn set_quorum_lost(&self, is_lost: bool) {
+        self.quorum_lost.send_if_modified(|before| std::mem::replace(before, is_lost) != is_lost);
+    }
+
+    /// True if no election can succeed, so that requests need not wait for one.
+    pub fn has_lost_quorum(&self) -> bool {
+        *self.quorum_lost.borrow()
+    }
+
+    /// Subscribes to [`Self::has_lost_quorum`].
+    pub fn quorum_changes(&self) -> watch::Receiver<bool> {
+        self.quorum_lost.subscribe()
+    }
+
+    /// True if this node has started a transfer of its leadership in this term.
+    pub fn has_transferred_in(&self, term: u64) -> bool {
+        self.transferred_in_term.load(Ordering::SeqCst) == term
     }
 
     /// Adds a node as a learner, which then catches up.

@@ -219,6 +219,7 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
         liveness: LeaderLiveness::default(),
         changed: opening.changed.clone(),
         transferred_in_term: AtomicU64::default(),
+        quorum_lost: watch::Sender::new(false),
         placed_here: watch::Sender::new(true),
         claimed_ms: AtomicU64::default(),
         removals,

@@ -111,6 +111,8 @@ pub struct Shard {
     pub(super) transferred_in_term: AtomicU64,
     /// The cluster's records place a replica of the shard on this node.
     pub(super) placed_here: watch::Sender<bool>,
+    /// True while this node has reached no majority of the voters for longer than an election.
+    pub(super) quorum_lost: watch::Sender<bool>,
     /// Time of the last claim of another node to lead the shard, in milliseconds of `liveness`; 0
     /// if never.
     pub(super) claimed_ms: AtomicU64,

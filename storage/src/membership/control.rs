@@ -10,6 +10,7 @@ use janua_state::command::{EncodedCommand, Outcome};
 use serde::{Deserialize, Serialize};
 
 use super::reset::Reset;
+use super::status::{NodeReport, Sample};
 
 /// Request on the control channel. Append-only.
 #[derive(Debug, Serialize, Deserialize)]
@@ -31,6 +32,10 @@ pub enum ControlRequest {
     CheckClock,
     /// Sets the time of the shards that the node leads.
     SetTime,
+    /// Requests the node's part of the status of the cluster.
+    Status,
+    /// Requests the node's samples of the last hour.
+    Samples,
 }
 
 /// Response on the control channel. Append-only.
@@ -52,6 +57,10 @@ pub enum ControlResponse {
     Removed(bool),
     /// Shards whose time was set.
     TimeSet(Vec<ShardId>),
+    /// The node's part of the status of the cluster.
+    Status(Box<NodeReport>),
+    /// The node's samples, oldest first.
+    Samples(Vec<Sample>),
 }
 
 /// Data that a joining node receives.

@@ -7,6 +7,7 @@ pub mod control;
 pub mod join;
 pub mod liveness;
 pub mod lobby;
+mod monitor;
 pub mod node_identity;
 pub mod placement;
 mod propose;
@@ -14,13 +15,14 @@ mod reconcile;
 pub mod reset;
 mod run;
 mod set_time;
+pub mod status;
 #[cfg(test)]
 mod tests;
 mod version_agreement;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -30,10 +32,13 @@ use tokio::sync::{Notify, watch};
 use tokio_util::task::AbortOnDropHandle;
 
 use self::control::{ControlRequest, ControlResponse, Report};
+use self::monitor::Observations;
+pub use self::monitor::{Election, ElectionCause, LocalView, Reachability};
 use self::node_identity::NodeIdentity;
+use self::status::{Describe, Sample};
 pub use self::propose::ProposalError;
 pub use self::set_time::TimeNotSet;
-pub use self::version_agreement::{ClusterSettings, StartError, UnsupportedCommand};
+pub use self::version_agreement::{ClusterSettings, StartError};
 use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::error::StorageError;
@@ -41,9 +46,7 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
 use janua_engine::{Members, Shards};
-use janua_state::capability::cluster::{
-    self, Announce, Drain, Node, NodeState, SetReplicas, Version,
-};
+use janua_state::capability::cluster::{self, Announce, Node, NodeState, Version};
 use janua_state::capability::tenants::Cluster;
 use janua_state::view::View;
 
@@ -71,6 +74,8 @@ pub struct NodeOptions {
     /// Minimum time between the request to remove a connected node and its removal. Load balancers notice
     /// meanwhile that the node is not ready.
     pub removal_delay: Duration,
+    /// Time without a reachable majority after which requests no longer wait for an election.
+    pub quorum_timeout: Duration,
     /// Secrets of the cluster.
     pub secrets: Secrets,
 }
@@ -80,7 +85,8 @@ pub type Known = Option<Arc<Vec<Node>>>;
 
 /// Returns the versions of a node that supports this data version.
 pub fn version(supported: u16) -> Version {
-    Version { protocol: PROTOCOL, data: supported }
+    let parts = [env!("CARGO_PKG_VERSION_MAJOR"), env!("CARGO_PKG_VERSION_MINOR"), env!("CARGO_PKG_VERSION_PATCH")];
+    Version { protocol: PROTOCOL, data: supported, program: parts.map(|part| part.parse().unwrap_or_default()) }
 }
 
 /// Membership of this node in the cluster. Its tasks end when it is dropped.
@@ -109,31 +115,11 @@ struct Inner {
     proposal_lock: tokio::sync::Mutex<()>,
     /// Current secrets of the cluster.
     secrets: Mutex<Secrets>,
-}
-
-/// State of the cluster, as known by one node.
-#[derive(Debug, Clone)]
-pub struct Status {
-    /// Id of the cluster.
-    pub cluster: [u8; 16],
-    /// Agreed data version.
-    pub agreed: u16,
-    /// Number of replicas of each shard.
-    pub replicas: usize,
-    /// Nodes, without removed ones.
-    pub nodes: Vec<Node>,
-    /// Shards, in order.
-    pub shards: Vec<ShardStatus>,
-}
-
-/// State of one shard.
-#[derive(Debug, Clone)]
-pub struct ShardStatus {
-    pub id: ShardId,
-    /// Leader, and the members that it reports; `None` if no node claims to lead.
-    pub leader: Option<(u64, Members)>,
-    /// Number of tenants.
-    pub tenants: usize,
+    observations: Mutex<Observations>,
+    /// Source of this node's facts.
+    describe: OnceLock<Describe>,
+    /// This node's samples of the last hour, oldest first.
+    samples: Mutex<VecDeque<Sample>>,
 }
 
 impl Membership {
@@ -182,6 +168,9 @@ impl Membership {
             known: watch::Sender::default(),
             rebalances: watch::Sender::default(),
             removed: Mutex::default(),
+            observations: Mutex::default(),
+            describe: OnceLock::new(),
+            samples: Mutex::default(),
             shards,
         });
         run::watch(&inner);
@@ -204,45 +193,10 @@ impl Membership {
         self.inner.known.subscribe()
     }
 
-    /// Sets the number of replicas of each shard, one of [`cluster::REPLICAS`].
-    pub async fn set_replicas(&self, replicas: u8) -> Result<(), ProposalError> {
-        self.inner.check_supported::<SetReplicas>().map_err(ProposalError::Unsupported)?;
-        self.inner.propose(&SetReplicas { replicas, overwrites: true }).await
-    }
-
-    /// Returns the state of the cluster. Requests a report from every node.
-    pub async fn status(&self) -> Result<Status, StorageError> {
-        let nodes = self.nodes()?;
-        let reports = self.inner.reports(&nodes).await;
-        let records = self.inner.shards.shard(ShardId(0)).follow();
-        let records = records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?;
-        let tenants = View::new(&records, TenantNumber::CLUSTER).tenant_numbers()?;
-        let count = self.inner.shards.iter().count() as u16;
-        let shards = (0..count).map(ShardId).map(|id| ShardStatus {
-            id,
-            leader: leader_of(&reports, id),
-            tenants: tenants.iter().filter(|number| number.shard(count) == id).count(),
-        });
-        let (cluster, settings) =
-            (self.inner.identity.lock().cluster, self.inner.cluster_settings()?);
-        Ok(Status {
-            cluster,
-            agreed: settings.version,
-            replicas: settings.replicas.map_or(self.inner.options.replicas, usize::from),
-            nodes,
-            shards: shards.collect(),
-        })
-    }
-
     /// Replaces the secrets of the cluster. Connections that another secret authenticated end.
     pub fn set_secrets(&self, secrets: Secrets) -> Result<(), IdentityError> {
         *self.inner.secrets.lock() = secrets;
         self.inner.renew()
-    }
-
-    /// Starts to move all replicas away from a node, which is then removed.
-    pub async fn remove(&self, node: u64) -> Result<(), ProposalError> {
-        self.inner.propose(&Drain { node }).await
     }
 
     /// Transfers the leadership of all shards to the preferred nodes at once.

@@ -191,7 +191,7 @@ mod tests {
             http_address: String::new(),
             cluster_address: String::new(),
             state,
-            version: Version { protocol: 1, data: 1 },
+            version: Version { protocol: 1, data: 1, program: [0, 1, 0] },
             incarnation: 1,
             joined: Timestamp(0),
             ticket: None,

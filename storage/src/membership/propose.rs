@@ -17,7 +17,7 @@ use janua_state::outbox::Channel;
 use tokio::time::{Instant, sleep};
 
 use super::control::{ControlRequest, ControlResponse};
-use super::{Inner, UnsupportedCommand};
+use super::Inner;
 use crate::replication;
 
 /// Time limit for a proposal, including changes of the leader.
@@ -33,9 +33,6 @@ pub enum ProposalError {
     /// A rule rejects the command.
     #[error("the change was rejected: {0:?}")]
     Rejected(Rejection),
-    /// Some nodes do not support the command yet.
-    #[error("{0}")]
-    Unsupported(UnsupportedCommand),
     /// The proposal was not committed in time. It may still be applied.
     #[error("the change was not committed in time: {0}")]
     OutcomeUnknown(String),
@@ -174,6 +171,8 @@ impl Inner {
                 Err(unavailable) => ControlResponse::Unavailable(unavailable.to_string()),
             },
             ControlRequest::Report => ControlResponse::Report(self.report()),
+            ControlRequest::Status => ControlResponse::Status(Box::new(self.node_report())),
+            ControlRequest::Samples => ControlResponse::Samples(self.own_samples()),
             ControlRequest::Rebalance => self.request_rebalance(),
             ControlRequest::CheckClock | ControlRequest::SetTime => {
                 self.answer_time(&message).await

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::reconcile::reconcile;
 use super::version_agreement::agree;
-use super::{Inner, set_time};
+use super::{Inner, monitor, set_time};
 use crate::replication;
 
 /// Time until the next check, while something is in progress and otherwise.
@@ -45,6 +45,7 @@ async fn run_tasks(inner: &Arc<Inner>) {
     tasks.spawn(publish_record(inner.clone()));
     tasks.spawn(remove_drained_nodes(inner.clone()));
     tasks.spawn(agree(inner.clone()));
+    tasks.spawn(monitor::run(inner.clone()));
     tasks.spawn(renew(inner.clone()));
     tasks.spawn(set_time::report(inner.clone()));
     for shard in inner.shards.iter() {

@@ -109,6 +109,7 @@ impl Member {
             identity: Some(identity),
             replicas: 1,
             removal_delay: Duration::ZERO,
+            quorum_timeout: Duration::from_secs(3),
             secrets: secrets(),
         };
         let stamp: TimeAndSeed = Arc::new(|| (now(), [0; 32]));
@@ -174,11 +175,8 @@ async fn a_newer_command_waits_until_every_node_supports_it() {
         [&first, &second].iter().all(|node| node.has_versions(OLDEST, &[OLDEST, LATER]))
     })
     .await;
-    let not_yet = UnsupportedCommand {
-        problem: TooNew { needed: LATER, agreed: OLDEST },
-        older: vec!["node-1".to_owned()],
-    };
-    assert_eq!(second.membership.inner.check_supported::<LaterCommand>(), Err(not_yet));
+    let check = |node: &Member| node.membership.inner.shards.data_versions().check_version(LATER);
+    assert_eq!(check(&second), Err(TooNew { needed: LATER, agreed: OLDEST }));
 
     let first = first.upgrade().await;
     until("both have agreed", || {
@@ -186,7 +184,7 @@ async fn a_newer_command_waits_until_every_node_supports_it() {
     })
     .await;
     for node in [&first, &second] {
-        assert_eq!(node.membership.inner.check_supported::<LaterCommand>(), Ok(()));
+        assert_eq!(check(node), Ok(()));
         let later = LaterCommand(RemoveExpired { entries: Vec::new() });
         node.membership.inner.propose(&later).await.expect("an accepted command");
     }

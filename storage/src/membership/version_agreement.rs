@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
-use janua_base::version::{OLDEST, TooNew, TooOld};
+use janua_base::version::{OLDEST, TooOld};
 use janua_engine::Unavailable;
 use janua_state::capability::cluster::{self, AgreeOnVersion, Node, NodeState, SetReplicas};
-use janua_state::command::{Command, EncodedCommand, Outcome};
+use janua_state::command::{EncodedCommand, Outcome};
 use tokio::time::sleep;
 
 use super::Inner;
@@ -127,36 +127,6 @@ impl Inner {
             if let Err(error) = node_identity.write(&self.options.data_dir) {
                 tracing::warn!(%error, "the version of the cluster was not stored");
             }
-        }
-    }
-
-    /// Checks whether a command may be proposed now; otherwise returns the nodes that are too old.
-    pub(super) fn check_supported<C: Command>(&self) -> Result<(), UnsupportedCommand> {
-        let Err(problem) = self.shards.data_versions().check_version(C::SINCE) else {
-            return Ok(());
-        };
-        let nodes = self.nodes().unwrap_or_default();
-        let older = nodes.into_iter().filter(|node| node.version.data < problem.needed);
-        Err(UnsupportedCommand { problem, older: older.map(|node| node.name).collect() })
-    }
-}
-
-/// Error: some nodes do not support a command yet.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct UnsupportedCommand {
-    /// Required and agreed version.
-    pub problem: TooNew,
-    /// Names of the nodes that are too old.
-    pub older: Vec<String>,
-}
-
-impl std::fmt::Display for UnsupportedCommand {
-    fn fmt(&self, to: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(to, "{}", self.problem)?;
-        if self.older.is_empty() {
-            Ok(())
-        } else {
-            write!(to, " (older: {})", self.older.join(", "))
         }
     }
 }

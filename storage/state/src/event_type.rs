@@ -119,6 +119,7 @@ impl EventType {
         Event {
             id: EventId::new(TIME.0, 1),
             sequence: 1042,
+            epoch: 1,
             name: self.audit_name.into(),
             user: self.concerns_user().then(|| UserId::new(TIME.0, 2)),
             organization: Some(janua_base::ids::OrganizationId::new(TIME.0, 3)),

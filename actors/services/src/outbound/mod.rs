@@ -19,6 +19,7 @@ pub(crate) use self::address::is_public;
 pub use self::authorities::Trust;
 pub use self::delivery::{DeliveryClient, DeliveryRequest, DeliverySettings};
 pub use self::network::OutboundSettings;
+pub(crate) use self::network::root;
 pub use self::proxy::{InvalidProxy, Proxy};
 pub use self::urls::{is_loopback, is_web_url};
 use crate::fair::{Party, Pool, PoolError, Slot};

@@ -138,6 +138,12 @@ impl OutboundSettings {
         }
     }
 
+    /// Prepares a client for a server from the operator's configuration, which may have any address.
+    pub(crate) fn operator_client(self, trust: Option<Trust>) -> Result<ClientBuilder, String> {
+        let trust = trust.map_or_else(|| Trust::new(Vec::new()), Ok)?;
+        Ok(Arc::new(self).client(&trust, Reach::Any))
+    }
+
     /// Returns the reason of a failed call, for the party that has configured the URL.
     pub(super) fn reason(&self, error: &reqwest::Error, reach: Reach) -> String {
         if self.proxy.is_some() && reach != Reach::Any && error.is_connect() {
@@ -156,7 +162,7 @@ fn is_private_name(name: &str) -> bool {
 }
 
 /// The root cause of an error: the outer errors are generic and contain the URL.
-pub(super) fn root(error: &reqwest::Error) -> &dyn Error {
+pub(crate) fn root(error: &reqwest::Error) -> &dyn Error {
     let mut root: &dyn Error = error;
     while let Some(source) = root.source() {
         root = source;

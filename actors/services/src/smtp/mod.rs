@@ -24,7 +24,10 @@ const IDLE: Duration = Duration::from_secs(30);
 
 /// Configured mail server.
 #[derive(Debug, Clone)]
-pub struct Relay(AsyncSmtpTransportBuilder);
+pub struct Relay {
+    transport: AsyncSmtpTransportBuilder,
+    host: String,
+}
 
 /// Invalid address of a mail server.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -99,7 +102,7 @@ impl Relay {
         let to_invalid_relay =
             |error: lettre::transport::smtp::Error| InvalidRelay(error.to_string());
         let mut parameters =
-            TlsParameters::builder(host).certificate_store(CertificateStore::Default);
+            TlsParameters::builder(host.clone()).certificate_store(CertificateStore::Default);
         if let Some(pem) = authority {
             if !String::from_utf8_lossy(pem).contains("-----BEGIN CERTIFICATE-----") {
                 return Err(invalid("it contains no PEM certificate"));
@@ -121,18 +124,23 @@ impl Relay {
         let builder = AsyncSmtpTransport::<Tokio1Executor>::from_url(url.as_str())
             .map_err(to_invalid_relay)?;
         let builder = builder.hello_name(machine_name());
-        Ok(Self(builder.port(port).tls(tls).timeout(Some(TIMEOUT))))
+        Ok(Self { transport: builder.port(port).tls(tls).timeout(Some(TIMEOUT)), host })
+    }
+
+    /// Name or address of the server.
+    pub fn host(&self) -> &str {
+        &self.host
     }
 
     /// Sets the name of this machine in `EHLO` (RFC 5321 §4.1.1.1).
     pub fn named(self, name: String) -> Self {
-        Self(self.0.hello_name(ClientId::Domain(name)))
+        Self { transport: self.transport.hello_name(ClientId::Domain(name)), ..self }
     }
 
     /// Creates a pool of at most `max` connections, which connects when needed.
     pub fn connections(&self, max: u32) -> Connections {
         let pool = PoolConfig::new().max_size(max).idle_timeout(IDLE);
-        Connections(self.0.clone().pool_config(pool).build())
+        Connections(self.transport.clone().pool_config(pool).build())
     }
 }
 
@@ -159,11 +167,14 @@ fn is_loopback(host: &str) -> bool {
 }
 
 impl Connections {
-    /// Sends a mail to the server.
-    pub async fn send(&self, mail: Mail<'_>) -> Result<(), SmtpError> {
+    /// Sends a mail to the server, and returns its reply.
+    pub async fn send(&self, mail: Mail<'_>) -> Result<String, SmtpError> {
         let message = compose(mail).map_err(SmtpError::Permanent)?;
         match self.0.send(message).await {
-            Ok(_) => Ok(()),
+            Ok(reply) => {
+                let lines: Vec<_> = reply.message().collect();
+                Ok(format!("{} {}", reply.code(), lines.join(" ")))
+            }
             Err(error) if !error.is_permanent() => Err(SmtpError::Temporary(error.to_string())),
             Err(error) => {
                 let text = error.to_string();
@@ -237,7 +248,7 @@ mod tests {
         for far in ["mail.example", "10.0.0.1", "localhost.example", "[2001:db8::1]"] {
             assert!(!is_loopback(far), "{far}");
         }
-        let tls = |address: &str| format!("{:?}", Relay::new(address, None).expect("an address").0);
+        let tls = |address: &str| format!("{:?}", Relay::new(address, None).expect("an address").transport);
         assert!(tls("smtp://mail.example").contains("Required"));
         assert!(tls("smtp://localhost").contains("Opportunistic"));
         assert!(tls("smtp://mail.example?tls=opportunistic").contains("Opportunistic"));

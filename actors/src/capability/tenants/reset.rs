@@ -6,6 +6,7 @@
 
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
+use janua_state::capability::cluster::PauseDeliveries;
 use janua_state::capability::sessions::{EndAll, EndReason};
 use janua_state::capability::tenants::{
     Cause, IncompleteTenant, RemoveIncomplete, ResetClusterId, ResetOperator, ResetTenantKeys,
@@ -39,6 +40,10 @@ impl Runtime {
     /// Turns restored records into a separate cluster. This must finish before the cluster serves
     /// requests. After an interruption, another call completes the remaining steps.
     pub async fn reset_cluster(&self, cause: Cause) -> Result<ResetReport, RequestError> {
+        // A recovered cluster has no original that could still serve.
+        if cause == Cause::Restored {
+            self.cluster(&Context::system(), &PauseDeliveries).await?;
+        }
         let cluster = self.node().clock.random();
         self.cluster(&Context::system(), &ResetClusterId { id: cluster }).await?;
         let removed = self.remove_incomplete_tenants().await?;

@@ -133,6 +133,7 @@ pub(crate) fn append(
             head = Head { sequence: event.sequence, hash: event.hash };
             index::add(context, &event)?;
             statistics::count(context, pending)?;
+            context.report_login(&pending.event_type);
             context.put::<Event>(event.sequence, &event)?;
             tree::add_nodes(context, event.sequence)?;
         }
@@ -163,6 +164,7 @@ fn link(
     let mut event = Event {
         id: EventId::new(context.now.0, u128::from_be_bytes(first_16_bytes(id))),
         sequence,
+        epoch: context.view().audit_epoch()?.number,
         name: pending.event_type.audit_name.into(),
         user: pending.user,
         organization: own.map(|(organization, _)| *organization),

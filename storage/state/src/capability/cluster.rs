@@ -4,6 +4,8 @@
 //! Invariant: the number of a node is never reused. A node that returns without its data receives a
 //! new number, because it has lost its votes.
 
+mod deliveries;
+mod events;
 mod settings;
 
 use serde::{Deserialize, Serialize};
@@ -13,6 +15,10 @@ use janua_base::ids::{TenantNumber, UserId};
 use janua_base::records::Records;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+pub use deliveries::{DeliveryPause, PauseDeliveries, ResumeDeliveries};
+pub(crate) use events::{OPERATOR_TOKEN_RESET, event};
+pub use events::{Maintenance, RecordMaintenance};
+use events::{NODE_DRAINING, NODE_JOINED, NODE_REMOVED};
 pub use settings::{AgreeOnVersion, REPLICAS, SetReplicas, agreed, replicas};
 use settings::{AgreedVersion, ReplicaCount};
 
@@ -32,13 +38,18 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<AgreeOnVersion>(),
         CommandType::of::<SetReplicas>(),
         CommandType::of::<SetTime>(),
+        CommandType::of::<RecordMaintenance>(),
+        CommandType::of::<PauseDeliveries>(),
+        CommandType::of::<ResumeDeliveries>(),
     ],
     records: &[
         RecordType::of::<ShardTime>(),
         RecordType::of::<Node>(),
         RecordType::of::<AgreedVersion>(),
         RecordType::of::<ReplicaCount>(),
+        RecordType::of::<DeliveryPause>(),
     ],
+    events: events::ALL,
     ..Capability::EMPTY
 };
 
@@ -65,6 +76,8 @@ pub struct Version {
     pub protocol: u16,
     /// Version of commands and records.
     pub data: u16,
+    /// Major, minor and patch version of the program.
+    pub program: [u16; 3],
 }
 
 /// A node.
@@ -196,6 +209,7 @@ impl Command for Drain {
         if node.holds_replicas() {
             node.state = NodeState::Draining;
             save(context, &node)?;
+            context.record(node.event(NODE_DRAINING));
         }
         Ok(())
     }
@@ -207,8 +221,12 @@ impl Command for Remove {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let mut node = context.get::<Node>(self.node)?.ok_or(Rejection::NotFound)?;
-        node.state = NodeState::Removed;
-        Ok(save(context, &node)?)
+        if node.state != NodeState::Removed {
+            node.state = NodeState::Removed;
+            save(context, &node)?;
+            context.record(node.event(NODE_REMOVED));
+        }
+        Ok(())
     }
 }
 
@@ -239,6 +257,7 @@ impl Command for Join {
                 return Err(Rejection::AlreadyExists.into());
             }
             save(context, &Node { state: NodeState::Removed, ..namesake.clone() })?;
+            context.record(namesake.event(NODE_REMOVED));
         }
         let node = Node {
             id: nodes.iter().map(|node| node.id).max().unwrap_or(FOUNDER) + 1,
@@ -252,6 +271,7 @@ impl Command for Join {
             ticket: Some(self.ticket),
         };
         save(context, &node)?;
+        context.record(node.event(NODE_JOINED));
         Ok(node)
     }
 }

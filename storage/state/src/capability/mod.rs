@@ -5,6 +5,7 @@
 
 pub mod api_keys;
 pub mod audit;
+pub mod backups;
 pub mod cluster;
 pub mod email_verification;
 mod hooks;
@@ -42,6 +43,7 @@ use crate::{expiry, idempotency, one_time_token, outbox, subject_index};
 static CORE: &[&Capability] = &[
     &api_keys::CAPABILITY,
     &audit::CAPABILITY,
+    &backups::CAPABILITY,
     &cluster::CAPABILITY,
     &email_verification::CAPABILITY,
     &expiry::CAPABILITY,

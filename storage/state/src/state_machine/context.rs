@@ -14,7 +14,7 @@ use crate::authorization::{Authorization, Principal};
 use crate::capability::audit::{self, Relations};
 use crate::capability::organizations::Organization;
 use crate::capability::organizations::access::SessionRequest;
-use crate::capability::sessions::Session;
+use crate::capability::sessions::{LOGGED_IN, LOGIN_FAILED, Session};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
 use crate::effect::{Effect, Topic};
@@ -218,6 +218,14 @@ impl<'c, 't> ApplyContext<'c, 't> {
     /// Notifies the actor of a session.
     pub(crate) fn session_ended(&mut self, session: SessionId) {
         self.transaction.effect(Effect::SessionEnded(session));
+    }
+
+    /// Reports the event of a login to the metrics of the leader.
+    pub(crate) fn report_login(&mut self, event_type: &EventType) {
+        let is_success = event_type.name == LOGGED_IN.name;
+        if is_success || event_type.name == LOGIN_FAILED.name {
+            self.transaction.effect(Effect::Login { is_success });
+        }
     }
 
     /// Notifies the sender of the outbox.

@@ -238,6 +238,8 @@ impl Line {
         Some(Event {
             id: self.id.parse().ok()?,
             sequence: self.sequence,
+            // A line has no epoch, and its hash needs none.
+            epoch: 0,
             user: self.user_id.map(|text| text.parse()).transpose().ok()?,
             organization: self.organization_id.map(|text| text.parse()).transpose().ok()?,
             audience: Vec::new(),

@@ -52,6 +52,7 @@ pub fn to_payload(event: &Event) -> Value {
         "timestamp": event.time.to_string(),
         "apiVersion": API_VERSION,
         "sequence": event.sequence,
+        "epoch": event.epoch,
     })
 }
 

@@ -41,6 +41,8 @@ pub struct EventBatch {
     pub last: u64,
     /// True if there may be more events now.
     pub has_more: bool,
+    /// The present epoch of the audit log.
+    pub epoch: u32,
 }
 
 impl EventFilter {
@@ -132,7 +134,8 @@ impl View<'_> {
         after: u64,
         max: usize,
     ) -> Result<EventBatch, StorageError> {
-        let mut batch = EventBatch { events: Vec::new(), last: after, has_more: false };
+        let epoch = self.audit_epoch()?.number;
+        let mut batch = EventBatch { events: Vec::new(), last: after, has_more: false, epoch };
         let mut inspected = 0;
         // Read first: every event up to it is in the lists.
         let head = self.audit_head()?.sequence;

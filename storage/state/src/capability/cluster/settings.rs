@@ -6,6 +6,7 @@ use janua_base::records::Records;
 use janua_base::version::OLDEST;
 use serde::{Deserialize, Serialize};
 
+use super::events::{REPLICAS_CHANGED, event};
 use super::{NodeState, nodes};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::record::Record;
@@ -93,6 +94,10 @@ impl Command for SetReplicas {
         if known != Some(self.replicas) && (self.overwrites || known.is_none()) {
             context.put::<ReplicaCount>((), &ReplicaCount(self.replicas))?;
             context.tenant_changed();
+            if self.overwrites {
+                let changed = event(context, REPLICAS_CHANGED)?;
+                context.record(changed.with("replicas", u32::from(self.replicas)));
+            }
         }
         Ok(())
     }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Cluster, SigningKey, TENANT_ID, Tenant};
 use crate::capability::audit::Epoch;
+use crate::capability::{backups, cluster};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::EventType;
 use crate::event_type::DetailType;
@@ -78,6 +79,7 @@ impl Command for ResetClusterId {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        backups::forget_running(context)?;
         change_cluster(context, |cluster| cluster.id = self.id)
     }
 }
@@ -87,6 +89,7 @@ impl Command for ResetOperator {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.record(cluster::event(context, cluster::OPERATOR_TOKEN_RESET)?);
         change_cluster(context, |cluster| cluster.operator_token = self.token)
     }
 }

@@ -13,6 +13,8 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::BootstrapKey;
+use crate::capability::backups::RECOVERY_KEY_SET;
+use crate::event::PendingEvent;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
@@ -141,6 +143,8 @@ pub struct RemoveIncomplete {
 pub struct SetRecoveryKey {
     /// The new recipient.
     pub recipient: BackupRecipient,
+    /// Fingerprint of its key, for the audit log.
+    pub fingerprint: String,
     /// True if it replaces another one.
     pub replace: bool,
 }
@@ -269,7 +273,11 @@ impl Command for SetRecoveryKey {
         match context.get::<BackupRecipient>(())? {
             Some(present) if !self.replace && present.public == self.recipient.public => {}
             Some(_) if !self.replace => return Err(Rejection::AlreadyExists.into()),
-            _ => context.put::<BackupRecipient>((), &self.recipient)?,
+            _ => {
+                context.put::<BackupRecipient>((), &self.recipient)?;
+                let event = PendingEvent::new(RECOVERY_KEY_SET, None);
+                context.record(event.with("keyFingerprint", self.fingerprint.as_str()));
+            }
         }
         Ok(())
     }

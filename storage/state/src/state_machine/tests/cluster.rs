@@ -1,9 +1,11 @@
-//! The data version that the nodes agree on, and the nodes that may take part.
+//! The records of the cluster: its data version, nodes, backups and events.
 
 use super::*;
 use crate::capability::cluster::{
-    self, AgreeOnVersion, Announce, Join, Node, Remove, SetReplicas, Version,
+    self, AgreeOnVersion, Announce, DeliveryPause, Drain, Join, Maintenance, Node, PauseDeliveries,
+    RecordMaintenance, Remove, ResumeDeliveries, SetReplicas, Version,
 };
+use crate::capability::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
 
 impl World {
     fn decide<C: Command>(&mut self, command: C) -> Result<C::Reply, Rejection> {
@@ -16,7 +18,7 @@ impl World {
             name: format!("node-{id}"),
             http_address: String::new(),
             cluster_address: String::new(),
-            version: Version { protocol: 1, data },
+            version: Version { protocol: 1, data, program: [0, 1, 0] },
             incarnation: 1,
         })
     }
@@ -26,7 +28,7 @@ impl World {
             name: format!("node-{number}"),
             http_address: String::new(),
             cluster_address: String::new(),
-            version: Version { protocol: 1, data },
+            version: Version { protocol: 1, data, program: [0, 1, 0] },
             ticket: SecretHash([number; 32]),
             replace: false,
         })
@@ -38,6 +40,27 @@ impl World {
 
     fn replicate(&mut self, replicas: u8, overwrites: bool) -> Result<(), Rejection> {
         self.decide(SetReplicas { replicas, overwrites })
+    }
+
+    fn of_cluster(&self) -> crate::view::View<'_> {
+        crate::view::View::new(&self.records, TenantNumber::CLUSTER)
+    }
+
+    /// Names of the events in the log of the console that begin with `prefix`, without it.
+    fn cluster_events(&self, prefix: &str) -> Vec<String> {
+        let events = self.of_cluster().events_after(0, 1000).expect("no fault");
+        events.iter().filter_map(|event| event.name.strip_prefix(prefix)).map(str::to_owned).collect()
+    }
+
+    fn start_backup(&mut self, id: u64, interval_ms: Option<u64>) -> Result<(), Rejection> {
+        let scheduled = interval_ms.map(|interval_ms| Scheduled { interval_ms, location: "file".into() });
+        self.decide(StartBackup { id, node: 1, key_fingerprint: "key".into(), scheduled })
+    }
+
+    fn finish_backup(&mut self, id: u64, is_complete: bool) {
+        let complete = BackupResult::Complete { bytes: 1, sha256: "00".into() };
+        let result = if is_complete { complete } else { BackupResult::Failed("reason".into()) };
+        assert_eq!(self.decide(FinishBackup { id, result }), Ok(()));
     }
 
     fn agreed(&self) -> u16 {
@@ -91,4 +114,53 @@ fn the_configured_number_of_replicas_applies_until_another_is_set() {
     assert_eq!(world.replicate(5, true), Ok(()));
     assert_eq!(world.replicate(2, true), Err(Rejection::Stale));
     assert_eq!(replicas(&world), Some(5));
+}
+
+#[test]
+fn each_change_of_the_cluster_has_one_event() {
+    let mut world = World::new();
+    assert_eq!((world.announce(1, 1), world.replicate(3, false)), (Ok(()), Ok(())));
+    for _repetition in 0..2 {
+        assert!(world.join(2, 1).is_ok());
+        assert_eq!(world.replicate(5, true), Ok(()));
+    }
+    assert_eq!(world.decide(RecordMaintenance(Maintenance::Rebalance)), Ok(()));
+    assert_eq!(world.decide(PauseDeliveries), Ok(()));
+    assert!(world.of_cluster().get::<DeliveryPause>(()).expect("no fault").is_some());
+    for _repetition in 0..2 {
+        assert_eq!(world.decide(ResumeDeliveries), Ok(()));
+        assert_eq!(world.decide(Drain { node: 2 }), Ok(()));
+        assert_eq!(world.decide(Remove { node: 2 }), Ok(()));
+    }
+    assert_eq!(world.of_cluster().get::<DeliveryPause>(()).expect("no fault"), None);
+    let expected =
+        "node_joined replicas_changed rebalanced deliveries_paused deliveries_resumed node_draining node_removed";
+    assert_eq!(world.cluster_events("cluster.").join(" "), expected);
+}
+
+#[test]
+fn a_scheduled_backup_starts_once_in_each_interval() {
+    const HOUR: u64 = 3_600_000;
+    let mut world = World::new();
+    assert_eq!(world.start_backup(1, Some(HOUR)), Ok(()));
+    assert_eq!(world.start_backup(1, Some(HOUR)), Ok(()), "a repeated proposal");
+    world.now.0 += 2 * HOUR;
+    assert_eq!(world.start_backup(2, Some(HOUR)), Err(Rejection::Stale), "the first one still runs");
+    world.finish_backup(1, false);
+    assert_eq!(world.start_backup(2, Some(HOUR)), Err(Rejection::Stale));
+    world.now.0 += 60_000;
+    assert_eq!(world.start_backup(2, Some(HOUR)), Ok(()), "a failure is repeated after a minute");
+    // The leader has not reached the node, which completes its backup nevertheless.
+    for is_complete in [false, true, false] {
+        world.finish_backup(2, is_complete);
+    }
+    world.now.0 += HOUR / 2;
+    assert_eq!(world.start_backup(3, Some(HOUR)), Err(Rejection::Stale));
+    assert_eq!(world.cluster_events("backup."), ["started", "failed", "started", "failed", "completed"]);
+    world.now.0 += HOUR / 2;
+    assert_eq!(world.start_backup(3, Some(HOUR)), Ok(()));
+    (4..60).for_each(|id| assert_eq!(world.start_backup(id, None), Ok(())));
+    let history = world.of_cluster().get::<BackupHistory>(()).expect("no fault").expect("a history");
+    assert_eq!((history.backups.len(), history.backups[0].id), (50, 59));
+    assert!(history.last_complete.is_some());
 }

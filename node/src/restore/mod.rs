@@ -1,8 +1,11 @@
 //! `janua restore`: creates the data directory of a new cluster from a backup.
 
+mod consequences;
+mod source;
+
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use clap::Args;
 use janua_actors::capability::tenants::ResetReport;
@@ -21,6 +24,7 @@ use janua_storage::restore::{ArchiveSummary, RestorePoint, inspect, unpack};
 use janua_storage::secret_file::WrappingKeys;
 use serde_json::{Value, json};
 
+use self::source::Source;
 use crate::backup::KeySource;
 use crate::cli::Settings;
 use crate::config::Config;
@@ -36,8 +40,9 @@ pub const INCOMPLETE: &str = ".unfinished";
 /// `janua restore`
 #[derive(Debug, Args)]
 pub struct Restore {
-    /// The backup file
-    file: PathBuf,
+    /// The backup to read.
+    #[command(flatten)]
+    source: Source,
     /// The recovery key that it is encrypted to.
     #[command(flatten)]
     key: KeySource,
@@ -71,6 +76,9 @@ fn cut(text: &str) -> Result<RestorePoint, String> {
 /// Restores or checks a backup.
 pub fn run(command: &Restore) -> Result<(), Failure> {
     let config = command.settings.load()?;
+    if command.source.list {
+        return source::list(&config, command.json);
+    }
     let key = command.key.read()?.ok_or_else(|| {
         Failure::Usage("give the recovery key by --recovery-key-file or JANUA_RECOVERY_KEY".into())
     })?;
@@ -79,15 +87,15 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
     if !command.check {
         ensure_empty(directory)?;
     }
-    let about =
-        |error: &dyn std::fmt::Display| failed(format!("{}: {error}", command.file.display()));
-    let contents = inspect(&command.file, &key).map_err(|error| about(&error))?;
+    let backup = command.source.fetch(&config)?;
+    let about = |error: &dyn std::fmt::Display| failed(format!("{}: {error}", backup.location));
+    let contents = inspect(&backup.file, &key).map_err(|error| about(&error))?;
     contents.check(&cut).map_err(|error| about(&error))?;
     if command.check {
-        return print(&contents_report(&contents, command));
+        return print(&contents_report(&contents, &backup.location, command.json));
     }
     print_error(&format!("{}; restoring into {}", describe(&contents), directory.display()));
-    let made = block_on(restore(&config, command, &key, &cut, &contents));
+    let made = block_on(restore(&config, &backup.file, &key, &cut, &contents));
     keep_owner(directory);
     let (reached, report) = made.inspect_err(|_| {
         // The subdirectory contains only files of this run.
@@ -116,7 +124,7 @@ fn ensure_empty(directory: &Path) -> Result<(), Failure> {
 
 async fn restore(
     config: &Config,
-    command: &Restore,
+    file: &Path,
     key: &RecoveryKey,
     cut: &RestorePoint,
     contents: &ArchiveSummary,
@@ -130,7 +138,7 @@ async fn restore(
         shards: contents.cluster.shards,
         ..wiring::storage_options(config, None)
     };
-    let reached = unpack(&command.file, key, cut, &options).await.map_err(failed)?;
+    let reached = unpack(file, key, cut, &options).await.map_err(failed)?;
     let wrapping = wiring::wrapping_keys(config)?;
     let clock: &dyn Clock = &SystemClock::default();
     let key = Key::new(contents.cluster.key);
@@ -176,7 +184,7 @@ fn describe(contents: &ArchiveSummary) -> String {
     format!("a complete backup of cluster {}, begun at {begun}", hex(cluster))
 }
 
-fn contents_report(contents: &ArchiveSummary, command: &Restore) -> String {
+fn contents_report(contents: &ArchiveSummary, location: &str, json: bool) -> String {
     let shards: Vec<Value> = contents
         .shards
         .iter()
@@ -190,7 +198,7 @@ fn contents_report(contents: &ArchiveSummary, command: &Restore) -> String {
             })
         })
         .collect();
-    if command.json {
+    if json {
         let all = json!({
             "event": "checked",
             "bytes": contents.bytes,
@@ -203,8 +211,7 @@ fn contents_report(contents: &ArchiveSummary, command: &Restore) -> String {
         return format!("{all}\n");
     }
     let mut text = format!(
-        "{}: {}, by janua {}\n",
-        command.file.display(),
+        "{location}: {}, by janua {}\n",
         describe(contents),
         contents.cluster.program
     );
@@ -245,19 +252,21 @@ fn restore_report(
             "tenants": report.tenants,
             "ended": report.ended,
             "removed": report.removed,
+            "returns": consequences::RETURNING,
+            "paused": consequences::PAUSED,
         });
         return format!("{all}\n");
     }
     let mut text = format!(
         "{directory}: a new cluster {} with {} tenants, from {}\n\
         All sessions are revoked ({} sessions and one-time tokens), every tenant has a new signing \
-        key, and audit chains continue in a new epoch. API keys and the operator token are those of \
-        the backup.\n{}",
+        key, and audit chains continue in a new epoch.\n{}\n{}",
         hex(&report.cluster),
         report.tenants,
         describe(contents),
         report.ended,
-        removed_tenants(report)
+        removed_tenants(report),
+        consequences::text()
     );
     if u64::from(contents.cluster.shards) != config.cluster.shards.0 {
         let shards = contents.cluster.shards;

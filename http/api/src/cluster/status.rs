@@ -1,54 +1,15 @@
-//! Cluster management for the operator: nodes, shards, leaders and replicas.
+//! The status of the cluster: its verdict, nodes, shards and elections.
 
 use std::collections::BTreeSet;
-use std::fmt::Display;
-use std::time::Duration;
 
-use garde::Validate;
-use janua_http::call::Call;
-use janua_http::capability::Capability;
-use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
-use janua_http::error::{Code, Detail, Error};
-use janua_http::input::{Empty, Json};
-use janua_http::openapi::Tag;
-use janua_http::output::{Data, Done};
-use janua_state::capability::cluster::{Node, NodeState, REPLICAS};
-use janua_state::command::Rejection;
+use janua_base::timestamp::Timestamp;
+use janua_http::serialize;
+use janua_state::capability::cluster::NodeState;
 use janua_storage::membership::node_identity::hex;
-use janua_storage::membership::{ProposalError, ShardStatus, Status};
-use serde::{Deserialize, Serialize};
+use janua_storage::membership::status::{Health, NodeFacts, ShardStatus, Status};
+use janua_storage::membership::{Election, ElectionCause, Reachability};
+use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa::openapi::schema::{Object, ObjectBuilder, SchemaType, Type};
-
-/// `Retry-After` if the cluster has no leader that can decide.
-const ONE_SECOND: Duration = Duration::from_secs(1);
-/// `Retry-After` for a change that requires all nodes to run a newer version.
-const ONE_MINUTE: Duration = Duration::from_secs(60);
-
-/// OpenAPI tag of all endpoints for operators.
-const TAG: Tag =
-    Tag { name: "admin", description: "For operators of the cluster", segments: &["admin"] };
-
-/// The endpoints for the cluster.
-pub fn capability() -> Capability {
-    Capability::new(endpoints()).with_tag(TAG).with_path_example("id", 3)
-}
-
-fn endpoints() -> Vec<Endpoint> {
-    vec![
-        get("/admin/cluster", Access::Operator, Limit::Api, show)
-            .describes("Get the nodes of the cluster, and the leader and replicas of each shard"),
-        patch("/admin/cluster", Access::Operator, Limit::Api, change)
-            .describes("Set the number of replicas per shard; they are moved in the background"),
-        delete("/admin/cluster/nodes/{id}", Access::Operator, Limit::Api, remove)
-            .describes("Move all replicas away from a node and remove it from the cluster")
-            .errors(&[Code::ResourceNotFound, Code::ValidationError]),
-        post("/admin/cluster/rebalance", Access::Operator, Limit::Api, rebalance)
-            .describes("Move the leadership of all shards to their preferred nodes now"),
-        post("/admin/cluster/time", Access::Operator, Limit::Api, set_time)
-            .describes("Set the time of all shards to the clocks of the nodes"),
-    ]
-}
 
 /// The cluster.
 #[derive(Serialize, ToSchema)]
@@ -62,31 +23,63 @@ pub struct Cluster {
     /// Target number of replicas for each shard. A cluster with fewer nodes has one replica on
     /// each.
     #[schema(example = 3)]
-    replicas: usize,
+    pub(super) replicas: usize,
+    health: ClusterHealth,
+    /// Number of further nodes that may fail, whichever they are.
+    #[schema(example = 1)]
+    tolerated_failures: usize,
+    /// Problems that the operator has to correct.
+    #[schema(example = json!(["node-3 is unreachable"]))]
+    warnings: Vec<String>,
+    /// Time of the restore since which webhooks, mail and other deliveries are paused.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    deliveries_paused_at: Option<Timestamp>,
+    /// The last 50 elections that running nodes have observed, newest first.
+    elections: Vec<ClusterElection>,
     nodes: Vec<ClusterNode>,
     shards: Vec<ClusterShard>,
 }
 
-/// Changes to the cluster.
-#[derive(Deserialize, Validate, ToSchema)]
-pub struct ChangeClusterRequest {
-    /// Target number of replicas for each shard: 1, 3 or 5.
-    #[garde(inner(custom(is_possible)))]
-    #[schema(schema_with = replicas_schema)]
-    replicas: Option<u8>,
+/// Verdict about the cluster.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ClusterHealth {
+    /// Every node works.
+    Healthy,
+    /// A node has failed, and every shard has a quorum.
+    Degraded,
+    /// A shard has no quorum.
+    Unavailable,
 }
 
-fn is_possible(wanted: &u8, _: &()) -> garde::Result {
-    if REPLICAS.contains(wanted) { Ok(()) } else { Err(garde::Error::new("must be 1, 3 or 5")) }
+/// A change of the leader of a shard.
+#[derive(Serialize, ToSchema)]
+pub struct ClusterElection {
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    at: Timestamp,
+    #[schema(example = 1)]
+    shard: u16,
+    /// Id of the former leader.
+    #[schema(example = 3)]
+    from: Option<u64>,
+    /// Id of the new leader.
+    #[schema(example = 2)]
+    to: u64,
+    cause: ClusterElectionCause,
 }
 
-fn replicas_schema() -> Object {
-    ObjectBuilder::new()
-        .schema_type(SchemaType::from_iter([Type::Integer, Type::Null]))
-        .enum_values(Some(REPLICAS))
-        .description(Some("Target number of replicas for each shard"))
-        .examples([3])
-        .build()
+/// Cause of an election.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ClusterElectionCause {
+    /// The shard had no leader when its nodes started.
+    Start,
+    /// The former leader stopped responding.
+    Failure,
+    /// The former leader transferred its leadership.
+    Transfer,
 }
 
 /// A node of the cluster.
@@ -106,6 +99,31 @@ pub struct ClusterNode {
     /// Shards that this node leads.
     #[schema(example = json!([0, 3]))]
     leads: Vec<u16>,
+    /// True if the answering node has a working connection to this one.
+    reachable: bool,
+    /// Last time at which it was reachable.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    last_seen_at: Option<Timestamp>,
+    #[schema(example = "0.1.0")]
+    program_version: String,
+    /// Start of the process. This field and the following ones are null if the node does not respond.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    started_at: Option<Timestamp>,
+    /// Size of the log and of the state.
+    #[schema(example = 52428800)]
+    disk_bytes: Option<u64>,
+    /// Free space in the file system of the data directory.
+    #[schema(example = 1073741824)]
+    disk_free_bytes: Option<u64>,
+    /// Size of that file system.
+    #[schema(example = 2000000000)]
+    disk_capacity_bytes: Option<u64>,
+    /// End of the certificate for clients; null without TLS.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    certificate_expires_at: Option<Timestamp>,
 }
 
 /// Membership state of a node.
@@ -179,61 +197,11 @@ pub enum ClusterRole {
     Learner,
 }
 
-async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
-    let status = call.app.membership()?.status().await.map_err(unavailable)?;
-    Ok(Data(Cluster::of(&status)))
-}
-
-async fn change(
-    call: Call,
-    Json(body): Json<ChangeClusterRequest>,
-) -> Result<Data<Cluster>, Error> {
-    let membership = call.app.membership()?;
-    if let Some(replicas) = body.replicas {
-        membership.set_replicas(replicas).await.map_err(|error| match error {
-            ProposalError::Unsupported(command) => {
-                Error::unavailable(command.to_string(), ONE_MINUTE)
-            }
-            error => unavailable(error),
-        })?;
-    }
-    let status = membership.status().await.map_err(unavailable)?;
-    Ok(Data(Cluster::of(&status)))
-}
-
-async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    let id = call.parameters.get("id").and_then(|id| id.parse().ok());
-    let id = id.ok_or_else(Error::not_found)?;
-    match call.app.membership()?.remove(id).await {
-        Ok(()) => Ok(Done("The node is being drained")),
-        Err(ProposalError::Rejected(Rejection::NotFound)) => Err(Error::not_found()),
-        Err(ProposalError::Rejected(_)) => {
-            Err(Error::invalid(vec![Detail::new("id", "must not be the last node")]))
-        }
-        Err(why) => Err(unavailable(why)),
-    }
-}
-
-async fn rebalance(call: Call, _: Empty) -> Result<Done, Error> {
-    call.app.membership()?.rebalance().await.map_err(unavailable)?;
-    Ok(Done("The leadership of each shard moves to its preferred node"))
-}
-
-async fn set_time(call: Call, _: Empty) -> Result<Done, Error> {
-    let set = call.app.membership()?.set_time().await;
-    set.map_err(|problem| Error::unavailable(problem.to_string(), ONE_MINUTE))?;
-    Ok(Done("The time of all shards has been set"))
-}
-
-/// Error for cluster records that are unavailable or have no leader to write them.
-fn unavailable(why: impl Display) -> Error {
-    tracing::warn!(%why, "the cluster has no leader");
-    Error::unavailable("The cluster has no leader now; try again shortly", ONE_SECOND)
-}
-
 impl Cluster {
-    fn of(status: &Status) -> Self {
-        let node = |node: &Node| {
+    pub(super) fn of(status: &Status, deliveries_paused_at: Option<Timestamp>) -> Self {
+        let node = |(connection, facts): &(Reachability, NodeFacts)| {
+            let node = &connection.node;
+            let [major, minor, patch] = node.version.program;
             let leads = |shard: &&ShardStatus| {
                 shard.leader.as_ref().is_some_and(|(leader, _)| *leader == node.id)
             };
@@ -248,12 +216,29 @@ impl Cluster {
                     data: node.version.data,
                 },
                 leads: status.shards.iter().filter(leads).map(|shard| shard.id.0).collect(),
+                reachable: connection.is_reachable,
+                last_seen_at: connection.last_seen,
+                program_version: format!("{major}.{minor}.{patch}"),
+                started_at: facts.started,
+                disk_bytes: facts.disk_bytes,
+                disk_free_bytes: facts.disk_free_bytes,
+                disk_capacity_bytes: facts.disk_capacity_bytes,
+                certificate_expires_at: facts.certificate_expires,
             }
         };
         Self {
             cluster_id: hex(&status.cluster),
             agreed_version: status.agreed,
             replicas: status.replicas,
+            health: match status.health {
+                Health::Healthy => ClusterHealth::Healthy,
+                Health::Degraded => ClusterHealth::Degraded,
+                Health::Unavailable => ClusterHealth::Unavailable,
+            },
+            tolerated_failures: status.tolerated_failures,
+            warnings: status.warnings.clone(),
+            deliveries_paused_at,
+            elections: status.elections.iter().map(ClusterElection::from).collect(),
             nodes: status.nodes.iter().map(node).collect(),
             shards: status.shards.iter().map(ClusterShard::of).collect(),
         }
@@ -304,5 +289,16 @@ impl From<NodeState> for ClusterNodeState {
             NodeState::Draining => Self::Draining,
             NodeState::Removed => Self::Removed,
         }
+    }
+}
+
+impl From<&Election> for ClusterElection {
+    fn from(election: &Election) -> Self {
+        let cause = match election.cause {
+            ElectionCause::Start => ClusterElectionCause::Start,
+            ElectionCause::Failure => ClusterElectionCause::Failure,
+            ElectionCause::Transfer => ClusterElectionCause::Transfer,
+        };
+        Self { at: election.at, shard: election.shard.0, from: election.from, to: election.to, cause }
     }
 }

@@ -1,9 +1,20 @@
 //! Backups: the recovery key that encrypts them, and the archive of the cluster.
 
+mod running;
+mod schedule;
+
+pub(crate) use running::ActiveBackups;
+pub use running::RunningBackup;
+pub use schedule::Schedule;
+pub(crate) use schedule::run_background_jobs;
+
+use std::sync::Arc;
+
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_engine::backup::{Archive, BackupOptions};
+use janua_state::capability::backups::{BackupHistory, Scheduled, StartBackup};
 use janua_state::capability::cluster::agreed;
 use janua_state::capability::tenants::{BackupRecipient, Cluster, SetRecoveryKey};
 use janua_state::command::Rejection;
@@ -12,7 +23,7 @@ use zeroize::Zeroizing;
 
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::runtime::Runtime;
+use crate::runtime::{LocalNode, Runtime};
 
 /// Context under which the authentication key of backups is encrypted.
 const AUTHENTICATION: &[u8] = b"backup authentication key";
@@ -35,8 +46,9 @@ impl Runtime {
     ) -> Result<(), RequestError> {
         let (node, key) = (self.node(), recipient.authentication.expose());
         let authentication = node.cluster_key.encrypt(node.clock.random(), AUTHENTICATION, key)?;
+        let fingerprint = recipient.public.fingerprint();
         let recipient = BackupRecipient { public: recipient.public.0, authentication };
-        let set = SetRecoveryKey { recipient, replace };
+        let set = SetRecoveryKey { recipient, fingerprint, replace };
         match self.cluster(&context.for_step(), &set).await {
             Err(RequestError::Rejected(Rejection::AlreadyExists, _)) => {
                 Err(Rejection::RecoveryKeyConflict.into())
@@ -45,8 +57,46 @@ impl Runtime {
         }
     }
 
-    /// Starts a backup of every write that was acknowledged before. Returns it with the key that it
-    /// is encrypted to.
+    /// Starts a backup for a download.
+    pub async fn back_up(&self, context: &Context) -> Result<RunningBackup, RequestError> {
+        self.node().start_backup(context, None).await
+    }
+
+    /// The last backups.
+    pub async fn backup_history(&self) -> Result<BackupHistory, RequestError> {
+        let history = self.node().get_anywhere::<BackupHistory>(TenantNumber::CLUSTER, ()).await?;
+        Ok(history.unwrap_or_default())
+    }
+
+    /// The schedule of this node, if it has one.
+    pub fn backup_schedule(&self) -> Option<&Schedule> {
+        self.node().backup_schedule.as_ref()
+    }
+}
+
+impl LocalNode {
+    /// Records the start of a backup of every write that was acknowledged before, and starts it.
+    async fn start_backup(
+        self: &Arc<Self>,
+        context: &Context,
+        scheduled: Option<Scheduled>,
+    ) -> Result<RunningBackup, RequestError> {
+        let recipient = self.get_anywhere::<BackupRecipient>(TenantNumber::CLUSTER, ()).await?;
+        let to = self.decrypt_recipient(&recipient.ok_or(Rejection::RecoveryKeyConflict)?)?;
+        let (key, active) = (to.public, self.register_backup());
+        let node = self.shards.shards().node_id();
+        let start = StartBackup { id: active.id, node, key_fingerprint: key.fingerprint(), scheduled };
+        self.propose_anywhere(TenantNumber::CLUSTER, context, &start).await?;
+        match self.archive(to).await {
+            Ok(archive) => Ok(RunningBackup::new(active, archive, key)),
+            Err(error) => {
+                active.fail(reason(&error)).await;
+                Err(error)
+            }
+        }
+    }
+
+    /// Starts to write the archive.
     ///
     /// Decision: the node that receives the request takes the backup, from its own replicas, even
     /// of shards that other nodes lead. It fetches a shard from another node only if it has no
@@ -55,37 +105,41 @@ impl Runtime {
     /// Decision: the first shard, which has the directory of tenants, is read first. Every tenant
     /// in that directory is then present in its own shard. A tenant that is created meanwhile may
     /// be in its shard alone; a restore removes it.
-    pub async fn back_up(&self) -> Result<(Archive, RecoveryPublicKey), RequestError> {
-        let node = self.node();
+    async fn archive(self: &Arc<Self>, to: Recipient) -> Result<Archive, RequestError> {
         let mut parts = Vec::new();
-        for shard in node.shards.iter() {
-            parts.push(node.part_of(shard).await?);
+        for shard in self.shards.iter() {
+            parts.push(self.part_of(shard).await?);
         }
-        let records = node.shards.of(TenantNumber::CLUSTER).follow()?;
+        let records = self.shards.of(TenantNumber::CLUSTER).follow()?;
         let view = View::new(&records, TenantNumber::CLUSTER);
-        let recipient = view.get::<BackupRecipient>(())?.ok_or(Rejection::RecoveryKeyConflict)?;
-        let to = self.decrypt_recipient(&recipient)?;
-        let public = to.public;
         let cluster = view.get::<Cluster>(())?;
         let cluster =
             cluster.ok_or_else(|| RequestError::unavailable("there is no cluster yet"))?;
         let order = BackupOptions {
             cluster: cluster.id,
-            key: node.cluster_key.clone(),
+            key: self.cluster_key.clone(),
             data_version: agreed(&records)?.into(),
             program: env!("CARGO_PKG_VERSION").into(),
-            begun: node.clock.now(),
+            begun: self.clock.now(),
             to,
-            random: node.clock.random(),
+            random: self.clock.random(),
         };
-        Ok((Archive::from_parts(parts, order)?, public))
+        Ok(Archive::from_parts(parts, order)?)
     }
 
     fn decrypt_recipient(&self, recipient: &BackupRecipient) -> Result<Recipient, RequestError> {
-        let key = self.node().cluster_key.decrypt(AUTHENTICATION, &recipient.authentication)?;
+        let key = self.cluster_key.decrypt(AUTHENTICATION, &recipient.authentication)?;
         let key = Zeroizing::new(key);
         let wrong = |_| RequestError::unavailable("an authentication key of the wrong length");
         let authentication = key.as_slice().try_into().map(Key::new).map_err(wrong)?;
         Ok(Recipient { public: RecoveryPublicKey(recipient.public), authentication })
+    }
+}
+
+/// Returns the reason of an error, for the operator.
+fn reason(error: &RequestError) -> String {
+    match error {
+        RequestError::Unavailable { reason } | RequestError::OutcomeUnknown { reason, .. } => reason.clone(),
+        error => error.to_string(),
     }
 }

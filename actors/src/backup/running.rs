@@ -1,0 +1,111 @@
+//! Backups that this node is writing, and the records of their results.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
+use janua_engine::backup::recovery_key::RecoveryPublicKey;
+use janua_engine::backup::{Archive, Checksum};
+use janua_state::capability::backups::{BackupHistory, BackupResult, FinishBackup};
+use parking_lot::Mutex;
+
+use crate::context::Context;
+use crate::runtime::LocalNode;
+
+/// Ids of the backups that this node is writing.
+#[derive(Default)]
+pub(crate) struct ActiveBackups(Mutex<HashSet<u64>>);
+
+/// An entry of [`ActiveBackups`]. A backup that loses it without a result counts as interrupted.
+pub(super) struct ActiveBackup {
+    node: Arc<LocalNode>,
+    pub id: u64,
+}
+
+impl ActiveBackup {
+    pub async fn fail(self, reason: String) {
+        self.node.finish_backup(self.id, BackupResult::Failed(reason)).await;
+    }
+}
+
+impl Drop for ActiveBackup {
+    fn drop(&mut self) {
+        self.node.active_backups.0.lock().remove(&self.id);
+    }
+}
+
+/// A backup that is being written.
+pub struct RunningBackup {
+    active: ActiveBackup,
+    archive: Archive,
+    /// The key that it is encrypted to.
+    pub key: RecoveryPublicKey,
+    bytes: u64,
+    checksum: Checksum,
+}
+
+impl RunningBackup {
+    pub(super) fn new(active: ActiveBackup, archive: Archive, key: RecoveryPublicKey) -> Self {
+        Self { active, archive, key, bytes: 0, checksum: Checksum::default() }
+    }
+
+    /// Returns the next chunk, or `None` after the last.
+    pub async fn next(&mut self) -> Option<Result<Vec<u8>, StorageError>> {
+        let chunk = self.archive.next().await?;
+        if let Ok(bytes) = &chunk {
+            self.bytes += bytes.len() as u64;
+            self.checksum.add(bytes);
+        }
+        Some(chunk)
+    }
+
+    /// Records that the receiver has the last chunk.
+    pub async fn complete(self) {
+        let result = BackupResult::Complete { bytes: self.bytes, sha256: self.checksum.hex() };
+        self.active.node.finish_backup(self.active.id, result).await;
+    }
+
+    /// Records a failure.
+    pub async fn fail(self, reason: String) {
+        self.active.fail(reason).await;
+    }
+}
+
+impl LocalNode {
+    pub(super) fn register_backup(self: &Arc<Self>) -> ActiveBackup {
+        let id = u64::from_be_bytes(self.clock.random());
+        self.active_backups.0.lock().insert(id);
+        ActiveBackup { node: self.clone(), id }
+    }
+
+    async fn finish_backup(self: &Arc<Self>, id: u64, result: BackupResult) {
+        if let BackupResult::Failed(reason) = &result {
+            tracing::warn!(reason, "a backup has failed");
+        }
+        let (context, finish) = (Context::system(), FinishBackup { id, result });
+        if let Err(error) = self.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await {
+            tracing::warn!(%error, "the result of a backup was not recorded");
+        }
+    }
+
+    /// Fails the backups that no node writes any more. Each node fails its own, and the leader those of unreachable
+    /// nodes.
+    pub(super) async fn fail_interrupted_backups(self: &Arc<Self>, history: &BackupHistory) {
+        let leads = self.shards.of(TenantNumber::CLUSTER).is_leader();
+        let shards = self.shards.shards();
+        for backup in history.backups.iter().filter(|backup| backup.end.is_none()) {
+            let is_interrupted = if backup.node == shards.node_id() {
+                !self.active_backups.0.lock().contains(&backup.id)
+            } else {
+                leads && !shards.link().is_some_and(|link| link.is_up(backup.node))
+            };
+            if is_interrupted {
+                let result = BackupResult::Failed("the backup was interrupted".into());
+                let (context, finish) = (Context::system(), FinishBackup { id: backup.id, result });
+                // The next round repeats a proposal that fails.
+                drop(self.propose_anywhere(TenantNumber::CLUSTER, &context, &finish).await);
+            }
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The pause of deliveries after a restore.
+//!
+//! Invariant: every sender that acts for a tenant checks the pause before each request. These are the senders of mails
+//! and text messages, and those of extensions. Their work waits, and no attempt is counted.
+
+use std::time::Duration;
+
+use janua_base::ids::TenantNumber;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::cluster::{DeliveryPause, ResumeDeliveries};
+use janua_state::capability::tenants::Cluster;
+use janua_state::view::View;
+
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::runtime::{LocalNode, Runtime};
+
+/// Interval at which a waiting sender checks the pause.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Warning during the pause.
+const PAUSED: &str = "webhooks, mail and other deliveries are paused since a restore: run `janua cluster resume` if \
+    this cluster replaces the original one";
+
+impl LocalNode {
+    /// True while this node must send nothing. This includes a node whose replica cannot rule out a pause.
+    pub fn are_deliveries_paused(&self) -> bool {
+        self.may_deliver() != Ok(true)
+    }
+
+    /// Returns once this node may send; at once, unless the cluster was restored.
+    pub async fn wait_until_deliveries_resume(&self) {
+        while self.are_deliveries_paused() {
+            tokio::time::sleep(CHECK_INTERVAL).await;
+        }
+    }
+
+    /// Invariant: a restore starts the pause before it replaces the id of the cluster. A replica with the present id
+    /// therefore has the pause, even if it is still catching up.
+    fn may_deliver(&self) -> Result<bool, RequestError> {
+        let records = self.shards.of(TenantNumber::CLUSTER).follow()?;
+        let view = View::new(&records, TenantNumber::CLUSTER);
+        let present = self.shards.shards().link().and_then(|link| link.cluster());
+        let is_current = present.is_none() || view.get::<Cluster>(())?.map(|cluster| cluster.id) == present;
+        Ok(is_current && view.get::<DeliveryPause>(())?.is_none())
+    }
+}
+
+impl Runtime {
+    /// Start of the pause, according to this node's replica.
+    pub fn deliveries_paused_since(&self) -> Option<Timestamp> {
+        let records = self.node().shards.of(TenantNumber::CLUSTER).follow().ok()?;
+        let pause = View::new(&records, TenantNumber::CLUSTER).get::<DeliveryPause>(()).ok()??;
+        Some(pause.since)
+    }
+
+    /// Ends the pause. The senders of all nodes continue within a second.
+    pub async fn resume_deliveries(&self, context: &Context) -> Result<(), RequestError> {
+        self.cluster(context, &ResumeDeliveries).await
+    }
+
+    pub(crate) fn pause_warning(&self) -> Option<&'static str> {
+        self.deliveries_paused_since().map(|_| PAUSED)
+    }
+}

@@ -1,0 +1,131 @@
+//! Cluster management for the operator: nodes, shards, leaders and replicas.
+
+mod monitoring;
+mod status;
+
+use std::fmt::Display;
+use std::time::Duration;
+
+use garde::Validate;
+use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Detail, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::openapi::Tag;
+use janua_http::output::{Data, Done};
+use janua_state::capability::cluster::{Maintenance, REPLICAS};
+use janua_state::command::Rejection;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa::openapi::schema::{Object, ObjectBuilder, SchemaType, Type};
+
+use self::status::Cluster;
+
+/// `Retry-After` if the cluster has no leader that can decide.
+const ONE_SECOND: Duration = Duration::from_secs(1);
+/// `Retry-After` for a change that needs the operator's work on a node first.
+const ONE_MINUTE: Duration = Duration::from_secs(60);
+
+/// OpenAPI tag of all endpoints for operators.
+const TAG: Tag =
+    Tag { name: "admin", description: "For operators of the cluster", segments: &["admin"] };
+
+/// The endpoints for the cluster.
+pub fn capability() -> Capability {
+    Capability::new(endpoints()).with_tag(TAG).with_path_example("id", 3)
+}
+
+fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get("/admin/cluster", Access::Operator, Limit::Api, show)
+            .describes("Get the health of the cluster, its nodes, and the replicas of each shard"),
+        get("/admin/cluster/metrics", Access::Operator, Limit::Api, monitoring::load)
+            .describes("Get the requests and latencies of each node in the last hour"),
+        get("/health/cluster", Access::Service, Limit::Free, monitoring::local_view)
+            .describes("The nodes that this node reaches, and the shards without a quorum"),
+        patch("/admin/cluster", Access::Operator, Limit::Api, change)
+            .describes("Set the number of replicas per shard; they are moved in the background"),
+        delete("/admin/cluster/nodes/{id}", Access::Operator, Limit::Api, remove)
+            .describes("Move all replicas away from a node and remove it from the cluster")
+            .errors(&[Code::ResourceNotFound, Code::ValidationError]),
+        post("/admin/cluster/rebalance", Access::Operator, Limit::Api, rebalance)
+            .describes("Move the leadership of all shards to their preferred nodes now"),
+        post("/admin/cluster/time", Access::Operator, Limit::Api, set_time)
+            .describes("Set the time of all shards to the clocks of the nodes"),
+        post("/admin/cluster/resume", Access::Operator, Limit::Api, resume)
+            .describes("Resume webhooks, mail and other deliveries after a restore"),
+    ]
+}
+
+/// Changes to the cluster.
+#[derive(Deserialize, Validate, ToSchema)]
+pub struct ChangeClusterRequest {
+    /// Target number of replicas for each shard: 1, 3 or 5.
+    #[garde(inner(custom(is_possible)))]
+    #[schema(schema_with = replicas_schema)]
+    replicas: Option<u8>,
+}
+
+fn is_possible(wanted: &u8, _: &()) -> garde::Result {
+    if REPLICAS.contains(wanted) { Ok(()) } else { Err(garde::Error::new("must be 1, 3 or 5")) }
+}
+
+fn replicas_schema() -> Object {
+    ObjectBuilder::new()
+        .schema_type(SchemaType::from_iter([Type::Integer, Type::Null]))
+        .enum_values(Some(REPLICAS))
+        .description(Some("Target number of replicas for each shard"))
+        .examples([3])
+        .build()
+}
+
+async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
+    let status = call.app.membership()?.status().await.map_err(unavailable)?;
+    Ok(Data(Cluster::of(&status, call.app.runtime()?.deliveries_paused_since())))
+}
+
+async fn change(call: Call, Json(body): Json<ChangeClusterRequest>) -> Result<Data<Cluster>, Error> {
+    if let Some(replicas) = body.replicas {
+        call.app.runtime()?.set_replicas(&call.context(), replicas).await?;
+    }
+    let Data(mut cluster) = show(call, Empty).await?;
+    // This node's replica may not have the change yet.
+    cluster.replicas = body.replicas.map_or(cluster.replicas, usize::from);
+    Ok(Data(cluster))
+}
+
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+    match call.app.runtime()?.drain_node(&call.context(), call.parameter("id")?).await {
+        Ok(()) => Ok(Done("The node is being drained")),
+        Err(RequestError::Rejected(Rejection::Stale, _)) => {
+            Err(Error::invalid(vec![Detail::new("id", "must not be the last node")]))
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+async fn rebalance(call: Call, _: Empty) -> Result<Done, Error> {
+    call.app.runtime()?.record_maintenance(&call.context(), Maintenance::Rebalance).await?;
+    call.app.membership()?.rebalance().await.map_err(unavailable)?;
+    Ok(Done("The leadership of each shard moves to its preferred node"))
+}
+
+async fn set_time(call: Call, _: Empty) -> Result<Done, Error> {
+    let set = call.app.membership()?.set_time().await;
+    set.map_err(|problem| Error::unavailable(problem.to_string(), ONE_MINUTE))?;
+    call.app.runtime()?.record_maintenance(&call.context(), Maintenance::SetTime).await?;
+    Ok(Done("The time of all shards has been set"))
+}
+
+async fn resume(call: Call, _: Empty) -> Result<Done, Error> {
+    call.app.runtime()?.resume_deliveries(&call.context()).await?;
+    Ok(Done("Webhooks, mail and other deliveries are being sent"))
+}
+
+/// Error for cluster records that are unavailable or have no leader to write them.
+fn unavailable(why: impl Display) -> Error {
+    tracing::warn!(%why, "the cluster has no leader");
+    Error::unavailable("The cluster has no leader now; try again shortly", ONE_SECOND)
+}

@@ -1,0 +1,70 @@
+//! The verdict of `janua cluster status`, as text.
+
+use janua_base::timestamp::Timestamp;
+use serde_json::Value;
+
+const RECOVERY: &str = "Start the unreachable nodes again; the cluster then recovers by itself.\n\
+    If they are lost for good, stop this node and run `janua cluster recover --data-dir DIR`.\n\
+    See \"Recovery from a lost quorum\" in docs/operations.md.\n";
+
+/// Describes a response of `GET /admin/cluster` in one line, followed by its warnings.
+pub fn verdict(status: &Value, now: Timestamp) -> String {
+    let health = status["health"].as_str().unwrap_or("unknown");
+    let tolerated = status["toleratedFailures"].as_u64().unwrap_or_default();
+    let mut parts = unreachable(status, now);
+    parts.push(format!("tolerates {tolerated} failure{}", if tolerated == 1 { "" } else { "s" }));
+    let mut text = format!("{health}: {}\n", parts.join("; "));
+    let warnings = list(&status["warnings"]).iter().filter_map(Value::as_str);
+    for warning in warnings.filter(|warning| !warning.ends_with(" is unreachable")) {
+        text.push_str(&format!("warning: {warning}\n"));
+    }
+    text
+}
+
+/// Describes a response of `GET /health/cluster`, if a shard has no quorum.
+pub fn lost_quorum(view: &Value, now: Timestamp) -> Option<String> {
+    let shards: Vec<_> = list(&view["shardsWithoutQuorum"]).iter().map(Value::to_string).collect();
+    if shards.is_empty() {
+        return None;
+    }
+    let own = list(&view["nodes"]).iter().find(|node| node["id"] == view["node"]);
+    let own = own.and_then(|node| node["name"].as_str()).unwrap_or("the contacted node");
+    Some(format!(
+        "unavailable: quorum lost; {}\nShards without a quorum, as seen from {own}: {}\n\n{RECOVERY}",
+        unreachable(view, now).join("; "),
+        shards.join(" ")
+    ))
+}
+
+fn unreachable(status: &Value, now: Timestamp) -> Vec<String> {
+    let describe = |node: &Value| {
+        let name = node["name"].as_str().unwrap_or_default();
+        match node["lastSeenAt"].as_str().and_then(|time| time.parse().ok()) {
+            Some(seen) => format!("{name} unreachable for {} s", now.since(seen).as_secs()),
+            None => format!("{name} unreachable"),
+        }
+    };
+    list(&status["nodes"]).iter().filter(|node| node["reachable"] == false).map(describe).collect()
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_verdict_names_unreachable_nodes() {
+        let status = json!({
+            "health": "degraded", "toleratedFailures": 0, "warnings": ["node-3 is unreachable", "a problem"],
+            "nodes": [{ "name": "node-1", "reachable": true },
+                { "name": "node-3", "reachable": false, "lastSeenAt": "1970-01-01T00:00:10Z" }],
+        });
+        let expected = "degraded: node-3 unreachable for 70 s; tolerates 0 failures\nwarning: a problem\n";
+        assert_eq!(verdict(&status, Timestamp(80_000)), expected);
+    }
+}

@@ -1,0 +1,29 @@
+//! The consequences of a restore that the operator has to handle.
+
+/// Every kind of credential and change whose earlier state returns.
+///
+/// Invariant: a new kind of credential is listed here, unless a restore ends it like sessions and single-use tokens.
+pub const RETURNING: [&str; 12] = [
+    "the operator token, if it was reset",
+    "API keys that were revoked or rotated",
+    "SCIM tokens that were revoked or replaced",
+    "secrets of webhooks, OpenID clients, identity providers and single sign-on connections, if they were rotated",
+    "webhooks, OpenID clients, single sign-on connections and verified domains that were removed",
+    "passwords, email addresses and phone numbers that were changed",
+    "passkeys, authenticator apps and linked providers that were removed, and backup codes that were used",
+    "administrators of the console, with their earlier roles and login methods",
+    "memberships, roles, permissions and consents that were withdrawn",
+    "access of users who were suspended or locked",
+    "users, organizations and tenants that were deleted, with their erased personal data",
+    "settings of tenants and organizations, and the recovery key of backups",
+];
+
+/// The pause, and the command that ends it.
+pub const PAUSED: &str = "Webhooks, mail, text messages and back-channel logouts are paused. If this cluster \
+    replaces the original one, start it and resume them with `janua cluster resume`.";
+
+/// Returns both as text.
+pub fn text() -> String {
+    let kinds: String = RETURNING.iter().map(|kind| format!("  - {kind}\n")).collect();
+    format!("Every change after the backup is lost. These return, so revoke or change them again:\n{kinds}\n{PAUSED}\n")
+}

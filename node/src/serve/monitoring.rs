@@ -1,0 +1,108 @@
+//! The sources of readiness, metrics and the node's part of the cluster status.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
+
+use janua_base::timestamp::Timestamp;
+use janua_engine::Shards;
+use janua_http::app::{App, Services};
+use janua_http::server::tls_expiry;
+use janua_http::settings::TlsFiles;
+use janua_services::clock::SharedClock;
+use janua_storage::membership::status::NodeFacts;
+use metrics_exporter_prometheus::PrometheusHandle;
+use tokio_util::task::AbortOnDropHandle;
+
+use super::{gauges, sampling};
+use crate::config::Config;
+
+/// A certificate that ends within this time causes a warning.
+const CERTIFICATE_WARNING: Duration = Duration::from_secs(14 * 24 * 3600);
+
+/// A disk causes a warning if less than one of this many parts is free.
+const DISK_WARNING: u64 = 10;
+
+/// Sources that exist from the start of the process.
+pub struct Monitoring {
+    data_dir: PathBuf,
+    tls: Option<TlsFiles>,
+    clock: SharedClock,
+    started: Timestamp,
+    metrics: PrometheusHandle,
+    /// The HTTP layer, once it serves. It owns these sources.
+    app: OnceLock<Weak<App>>,
+}
+
+impl Monitoring {
+    pub fn new(config: &Config, tls: Option<TlsFiles>, clock: &SharedClock, metrics: PrometheusHandle) -> Arc<Self> {
+        let (data_dir, clock) = (config.node.data_dir.clone(), clock.clone());
+        Arc::new(Self { data_dir, tls, started: clock.now(), clock, metrics, app: OnceLock::new() })
+    }
+
+    /// Returns the services of the HTTP layer, which responds before the storage is open.
+    pub fn services(self: &Arc<Self>, storage: &Arc<OnceLock<Arc<Shards>>>) -> Services {
+        let (storage, measured, sources) = (storage.clone(), storage.clone(), self.clone());
+        Services {
+            clock: self.clock.clone(),
+            unready: Box::new(move || storage.get().map(|shards| shards.health().reasons).unwrap_or_default()),
+            metrics: Box::new(move || {
+                gauges::update(measured.get().map(|shards| &**shards), sources.tls.as_ref());
+                if let Some(app) = sources.app() {
+                    gauges::update_cluster(&app, disk_space(&sources.data_dir));
+                }
+                sources.metrics.render()
+            }),
+        }
+    }
+
+    /// Connects the sources to the open node, and samples its load until the handle is dropped.
+    pub fn start(self: Arc<Self>, app: &Arc<App>, shards: &Arc<Shards>) -> Option<AbortOnDropHandle<()>> {
+        self.app.get_or_init(|| Arc::downgrade(app));
+        let (membership, shards) = (app.membership().ok()?, shards.clone());
+        let sampling = sampling::run(membership.clone(), self.metrics.clone(), self.clock.clone());
+        membership.describe_by(Box::new(move || self.facts(&shards)));
+        Some(AbortOnDropHandle::new(tokio::runtime::Handle::current().spawn(sampling)))
+    }
+
+    fn app(&self) -> Option<Arc<App>> {
+        self.app.get()?.upgrade()
+    }
+
+    fn facts(&self, shards: &Shards) -> NodeFacts {
+        let ((log, state), disk) = (shards.bytes(), disk_space(&self.data_dir));
+        let expires = self.tls.as_ref().and_then(tls_expiry).map(|seconds| Timestamp(seconds * 1000));
+        let mut warnings = Vec::new();
+        if let Some(app) = self.app() {
+            warnings.extend(app.membership().ok().and_then(|membership| membership.problem()));
+            warnings.extend(app.warnings());
+        }
+        if disk.is_some_and(|disk| disk.free < disk.capacity / DISK_WARNING) {
+            warnings.push("the disk of the data directory is almost full".into());
+        }
+        if let Some(end) = expires.filter(|end| end.since(self.clock.now()) < CERTIFICATE_WARNING) {
+            warnings.push(format!("http.tls_certificate is valid only until {end}"));
+        }
+        NodeFacts {
+            started: Some(self.started),
+            disk_bytes: Some(log + state),
+            disk_free_bytes: disk.map(|disk| disk.free),
+            disk_capacity_bytes: disk.map(|disk| disk.capacity),
+            certificate_expires: expires,
+            warnings,
+        }
+    }
+}
+
+/// Space of a file system, in bytes.
+#[derive(Debug, Clone, Copy)]
+pub struct DiskSpace {
+    /// Space that a process without privileges can still use.
+    pub free: u64,
+    pub capacity: u64,
+}
+
+fn disk_space(directory: &Path) -> Option<DiskSpace> {
+    let disk = rustix::fs::statvfs(directory).ok()?;
+    Some(DiskSpace { free: disk.f_bavail * disk.f_frsize, capacity: disk.f_blocks * disk.f_frsize })
+}

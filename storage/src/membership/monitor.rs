@@ -1,0 +1,201 @@
+//! The cluster as one node observes it: reachable nodes, lost quorums and elections. It needs no quorum.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use janua_base::ids::ShardId;
+use janua_base::timestamp::Timestamp;
+use janua_engine::Shard;
+use janua_state::capability::cluster::{Node, NodeState};
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, timeout};
+
+use super::{Inner, Membership, placement};
+
+/// Maximum time between two observations.
+const INTERVAL: Duration = Duration::from_millis(500);
+/// Time after a lost connection to a leader within which an election counts as its result.
+const FAILOVER: Duration = Duration::from_secs(5);
+/// Number of elections that are kept.
+pub(super) const MAX_ELECTIONS: usize = 50;
+
+/// The view of one node.
+#[derive(Debug, Clone)]
+pub struct LocalView {
+    /// Id of the observing node.
+    pub node: u64,
+    /// The nodes, without removed ones.
+    pub nodes: Vec<Reachability>,
+    /// Shards of which no majority of voters is reachable.
+    pub without_quorum: Vec<ShardId>,
+}
+
+/// A node, and the connection to it.
+#[derive(Debug, Clone)]
+pub struct Reachability {
+    pub node: Node,
+    pub is_reachable: bool,
+    /// Last time at which it was reachable; `None` if it never was since the observer's start.
+    pub last_seen: Option<Timestamp>,
+}
+
+/// A change of the leader of a shard.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Election {
+    pub at: Timestamp,
+    pub shard: ShardId,
+    pub term: u64,
+    /// The former leader, if the observer has seen one.
+    pub from: Option<u64>,
+    pub to: u64,
+    pub cause: ElectionCause,
+}
+
+/// Cause of an election. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ElectionCause {
+    /// The shard had no leader when its nodes started.
+    Start,
+    /// The former leader stopped responding.
+    Failure,
+    /// The former leader transferred its leadership.
+    Transfer,
+}
+
+/// The observations since the start of the process.
+#[derive(Default)]
+pub(super) struct Observations {
+    last_seen: BTreeMap<u64, Timestamp>,
+    /// Last known term and leader of each shard.
+    leaders: BTreeMap<ShardId, (u64, u64)>,
+    /// Start of the present loss of each quorum.
+    lost_since: BTreeMap<ShardId, Instant>,
+    /// The last elections, oldest first.
+    pub elections: VecDeque<Election>,
+}
+
+impl Membership {
+    /// Returns the view of this node at once.
+    pub fn local_view(&self) -> LocalView {
+        self.inner.observe()
+    }
+}
+
+/// Runs until it is aborted.
+pub async fn run(inner: Arc<Inner>) {
+    let mut connections = inner.link.leader_changes();
+    loop {
+        connections.mark_unchanged();
+        inner.observe();
+        // A change and a timeout have the same effect.
+        drop(timeout(INTERVAL, connections.changed()).await);
+    }
+}
+
+/// Returns the number of further failures that a group survives; `None` if it has no quorum. During a change both
+/// sets of voters need one.
+pub(super) fn tolerated_failures(
+    voters: &[BTreeSet<u64>],
+    is_up: impl Fn(u64) -> bool,
+) -> Option<usize> {
+    let spare = |set: &BTreeSet<u64>| {
+        set.iter().filter(|node| is_up(**node)).count().checked_sub(set.len() / 2 + 1)
+    };
+    voters.iter().map(spare).min().unwrap_or(Some(0))
+}
+
+impl Inner {
+    /// Updates the observations, and returns the present view.
+    pub(super) fn observe(&self) -> LocalView {
+        let known = self.known.borrow().clone().unwrap_or_default();
+        let nodes = self.observe_nodes(&known);
+        let mut view = LocalView { node: self.me(), nodes, without_quorum: Vec::new() };
+        let (now, mut observations) = (self.link.clock().now(), self.observations.lock());
+        for shard in self.shards.iter() {
+            self.observe_leader(shard, &mut observations, now);
+            let voters = self.voters(shard, &known);
+            if tolerated_failures(&voters, |node| self.link.is_up(node)).is_some() {
+                observations.lost_since.remove(&shard.id());
+                shard.set_quorum_lost(false);
+            } else {
+                let since = observations.lost_since.entry(shard.id()).or_insert_with(Instant::now);
+                shard.set_quorum_lost(since.elapsed() >= self.options.quorum_timeout);
+                view.without_quorum.push(shard.id());
+            }
+        }
+        view
+    }
+
+    /// Returns the connections to the nodes that were not removed.
+    pub(super) fn observe_nodes(&self, nodes: &[Node]) -> Vec<Reachability> {
+        let (now, mut observations) = (self.link.clock().now(), self.observations.lock());
+        let observe = |node: &Node| {
+            let is_reachable = self.link.is_up(node.id);
+            if is_reachable {
+                observations.last_seen.insert(node.id, now);
+            }
+            let last_seen = observations.last_seen.get(&node.id).copied();
+            Reachability { node: node.clone(), is_reachable, last_seen }
+        };
+        nodes.iter().filter(|node| node.state != NodeState::Removed).map(observe).collect()
+    }
+
+    /// Returns the voters of a shard: those of this node's replica, or else the planned ones.
+    pub(super) fn voters(&self, shard: &Shard, nodes: &[Node]) -> Vec<BTreeSet<u64>> {
+        let place = placement::place(nodes, shard.id(), *self.replicas.borrow());
+        let actual = shard.voters();
+        // A replica that has left its group no longer learns of changes.
+        let is_current = !actual.is_empty() && (place.holds(self.me()) || shard.known_leader().is_some());
+        if is_current || place.voters.is_empty() { actual } else { vec![place.voters] }
+    }
+
+    fn observe_leader(&self, shard: &Shard, observations: &mut Observations, at: Timestamp) {
+        let Some((term, to)) = shard.known_leader().max(self.link.leader_of(shard.id())) else { return };
+        let before = observations.leaders.get(&shard.id()).copied();
+        if before.is_some_and(|(known, _)| known >= term) {
+            return;
+        }
+        observations.leaders.insert(shard.id(), (term, to));
+        let cause = match before {
+            // This election may have happened long before the start of this node.
+            None if to != self.me() => return,
+            None => ElectionCause::Start,
+            Some((term, from)) if self.has_transferred(shard, term, from) && from != to => ElectionCause::Transfer,
+            Some(_) => ElectionCause::Failure,
+        };
+        let from = before.map(|(_, leader)| leader);
+        if observations.elections.len() == MAX_ELECTIONS {
+            observations.elections.pop_front();
+        }
+        observations.elections.push_back(Election { at, shard: shard.id(), term, from, to, cause });
+    }
+
+    /// True if a leader has ended its term by a transfer. For another node, this follows from its connection.
+    fn has_transferred(&self, shard: &Shard, term: u64, leader: u64) -> bool {
+        if leader == self.me() {
+            return shard.has_transferred_in(term);
+        }
+        let recently = Instant::now().checked_sub(FAILOVER).unwrap_or_else(Instant::now);
+        self.link.is_leaving(leader) || !self.link.is_lost_since(leader, recently)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_set_of_voters_needs_a_majority() {
+        let of = |sets: &[&[u64]], down: &[u64]| {
+            let sets: Vec<BTreeSet<u64>> = sets.iter().map(|set| set.iter().copied().collect()).collect();
+            tolerated_failures(&sets, |node| !down.contains(&node))
+        };
+        assert_eq!(of(&[&[1]], &[2]), Some(0));
+        assert_eq!(of(&[&[1, 2, 3]], &[]), Some(1));
+        assert_eq!(of(&[&[1, 2, 3]], &[3]), Some(0));
+        assert_eq!(of(&[&[1, 2, 3]], &[2, 3]), None);
+        assert_eq!(of(&[&[1, 2, 3, 4, 5]], &[5]), Some(1));
+        assert_eq!(of(&[&[1, 2, 3], &[3, 4, 5]], &[4, 5]), None);
+    }
+}

@@ -1,0 +1,278 @@
+//! The status of the cluster, and the load of its nodes. One node collects both from all that it reaches.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::future::join_all;
+use janua_base::error::StorageError;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::timestamp::Timestamp;
+use janua_engine::Members;
+use janua_state::view::View;
+use serde::{Deserialize, Serialize};
+
+use super::control::{ControlRequest, ControlResponse, Report};
+use super::monitor::{MAX_ELECTIONS, tolerated_failures};
+use super::{Election, Inner, Membership, Reachability, leader_of};
+
+/// Time that one sample covers.
+pub const SAMPLE_INTERVAL: Duration = Duration::from_secs(10);
+/// Number of samples in one hour.
+const MAX_SAMPLES: usize = 360;
+
+/// Function that returns the facts of this node, which the layer above provides.
+pub type Describe = Box<dyn Fn() -> NodeFacts + Send + Sync>;
+
+/// Facts of a running node.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct NodeFacts {
+    /// Start of the process.
+    pub started: Option<Timestamp>,
+    /// Size of the log and of the state.
+    pub disk_bytes: Option<u64>,
+    /// Space that the file system of the data directory has left.
+    pub disk_free_bytes: Option<u64>,
+    /// Size of that file system.
+    pub disk_capacity_bytes: Option<u64>,
+    /// End of the certificate that clients receive.
+    pub certificate_expires: Option<Timestamp>,
+    /// Problems that the operator has to correct.
+    pub warnings: Vec<String>,
+}
+
+/// A node's part of the status.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct NodeReport {
+    shards: Report,
+    facts: NodeFacts,
+    /// Reason why the node's storage has stopped, in whole or in part.
+    stopped: Option<String>,
+    elections: Vec<Election>,
+}
+
+/// Load of a node during one interval.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Sample {
+    /// End of the interval.
+    pub at: Timestamp,
+    pub requests: u64,
+    /// Requests with a status from 500.
+    pub errors: u64,
+    /// Median duration of requests.
+    pub p50: Duration,
+    /// 99th percentile of the duration of requests.
+    pub p99: Duration,
+    /// 99th percentile of the duration of log syncs.
+    pub log_sync_p99: Duration,
+}
+
+/// Verdict about the cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Health {
+    /// Every node works.
+    Healthy,
+    /// A node has failed, and every shard has a quorum.
+    Degraded,
+    /// A shard has no quorum.
+    Unavailable,
+}
+
+/// State of the cluster, as known by one node.
+#[derive(Debug, Clone)]
+pub struct Status {
+    /// Id of the cluster.
+    pub cluster: [u8; 16],
+    /// Agreed data version.
+    pub agreed: u16,
+    /// Number of replicas of each shard.
+    pub replicas: usize,
+    pub health: Health,
+    /// Number of further nodes that may fail, whichever they are.
+    pub tolerated_failures: usize,
+    /// Problems that the operator has to correct.
+    pub warnings: Vec<String>,
+    /// The last elections that running nodes have observed, newest first.
+    pub elections: Vec<Election>,
+    /// Nodes, without removed ones. A node that has not responded has empty facts.
+    pub nodes: Vec<(Reachability, NodeFacts)>,
+    /// Shards, in order.
+    pub shards: Vec<ShardStatus>,
+}
+
+/// State of one shard.
+#[derive(Debug, Clone)]
+pub struct ShardStatus {
+    pub id: ShardId,
+    /// Leader, and the members that it reports; `None` if no node claims to lead.
+    pub leader: Option<(u64, Members)>,
+    /// Number of tenants.
+    pub tenants: usize,
+}
+
+type Reports = BTreeMap<u64, NodeReport>;
+
+impl Membership {
+    /// Sets the source of this node's facts.
+    pub fn describe_by(&self, describe: Describe) {
+        self.inner.describe.set(describe).ok();
+    }
+
+    /// Adds a sample of this node's load.
+    pub fn add_sample(&self, sample: Sample) {
+        let mut samples = self.inner.samples.lock();
+        if samples.len() == MAX_SAMPLES {
+            samples.pop_front();
+        }
+        samples.push_back(sample);
+    }
+
+    /// Returns the samples of each node. A node that does not respond has none.
+    pub async fn samples(&self) -> Vec<(u64, Vec<Sample>)> {
+        let nodes = self.local_view().nodes;
+        let calls: Vec<_> = nodes.iter().map(|one| self.inner.samples_of(one.node.id)).collect();
+        join_all(calls).await
+    }
+
+    /// Returns the state of the cluster. Requests a report from every node.
+    pub async fn status(&self) -> Result<Status, StorageError> {
+        let inner = &self.inner;
+        let recorded = inner.nodes()?;
+        let calls: Vec<_> = recorded.iter().map(|node| inner.report_of(node.id)).collect();
+        let reports: Reports = join_all(calls).await.into_iter().flatten().collect();
+        let nodes = inner.observe_nodes(&recorded);
+        let shards = inner.shard_statuses(&reports)?;
+        let works = |id: u64| {
+            (id == inner.me() || nodes.iter().any(|one| one.node.id == id && one.is_reachable))
+                && reports.get(&id).is_none_or(|report| report.stopped.is_none())
+        };
+        let tolerated = shards.iter().map(|shard| {
+            let voters = match &shard.leader {
+                Some((_, members)) => {
+                    let established = members.established_voters.clone();
+                    std::iter::once(established).chain(members.changing.clone()).collect()
+                }
+                None => inner.voters(inner.shards.shard(shard.id), &recorded),
+            };
+            tolerated_failures(&voters, works)
+        });
+        let tolerated = tolerated.min().flatten();
+        let health = match tolerated {
+            None => Health::Unavailable,
+            Some(_) if nodes.iter().all(|one| works(one.node.id)) => Health::Healthy,
+            Some(_) => Health::Degraded,
+        };
+        let facts = |id| reports.get(&id).map(|report| report.facts.clone()).unwrap_or_default();
+        let (cluster, settings) = (inner.identity.lock().cluster, inner.cluster_settings()?);
+        Ok(Status {
+            cluster,
+            agreed: settings.version,
+            replicas: settings.replicas.map_or(inner.options.replicas, usize::from),
+            health,
+            tolerated_failures: tolerated.unwrap_or_default(),
+            warnings: warnings(&nodes, &reports),
+            elections: elections(&reports),
+            nodes: nodes.iter().map(|one| (one.clone(), facts(one.node.id))).collect(),
+            shards,
+        })
+    }
+}
+
+impl Inner {
+    pub(super) fn own_samples(&self) -> Vec<Sample> {
+        self.samples.lock().iter().copied().collect()
+    }
+
+    pub(super) fn node_report(&self) -> NodeReport {
+        self.observe();
+        let elections = self.observations.lock().elections.iter().copied().collect();
+        let has_stopped = self.shards.iter().any(|shard| shard.leadership().borrow().stopped);
+        NodeReport {
+            shards: self.report(),
+            facts: self.describe.get().map(|describe| describe()).unwrap_or_default(),
+            stopped: has_stopped.then(|| self.shards.health().reasons.join("; ")),
+            elections,
+        }
+    }
+
+    async fn samples_of(&self, node: u64) -> (u64, Vec<Sample>) {
+        if node == self.me() {
+            return (node, self.own_samples());
+        }
+        match self.call_if_up(node, &ControlRequest::Samples).await {
+            Some(ControlResponse::Samples(samples)) => (node, samples),
+            _ => (node, Vec::new()),
+        }
+    }
+
+    async fn report_of(&self, node: u64) -> Option<(u64, NodeReport)> {
+        if node == self.me() {
+            return Some((node, self.node_report()));
+        }
+        match self.call_if_up(node, &ControlRequest::Status).await? {
+            ControlResponse::Status(report) => Some((node, *report)),
+            _ => None,
+        }
+    }
+
+    async fn call_if_up(&self, node: u64, request: &ControlRequest) -> Option<ControlResponse> {
+        if self.link.is_up(node) { self.call(node, request).await } else { None }
+    }
+
+    fn shard_statuses(&self, reports: &Reports) -> Result<Vec<ShardStatus>, StorageError> {
+        let led: Vec<_> = reports.iter().map(|(id, report)| (*id, report.shards.clone())).collect();
+        let records = self.shards.shard(ShardId(0)).follow();
+        let records = records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?;
+        let tenants = View::new(&records, TenantNumber::CLUSTER).tenant_numbers()?;
+        let count = self.shards.iter().count() as u16;
+        let shards = (0..count).map(ShardId).map(|id| ShardStatus {
+            id,
+            leader: leader_of(&led, id),
+            tenants: tenants.iter().filter(|number| number.shard(count) == id).count(),
+        });
+        Ok(shards.collect())
+    }
+}
+
+/// Collects the problems of the nodes. A problem that all reporting nodes share appears once.
+fn warnings(nodes: &[Reachability], reports: &Reports) -> Vec<String> {
+    let mut all = Vec::new();
+    for Reachability { node, is_reachable, .. } in nodes {
+        if !is_reachable {
+            all.push(format!("{} is unreachable", node.name));
+        }
+        let Some(report) = reports.get(&node.id) else { continue };
+        all.extend(report.stopped.iter().map(|reason| format!("{}: {reason}", node.name)));
+        for warning in &report.facts.warnings {
+            if !reports.values().all(|other| other.facts.warnings.contains(warning)) {
+                all.push(format!("{}: {warning}", node.name));
+            } else if !all.contains(warning) {
+                all.push(warning.clone());
+            }
+        }
+    }
+    if nodes.windows(2).any(|pair| pair[0].node.version.program != pair[1].node.version.program) {
+        all.push("the nodes run different versions of the program".into());
+    }
+    all
+}
+
+/// Merges the observations of the nodes. The former leader has the exact cause of an election, and the first
+/// observer has its time.
+fn elections(reports: &Reports) -> Vec<Election> {
+    let mut merged = BTreeMap::new();
+    for (observer, report) in reports {
+        for election in &report.elections {
+            let known: &mut Election = merged.entry((election.shard, election.term)).or_insert(*election);
+            let at = known.at.min(election.at);
+            if known.from.is_none() || election.from == Some(*observer) {
+                *known = *election;
+            }
+            known.at = at;
+        }
+    }
+    let mut merged: Vec<_> = merged.into_values().collect();
+    merged.sort_by_key(|election| Reverse((election.at, election.term)));
+    merged.truncate(MAX_ELECTIONS);
+    merged
+}
