@@ -18,7 +18,11 @@ impl Runtime {
     }
 
     /// Writes the event of an action that changes no record.
-    pub async fn record_maintenance(&self, context: &Context, action: Maintenance) -> Result<(), RequestError> {
+    pub async fn record_maintenance(
+        &self,
+        context: &Context,
+        action: Maintenance,
+    ) -> Result<(), RequestError> {
         self.cluster(context, &RecordMaintenance(action)).await
     }
 }

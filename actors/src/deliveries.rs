@@ -41,7 +41,8 @@ impl LocalNode {
         let records = self.shards.of(TenantNumber::CLUSTER).follow()?;
         let view = View::new(&records, TenantNumber::CLUSTER);
         let present = self.shards.shards().link().and_then(|link| link.cluster());
-        let is_current = present.is_none() || view.get::<Cluster>(())?.map(|cluster| cluster.id) == present;
+        let is_current =
+            present.is_none() || view.get::<Cluster>(())?.map(|cluster| cluster.id) == present;
         Ok(is_current && view.get::<DeliveryPause>(())?.is_none())
     }
 }

@@ -77,7 +77,10 @@ impl EventNotifier {
                 Effect::Events(tenant, topic) => self.wake(Key::Events(tenant, topic)),
                 Effect::Tenant(tenant) => self.wake(Key::Configuration(tenant)),
                 Effect::Everything => self.senders.iter().for_each(|one| one.send_replace(())),
-                Effect::Message(_) | Effect::Login { .. } | Effect::Records { .. } | Effect::SessionEnded(_) => {}
+                Effect::Message(_)
+                | Effect::Login { .. }
+                | Effect::Records { .. }
+                | Effect::SessionEnded(_) => {}
             }
         }
     }

@@ -8,7 +8,8 @@ use crate::runtime::{LocalNode, Runtime};
 impl Runtime {
     /// Returns problems that the operator has to correct while the node continues to serve.
     pub fn warnings(&self) -> Vec<String> {
-        let warnings = [self.pause_warning(), self.node().mail_health.warning(), self.backup_warning()];
+        let warnings =
+            [self.pause_warning(), self.node().mail_health.warning(), self.backup_warning()];
         warnings.into_iter().flatten().map(str::to_owned).collect()
     }
 }

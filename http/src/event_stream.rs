@@ -122,7 +122,8 @@ pub fn payload() -> Object {
         ObjectBuilder::new().description(Some("The object that the event is about, with its `id`"));
     let data = ObjectBuilder::new().property("object", object).required("object");
     let organization = SchemaType::from_iter([Type::String, Type::Null]);
-    let fields = ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence", "epoch"];
+    let fields =
+        ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence", "epoch"];
     let schema = ObjectBuilder::new()
         .property("id", string("evt_01jhmz5ajs9p9tbgc0n4d5x9xq"))
         .property("type", string("user.created").enum_values(Some(names)))

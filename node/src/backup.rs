@@ -94,7 +94,9 @@ struct BackupSummary {
 pub fn run(command: &Backup) -> Result<(), Failure> {
     let file = &command.file;
     if command.is_piped() && std::io::stdout().is_terminal() {
-        return Err(Failure::Usage("standard output is a terminal: redirect it, or name a file".into()));
+        return Err(Failure::Usage(
+            "standard output is a terminal: redirect it, or name a file".into(),
+        ));
     }
     if !command.is_piped() && file.exists() {
         return Err(failed(format!("{} exists already", file.display())));
@@ -240,9 +242,7 @@ async fn download(
     let mut checksum = Checksum::default();
     let (mut bytes, mut reported_at) = (0, Instant::now());
     let reports_progress = std::io::stderr().is_terminal();
-    while let Some(chunk) =
-        response.chunk().await.map_err(|error| node.failure(&error))?
-    {
+    while let Some(chunk) = response.chunk().await.map_err(|error| node.failure(&error))? {
         out.write_all(&chunk).map_err(&write_failure)?;
         checksum.add(&chunk);
         bytes += chunk.len() as u64;

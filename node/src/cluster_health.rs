@@ -64,7 +64,8 @@ mod tests {
             "nodes": [{ "name": "node-1", "reachable": true },
                 { "name": "node-3", "reachable": false, "lastSeenAt": "1970-01-01T00:00:10Z" }],
         });
-        let expected = "degraded: node-3 unreachable for 70 s; tolerates 0 failures\nwarning: a problem\n";
+        let expected =
+            "degraded: node-3 unreachable for 70 s; tolerates 0 failures\nwarning: a problem\n";
         assert_eq!(verdict(&status, Timestamp(80_000)), expected);
     }
 }

@@ -68,7 +68,10 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_build_info", "Version of the program"),
     ("janua_cluster_nodes", "Nodes of the cluster"),
     ("janua_cluster_nodes_reachable", "Nodes that this node reaches, including itself"),
-    ("janua_cluster_shards_without_quorum", "Shards of which this node reaches no majority of voters"),
+    (
+        "janua_cluster_shards_without_quorum",
+        "Shards of which this node reaches no majority of voters",
+    ),
     ("janua_deliveries_paused", "1 while webhooks and mail are paused after a restore, else 0"),
     ("janua_disk_bytes", "Size of the log and of the state on disk"),
     ("janua_disk_capacity_bytes", "Size of the file system of the data directory"),

@@ -85,7 +85,8 @@ impl LocalNode {
         let to = self.decrypt_recipient(&recipient.ok_or(Rejection::RecoveryKeyConflict)?)?;
         let (key, active) = (to.public, self.register_backup());
         let node = self.shards.shards().node_id();
-        let start = StartBackup { id: active.id, node, key_fingerprint: key.fingerprint(), scheduled };
+        let start =
+            StartBackup { id: active.id, node, key_fingerprint: key.fingerprint(), scheduled };
         self.propose_anywhere(TenantNumber::CLUSTER, context, &start).await?;
         match self.archive(to).await {
             Ok(archive) => Ok(RunningBackup::new(active, archive, key)),
@@ -139,7 +140,9 @@ impl LocalNode {
 /// Returns the reason of an error, for the operator.
 fn reason(error: &RequestError) -> String {
     match error {
-        RequestError::Unavailable { reason } | RequestError::OutcomeUnknown { reason, .. } => reason.clone(),
+        RequestError::Unavailable { reason } | RequestError::OutcomeUnknown { reason, .. } => {
+            reason.clone()
+        }
         error => error.to_string(),
     }
 }

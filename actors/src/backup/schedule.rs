@@ -22,7 +22,8 @@ use crate::runtime::{LocalNode, Runtime};
 const LOOK_AHEAD: Duration = Duration::from_secs(1);
 
 const NO_KEY: &str = "scheduled backups wait for a recovery key: run `janua backup FILE` once";
-const FAILING: &str = "the last scheduled backup has failed: GET /admin/backups and the log have the reason";
+const FAILING: &str =
+    "the last scheduled backup has failed: GET /admin/backups and the log have the reason";
 
 /// Configuration of scheduled backups.
 pub struct Schedule {
@@ -73,13 +74,16 @@ impl LocalNode {
 
     async fn write_due_backup(self: &Arc<Self>, schedule: &Schedule) -> Result<(), RequestError> {
         let leads = self.shards.of(TenantNumber::CLUSTER).is_leader();
-        let Some(records) = self.backup_records().filter(|records| leads && records.has_key) else { return Ok(()) };
+        let Some(records) = self.backup_records().filter(|records| leads && records.has_key) else {
+            return Ok(());
+        };
         let due_in = records.history.due_in(schedule.interval, self.clock.now());
         let Some(due_in) = due_in.filter(|due_in| *due_in < LOOK_AHEAD) else { return Ok(()) };
         tokio::time::sleep(due_in).await;
         let name = BackupName::new(records.cluster, self.clock.now());
         let location = schedule.store.location(name.as_str());
-        let scheduled = Scheduled { interval_ms: millis(schedule.interval), location: location.clone() };
+        let scheduled =
+            Scheduled { interval_ms: millis(schedule.interval), location: location.clone() };
         let mut backup = self.start_backup(&Context::system(), Some(scheduled)).await?;
         let chunks = stream::unfold(&mut backup, |backup| async move {
             let chunk = backup.next().await?;

@@ -31,7 +31,8 @@ const SENDER_REJECTED: &str = "the mail server rejects mails of this sender: che
 const UNAVAILABLE: &str = "the mail server does not accept mails at the moment; they are kept";
 
 const TEST_SUBJECT: &str = "Test email from Janua";
-const TEST_TEXT: &str = "An operator sent this email to test the mail settings. No action is needed.";
+const TEST_TEXT: &str =
+    "An operator sent this email to test the mail settings. No action is needed.";
 
 /// State of mail delivery in the cluster.
 #[derive(Debug, Clone)]
@@ -118,18 +119,24 @@ impl Runtime {
         let waiting = reports.iter().map(|(_, waiting)| waiting).sum();
         // A node without further mails keeps its failure, although the server has recovered.
         let failures = reports.into_iter().filter_map(|(attempts, _)| attempts.failure);
-        let failure = failures.filter(|failure| Some(failure.at) >= last_success).reduce(|one, other| {
-            let since = one.since.min(other.since);
-            MailFailure { since, ..if one.at > other.at { one } else { other } }
-        });
+        let failure =
+            failures.filter(|failure| Some(failure.at) >= last_success).reduce(|one, other| {
+                let since = one.since.min(other.since);
+                MailFailure { since, ..if one.at > other.at { one } else { other } }
+            });
         let host = node.mail.relay.as_ref().map(|relay| relay.host().to_owned());
         MailStatus { host, from: node.defaults.mail.from.clone(), waiting, failure }
     }
 
     /// Sends a test mail from this node at once. Returns the reply of the server, or else the failure.
-    pub async fn send_test_mail(&self, to: &EmailAddress, within: Duration) -> Result<String, String> {
+    pub async fn send_test_mail(
+        &self,
+        to: &EmailAddress,
+        within: Duration,
+    ) -> Result<String, String> {
         let node = self.node();
-        let relay = node.mail.relay.as_ref().ok_or("No mail server is configured; set mail.smtp_url")?;
+        let relay =
+            node.mail.relay.as_ref().ok_or("No mail server is configured; set mail.smtp_url")?;
         let ((ms, random), html) = (node.clock.id_bits(), format!("<p>{TEST_TEXT}</p>"));
         let mail = Mail {
             id: MessageId::new(ms, random),
@@ -163,7 +170,8 @@ impl LocalNode {
 
     async fn mail_report_of(&self, peer: u64) -> Option<Report> {
         let gateway = self.gateway.get()?;
-        let reply = gateway.call(peer, Kind::MailStatus, Bytes::new(), Bytes::new(), REPORT_DEADLINE);
+        let reply =
+            gateway.call(peer, Kind::MailStatus, Bytes::new(), Bytes::new(), REPORT_DEADLINE);
         codec::decode(&reply.await.ok()?.bytes).ok()
     }
 }

@@ -94,7 +94,8 @@ impl Actor for OutboxSender {
                 messages.into_iter().for_each(|message| state.add(message));
             }
             OutboxSenderMessage::CountMails(reply) => {
-                let mails = state.queues.get(&Receiver::MailServer).into_iter().flat_map(Queue::messages);
+                let mails =
+                    state.queues.get(&Receiver::MailServer).into_iter().flat_map(Queue::messages);
                 let _ = reply.send(mails.filter(|mail| state.leads(mail.tenant)).count() as u64);
             }
             OutboxSenderMessage::SendDue => state.next_look = None,

@@ -180,10 +180,24 @@ impl From<backups::Backup> for Backup {
         let (finished_at, result) = end.unzip();
         let (status, bytes, sha256, error) = match result {
             None => (BackupStatus::Running, 0, None, None),
-            Some(BackupResult::Complete { bytes, sha256 }) => (BackupStatus::Complete, bytes, Some(sha256), None),
+            Some(BackupResult::Complete { bytes, sha256 }) => {
+                (BackupStatus::Complete, bytes, Some(sha256), None)
+            }
             Some(BackupResult::Failed(error)) => (BackupStatus::Failed, 0, None, Some(error)),
         };
-        Self { id, started_at: started, finished_at, status, bytes, sha256, key_fingerprint, actor, node, location, error }
+        Self {
+            id,
+            started_at: started,
+            finished_at,
+            status,
+            bytes,
+            sha256,
+            key_fingerprint,
+            actor,
+            node,
+            location,
+            error,
+        }
     }
 }
 
@@ -199,7 +213,9 @@ async fn back_up(call: Call, _: Empty) -> Result<Raw, Error> {
 }
 
 /// Returns the next chunk of a download. Its result is recorded before the response ends.
-async fn next_chunk(running: Option<RunningBackup>) -> Option<(Result<Bytes, Broken>, Option<RunningBackup>)> {
+async fn next_chunk(
+    running: Option<RunningBackup>,
+) -> Option<(Result<Bytes, Broken>, Option<RunningBackup>)> {
     let mut running = running?;
     match running.next().await {
         Some(Ok(chunk)) => Some((Ok(chunk.into()), Some(running))),

@@ -75,7 +75,10 @@ async fn show(call: Call, _: Empty) -> Result<Data<MailDelivery>, Error> {
     Ok(Data(MailDelivery { host, from, waiting, failing_since, last_error }))
 }
 
-async fn test(call: Call, Json(body): Json<TestMailRequest>) -> Result<Data<TestMailResult>, Error> {
+async fn test(
+    call: Call,
+    Json(body): Json<TestMailRequest>,
+) -> Result<Data<TestMailResult>, Error> {
     // A server that does not reply is a result of the test, so the request must not time out first.
     let within = call.app.settings.timeouts.request * 2 / 3;
     let sent = call.app.runtime()?.send_test_mail(&body.to.value()?, within).await;

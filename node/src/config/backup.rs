@@ -7,7 +7,8 @@ use super::layers::Layers;
 
 pub(super) fn check(config: &Config, layers: &mut Layers) {
     let backup = &config.backup;
-    let is_long_enough = backup.interval.is_none_or(|interval| interval.0 >= Duration::from_secs(1));
+    let is_long_enough =
+        backup.interval.is_none_or(|interval| interval.0 >= Duration::from_secs(1));
     layers.require(is_long_enough, "backup.interval", "must be at least 1s, or empty");
     layers.require(
         backup.interval.is_none() || has_store(config),
@@ -22,16 +23,27 @@ pub(super) fn check(config: &Config, layers: &mut Layers) {
     let absolute = |path| std::path::absolute(path).unwrap_or_default();
     let data_dir = absolute(&config.node.data_dir);
     layers.require(
-        backup.directory.as_ref().is_none_or(|directory| !absolute(directory).starts_with(&data_dir)),
+        backup
+            .directory
+            .as_ref()
+            .is_none_or(|directory| !absolute(directory).starts_with(&data_dir)),
         "backup.directory",
         "must be outside node.data_dir",
     );
     let Some(bucket) = &backup.bucket else {
         let is_unused = backup.endpoint.is_none() && backup.prefix.is_none();
-        return layers.require(is_unused, "backup.bucket", "must be given with backup.endpoint or backup.prefix");
+        return layers.require(
+            is_unused,
+            "backup.bucket",
+            "must be given with backup.endpoint or backup.prefix",
+        );
     };
     let is_name = bucket.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
-    layers.require(is_name, "backup.bucket", "must be only the name of a bucket; backup.prefix names a folder");
+    layers.require(
+        is_name,
+        "backup.bucket",
+        "must be only the name of a bucket; backup.prefix names a folder",
+    );
     let rule = "must be given with backup.bucket";
     layers.require(backup.access_key_id.is_some(), "backup.access_key_id", rule);
     layers.require(backup.secret_access_key.is_some(), "backup.secret_access_key", rule);

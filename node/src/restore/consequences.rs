@@ -25,5 +25,7 @@ pub const PAUSED: &str = "Webhooks, mail, text messages and back-channel logouts
 /// Returns both as text.
 pub fn text() -> String {
     let kinds: String = RETURNING.iter().map(|kind| format!("  - {kind}\n")).collect();
-    format!("Every change after the backup is lost. These return, so revoke or change them again:\n{kinds}\n{PAUSED}\n")
+    format!(
+        "Every change after the backup is lost. These return, so revoke or change them again:\n{kinds}\n{PAUSED}\n"
+    )
 }

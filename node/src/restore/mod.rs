@@ -210,11 +210,8 @@ fn contents_report(contents: &ArchiveSummary, location: &str, json: bool) -> Str
         });
         return format!("{all}\n");
     }
-    let mut text = format!(
-        "{location}: {}, by janua {}\n",
-        describe(contents),
-        contents.cluster.program
-    );
+    let mut text =
+        format!("{location}: {}, by janua {}\n", describe(contents), contents.cluster.program);
     for extent in &contents.shards {
         let first = extent.first.map_or(0, |first| first.index);
         let (shard, last, time) = (extent.shard, extent.last.index, extent.last_time);

@@ -40,17 +40,29 @@ impl Source {
     /// Finds the backup, and downloads it if necessary.
     pub fn fetch(&self, config: &Config) -> Result<LocalBackup, Failure> {
         if let Some(file) = &self.file {
-            return Ok(LocalBackup { file: file.clone(), location: file.display().to_string(), _scratch: None });
+            return Ok(LocalBackup {
+                file: file.clone(),
+                location: file.display().to_string(),
+                _scratch: None,
+            });
         }
         let (store, wanted) = (store(config)?, self.scheduled.as_deref().unwrap_or_default());
-        let scratch = tempfile::tempdir().map_err(|error| failed(format!("TMPDIR cannot be used: {error}")))?;
+        let scratch = tempfile::tempdir()
+            .map_err(|error| failed(format!("TMPDIR cannot be used: {error}")))?;
         block_on(async {
             let backups = store.list().await.map_err(failed)?;
             let is_wanted = |name: &BackupName| wanted == "latest" || wanted == name.as_str();
-            let missing = || failed(format!("{} has no backup {wanted}; --list shows all", store.location("")));
-            let name = backups.into_iter().map(|(name, _)| name).rfind(is_wanted).ok_or_else(missing)?;
+            let missing = || {
+                failed(format!("{} has no backup {wanted}; --list shows all", store.location("")))
+            };
+            let name =
+                backups.into_iter().map(|(name, _)| name).rfind(is_wanted).ok_or_else(missing)?;
             let file = store.fetch(&name, scratch.path()).await.map_err(failed)?;
-            Ok(LocalBackup { file, location: store.location(name.as_str()), _scratch: Some(scratch) })
+            Ok(LocalBackup {
+                file,
+                location: store.location(name.as_str()),
+                _scratch: Some(scratch),
+            })
         })
     }
 }
@@ -59,10 +71,12 @@ impl Source {
 pub fn list(config: &Config, as_json: bool) -> Result<(), Failure> {
     let store = store(config)?;
     let backups = block_on(async { store.list().await.map_err(failed) })?;
-    let objects = backups.iter().map(|(name, bytes)| json!({ "name": name.as_str(), "bytes": bytes }));
+    let objects =
+        backups.iter().map(|(name, bytes)| json!({ "name": name.as_str(), "bytes": bytes }));
     let object = json!({ "event": "backups", "backups": objects.collect::<Vec<_>>() });
     let lines = backups.iter().map(|(name, bytes)| format!("  {}  {bytes} bytes\n", name.as_str()));
-    let text = format!("{}: {} backups\n{}", store.location(""), backups.len(), lines.collect::<String>());
+    let text =
+        format!("{}: {} backups\n{}", store.location(""), backups.len(), lines.collect::<String>());
     print_result(as_json, &object, &text)
 }
 

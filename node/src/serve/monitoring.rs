@@ -35,7 +35,12 @@ pub struct Monitoring {
 }
 
 impl Monitoring {
-    pub fn new(config: &Config, tls: Option<TlsFiles>, clock: &SharedClock, metrics: PrometheusHandle) -> Arc<Self> {
+    pub fn new(
+        config: &Config,
+        tls: Option<TlsFiles>,
+        clock: &SharedClock,
+        metrics: PrometheusHandle,
+    ) -> Arc<Self> {
         let (data_dir, clock) = (config.node.data_dir.clone(), clock.clone());
         Arc::new(Self { data_dir, tls, started: clock.now(), clock, metrics, app: OnceLock::new() })
     }
@@ -45,7 +50,9 @@ impl Monitoring {
         let (storage, measured, sources) = (storage.clone(), storage.clone(), self.clone());
         Services {
             clock: self.clock.clone(),
-            unready: Box::new(move || storage.get().map(|shards| shards.health().reasons).unwrap_or_default()),
+            unready: Box::new(move || {
+                storage.get().map(|shards| shards.health().reasons).unwrap_or_default()
+            }),
             metrics: Box::new(move || {
                 gauges::update(measured.get().map(|shards| &**shards), sources.tls.as_ref());
                 if let Some(app) = sources.app() {
@@ -57,7 +64,11 @@ impl Monitoring {
     }
 
     /// Connects the sources to the open node, and samples its load until the handle is dropped.
-    pub fn start(self: Arc<Self>, app: &Arc<App>, shards: &Arc<Shards>) -> Option<AbortOnDropHandle<()>> {
+    pub fn start(
+        self: Arc<Self>,
+        app: &Arc<App>,
+        shards: &Arc<Shards>,
+    ) -> Option<AbortOnDropHandle<()>> {
         self.app.get_or_init(|| Arc::downgrade(app));
         let (membership, shards) = (app.membership().ok()?, shards.clone());
         let sampling = sampling::run(membership.clone(), self.metrics.clone(), self.clock.clone());
@@ -71,7 +82,8 @@ impl Monitoring {
 
     fn facts(&self, shards: &Shards) -> NodeFacts {
         let ((log, state), disk) = (shards.bytes(), disk_space(&self.data_dir));
-        let expires = self.tls.as_ref().and_then(tls_expiry).map(|seconds| Timestamp(seconds * 1000));
+        let expires =
+            self.tls.as_ref().and_then(tls_expiry).map(|seconds| Timestamp(seconds * 1000));
         let mut warnings = Vec::new();
         if let Some(app) = self.app() {
             warnings.extend(app.membership().ok().and_then(|membership| membership.problem()));

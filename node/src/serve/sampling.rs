@@ -45,7 +45,10 @@ impl Totals {
         let mut totals = Self::default();
         for line in text.lines() {
             let Some((series, count)) = line.rsplit_once(' ') else { continue };
-            let (Some((name, labels)), Ok(count)) = (series.split_once('{'), count.parse::<u64>()) else { continue };
+            let (Some((name, labels)), Ok(count)) = (series.split_once('{'), count.parse::<u64>())
+            else {
+                continue;
+            };
             match name {
                 "janua_http_requests_total" => {
                     totals.requests += count;
@@ -75,9 +78,13 @@ impl Totals {
 
 impl Histogram {
     fn add(&mut self, labels: &str, count: u64) {
-        let bound = labels.rsplit_once("le=\"").and_then(|(_, rest)| rest.split('"').next()?.parse().ok());
+        let bound =
+            labels.rsplit_once("le=\"").and_then(|(_, rest)| rest.split('"').next()?.parse().ok());
         if let Some(seconds) = bound {
-            *self.0.entry(Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)).or_default() += count;
+            *self
+                .0
+                .entry(Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX))
+                .or_default() += count;
         }
     }
 

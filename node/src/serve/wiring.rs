@@ -139,7 +139,9 @@ fn backup_schedule(config: &Config) -> Result<Option<Schedule>, Failure> {
 /// Returns the place of scheduled backups, if one is configured.
 pub fn backup_store(config: &Config) -> Result<Option<BackupStore>, Failure> {
     let backup = &config.backup;
-    let (Some(name), Some(secret_access_key)) = (&backup.bucket, secret(backup.secret_access_key.as_ref())) else {
+    let (Some(name), Some(secret_access_key)) =
+        (&backup.bucket, secret(backup.secret_access_key.as_ref()))
+    else {
         return Ok(backup.directory.clone().map(BackupStore::Directory));
     };
     let trust = backup.ca_file.as_deref().map(authority).transpose();

@@ -35,9 +35,9 @@ use self::control::{ControlRequest, ControlResponse, Report};
 use self::monitor::Observations;
 pub use self::monitor::{Election, ElectionCause, LocalView, Reachability};
 use self::node_identity::NodeIdentity;
-use self::status::{Describe, Sample};
 pub use self::propose::ProposalError;
 pub use self::set_time::TimeNotSet;
+use self::status::{Describe, Sample};
 pub use self::version_agreement::{ClusterSettings, StartError};
 use janua_base::codec;
 use janua_base::encryption::Key;
@@ -85,8 +85,16 @@ pub type Known = Option<Arc<Vec<Node>>>;
 
 /// Returns the versions of a node that supports this data version.
 pub fn version(supported: u16) -> Version {
-    let parts = [env!("CARGO_PKG_VERSION_MAJOR"), env!("CARGO_PKG_VERSION_MINOR"), env!("CARGO_PKG_VERSION_PATCH")];
-    Version { protocol: PROTOCOL, data: supported, program: parts.map(|part| part.parse().unwrap_or_default()) }
+    let parts = [
+        env!("CARGO_PKG_VERSION_MAJOR"),
+        env!("CARGO_PKG_VERSION_MINOR"),
+        env!("CARGO_PKG_VERSION_PATCH"),
+    ];
+    Version {
+        protocol: PROTOCOL,
+        data: supported,
+        program: parts.map(|part| part.parse().unwrap_or_default()),
+    }
 }
 
 /// Membership of this node in the cluster. Its tasks end when it is dropped.

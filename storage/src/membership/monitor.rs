@@ -146,12 +146,15 @@ impl Inner {
         let place = placement::place(nodes, shard.id(), *self.replicas.borrow());
         let actual = shard.voters();
         // A replica that has left its group no longer learns of changes.
-        let is_current = !actual.is_empty() && (place.holds(self.me()) || shard.known_leader().is_some());
+        let is_current =
+            !actual.is_empty() && (place.holds(self.me()) || shard.known_leader().is_some());
         if is_current || place.voters.is_empty() { actual } else { vec![place.voters] }
     }
 
     fn observe_leader(&self, shard: &Shard, observations: &mut Observations, at: Timestamp) {
-        let Some((term, to)) = shard.known_leader().max(self.link.leader_of(shard.id())) else { return };
+        let Some((term, to)) = shard.known_leader().max(self.link.leader_of(shard.id())) else {
+            return;
+        };
         let before = observations.leaders.get(&shard.id()).copied();
         if before.is_some_and(|(known, _)| known >= term) {
             return;
@@ -161,7 +164,9 @@ impl Inner {
             // This election may have happened long before the start of this node.
             None if to != self.me() => return,
             None => ElectionCause::Start,
-            Some((term, from)) if self.has_transferred(shard, term, from) && from != to => ElectionCause::Transfer,
+            Some((term, from)) if self.has_transferred(shard, term, from) && from != to => {
+                ElectionCause::Transfer
+            }
             Some(_) => ElectionCause::Failure,
         };
         let from = before.map(|(_, leader)| leader);
@@ -188,7 +193,8 @@ mod tests {
     #[test]
     fn each_set_of_voters_needs_a_majority() {
         let of = |sets: &[&[u64]], down: &[u64]| {
-            let sets: Vec<BTreeSet<u64>> = sets.iter().map(|set| set.iter().copied().collect()).collect();
+            let sets: Vec<BTreeSet<u64>> =
+                sets.iter().map(|set| set.iter().copied().collect()).collect();
             tolerated_failures(&sets, |node| !down.contains(&node))
         };
         assert_eq!(of(&[&[1]], &[2]), Some(0));

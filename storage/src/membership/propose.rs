@@ -16,8 +16,8 @@ use janua_state::event::Origin;
 use janua_state::outbox::Channel;
 use tokio::time::{Instant, sleep};
 
-use super::control::{ControlRequest, ControlResponse};
 use super::Inner;
+use super::control::{ControlRequest, ControlResponse};
 use crate::replication;
 
 /// Time limit for a proposal, including changes of the leader.

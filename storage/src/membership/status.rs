@@ -263,7 +263,8 @@ fn elections(reports: &Reports) -> Vec<Election> {
     let mut merged = BTreeMap::new();
     for (observer, report) in reports {
         for election in &report.elections {
-            let known: &mut Election = merged.entry((election.shard, election.term)).or_insert(*election);
+            let known: &mut Election =
+                merged.entry((election.shard, election.term)).or_insert(*election);
             let at = known.at.min(election.at);
             if known.from.is_none() || election.from == Some(*observer) {
                 *known = *election;

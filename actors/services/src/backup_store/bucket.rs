@@ -62,7 +62,11 @@ impl Bucket {
             Some(endpoint) => (endpoint, UrlStyle::Path),
             None => {
                 // The certificate of Amazon S3 covers no host name with further dots.
-                let style = if settings.name.contains('.') { UrlStyle::Path } else { UrlStyle::VirtualHost };
+                let style = if settings.name.contains('.') {
+                    UrlStyle::Path
+                } else {
+                    UrlStyle::VirtualHost
+                };
                 (format!("https://s3.{}.amazonaws.com", settings.region), style)
             }
         };
@@ -73,7 +77,10 @@ impl Bucket {
         let folder = settings.prefix.trim_matches('/');
         Ok(Self {
             bucket: bucket.map_err(|error| StoreError(error.to_string()))?,
-            credentials: Credentials::new(settings.access_key_id, settings.secret_access_key.expose()),
+            credentials: Credentials::new(
+                settings.access_key_id,
+                settings.secret_access_key.expose(),
+            ),
             prefix: if folder.is_empty() { String::new() } else { format!("{folder}/") },
             part_bytes: settings.part_bytes,
             http: http.map_err(|error| StoreError(root(&error).to_string()))?,
@@ -92,31 +99,41 @@ impl Bucket {
         let (key, credentials) = (self.key(name), Some(&self.credentials));
         let url = self.bucket.create_multipart_upload(credentials, &key).sign(SIGNED_FOR);
         let created = self.text(Method::POST, url, &[]).await?;
-        let created = CreateMultipartUpload::parse_response(&created).map_err(|error| self.error(error))?;
+        let created =
+            CreateMultipartUpload::parse_response(&created).map_err(|error| self.error(error))?;
         let upload = created.upload_id();
         let uploaded = self.upload(&key, upload, chunks).await;
         if uploaded.is_err() {
-            let url = self.bucket.abort_multipart_upload(credentials, &key, upload).sign(SIGNED_FOR);
+            let url =
+                self.bucket.abort_multipart_upload(credentials, &key, upload).sign(SIGNED_FOR);
             // A lifecycle rule of the bucket removes the parts that stay.
             drop(self.send(Method::DELETE, url, &[]).await);
         }
         uploaded
     }
 
-    async fn upload(&self, key: &str, upload: &str, mut chunks: Chunks<'_>) -> Result<(), StoreError> {
+    async fn upload(
+        &self,
+        key: &str,
+        upload: &str,
+        mut chunks: Chunks<'_>,
+    ) -> Result<(), StoreError> {
         let (mut buffer, mut tags) = (Vec::new(), Vec::new());
         while let Some(chunk) = chunks.next().await {
             buffer.extend(chunk?);
             // Some services require that all parts but the last have the same size.
             while buffer.len() > self.part_bytes {
-                tags.push(self.upload_part(key, upload, tags.len(), &buffer[..self.part_bytes]).await?);
+                tags.push(
+                    self.upload_part(key, upload, tags.len(), &buffer[..self.part_bytes]).await?,
+                );
                 buffer.drain(..self.part_bytes);
             }
         }
         tags.push(self.upload_part(key, upload, tags.len(), &buffer).await?);
         let (url, body) = {
             let tags = tags.iter().map(String::as_str);
-            let complete = self.bucket.complete_multipart_upload(Some(&self.credentials), key, upload, tags);
+            let complete =
+                self.bucket.complete_multipart_upload(Some(&self.credentials), key, upload, tags);
             (complete.sign(SIGNED_FOR), complete.body())
         };
         // The service may report a failure with the status 200.
@@ -127,10 +144,18 @@ impl Bucket {
     }
 
     /// Uploads the part after `earlier` others, and returns its entity tag.
-    async fn upload_part(&self, key: &str, upload: &str, earlier: usize, part: &[u8]) -> Result<String, StoreError> {
+    async fn upload_part(
+        &self,
+        key: &str,
+        upload: &str,
+        earlier: usize,
+        part: &[u8],
+    ) -> Result<String, StoreError> {
         let number = u16::try_from(earlier + 1).ok().filter(|number| *number <= MAX_PARTS);
-        let number = number.ok_or_else(|| self.error("the backup has too many parts: raise backup.part_bytes"))?;
-        let url = self.bucket.upload_part(Some(&self.credentials), key, number, upload).sign(SIGNED_FOR);
+        let number = number
+            .ok_or_else(|| self.error("the backup has too many parts: raise backup.part_bytes"))?;
+        let url =
+            self.bucket.upload_part(Some(&self.credentials), key, number, upload).sign(SIGNED_FOR);
         let response = self.send(Method::PUT, url, part).await?;
         let tag = response.headers().get(ETAG).and_then(|tag| tag.to_str().ok());
         tag.map(str::to_owned).ok_or_else(|| self.error("a part has received no ETag"))

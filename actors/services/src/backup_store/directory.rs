@@ -16,8 +16,17 @@ pub(super) fn failure(path: &Path) -> impl Fn(io::Error) -> StoreError {
     move |error| StoreError(format!("{}: {error}", path.display()))
 }
 
-pub(super) async fn put(directory: &Path, name: &BackupName, chunks: Chunks<'_>) -> Result<(), StoreError> {
-    DirBuilder::new().recursive(true).mode(0o700).create(directory).await.map_err(failure(directory))?;
+pub(super) async fn put(
+    directory: &Path,
+    name: &BackupName,
+    chunks: Chunks<'_>,
+) -> Result<(), StoreError> {
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(directory)
+        .await
+        .map_err(failure(directory))?;
     remove_partial_files(directory, name).await?;
     let partial = directory.join(format!("{}{PARTIAL}", name.as_str()));
     if let Err(error) = write(&partial, chunks).await {
@@ -56,7 +65,8 @@ pub(super) async fn list(directory: &Path) -> Result<Vec<(String, u64)>, StoreEr
     let mut entries = fs::read_dir(directory).await.map_err(failure(directory))?;
     let mut files = Vec::new();
     while let Some(entry) = entries.next_entry().await.map_err(failure(directory))? {
-        if let (Ok(name), Ok(metadata)) = (entry.file_name().into_string(), entry.metadata().await) {
+        if let (Ok(name), Ok(metadata)) = (entry.file_name().into_string(), entry.metadata().await)
+        {
             files.push((name, metadata.len()));
         }
     }

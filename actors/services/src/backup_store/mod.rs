@@ -73,7 +73,8 @@ impl BackupStore {
         let backups = self.list().await?;
         // A backup from a time with a wrong clock may sort after the newest one.
         let is_earlier = |name: &BackupName| name.has_cluster_of(newest) && name != newest;
-        let earlier: Vec<_> = backups.into_iter().map(|(name, _)| name).filter(is_earlier).collect();
+        let earlier: Vec<_> =
+            backups.into_iter().map(|(name, _)| name).filter(is_earlier).collect();
         for name in &earlier[..(earlier.len() + 1).saturating_sub(keep.max(1))] {
             match self {
                 Self::Directory(directory) => directory::remove(directory, name.as_str()).await?,
@@ -95,7 +96,8 @@ mod tests {
     async fn a_directory_loses_only_old_backups_of_the_same_cluster() {
         let directory = tempfile::tempdir().expect("a directory");
         let store = BackupStore::Directory(directory.path().into());
-        let name = |cluster: u8, second: u64| BackupName::new([cluster; 16], Timestamp(second * 1000));
+        let name =
+            |cluster: u8, second: u64| BackupName::new([cluster; 16], Timestamp(second * 1000));
         let content = || stream::iter([Ok(vec![1, 2]), Ok(vec![3])]);
         let foreign = ["notes.txt".to_owned(), format!("{}.copy", name(1, 1).as_str())];
         let abandoned = format!("{}.partial", name(1, 0).as_str());

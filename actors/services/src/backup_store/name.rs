@@ -23,7 +23,8 @@ impl BackupName {
     pub fn parse(text: &str) -> Option<Self> {
         let (time, cluster) = text.strip_prefix(PREFIX)?.strip_suffix(SUFFIX)?.split_once('-')?;
         let is_time = time.replace(|letter: char| letter.is_ascii_digit(), "0") == TIME;
-        let is_cluster = cluster.len() == 32 && cluster.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_cluster =
+            cluster.len() == 32 && cluster.bytes().all(|byte| byte.is_ascii_hexdigit());
         (is_time && is_cluster).then(|| Self(text.into()))
     }
 

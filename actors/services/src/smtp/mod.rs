@@ -248,7 +248,9 @@ mod tests {
         for far in ["mail.example", "10.0.0.1", "localhost.example", "[2001:db8::1]"] {
             assert!(!is_loopback(far), "{far}");
         }
-        let tls = |address: &str| format!("{:?}", Relay::new(address, None).expect("an address").transport);
+        let tls = |address: &str| {
+            format!("{:?}", Relay::new(address, None).expect("an address").transport)
+        };
         assert!(tls("smtp://mail.example").contains("Required"));
         assert!(tls("smtp://localhost").contains("Opportunistic"));
         assert!(tls("smtp://mail.example?tls=opportunistic").contains("Opportunistic"));

@@ -86,7 +86,10 @@ async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
     Ok(Data(Cluster::of(&status, call.app.runtime()?.deliveries_paused_since())))
 }
 
-async fn change(call: Call, Json(body): Json<ChangeClusterRequest>) -> Result<Data<Cluster>, Error> {
+async fn change(
+    call: Call,
+    Json(body): Json<ChangeClusterRequest>,
+) -> Result<Data<Cluster>, Error> {
     if let Some(replicas) = body.replicas {
         call.app.runtime()?.set_replicas(&call.context(), replicas).await?;
     }

@@ -109,6 +109,13 @@ pub(super) async fn load(call: Call, _: Empty) -> Result<Data<ClusterMetrics>, E
 impl From<Sample> for MetricsPoint {
     fn from(Sample { at, requests, errors, p50, p99, log_sync_p99 }: Sample) -> Self {
         let ms = |time: Duration| time.as_micros() as f64 / 1000.0;
-        Self { at, requests, errors, p50_ms: ms(p50), p99_ms: ms(p99), log_sync_p99_ms: ms(log_sync_p99) }
+        Self {
+            at,
+            requests,
+            errors,
+            p50_ms: ms(p50),
+            p99_ms: ms(p99),
+            log_sync_p99_ms: ms(log_sync_p99),
+        }
     }
 }

@@ -299,6 +299,12 @@ impl From<&Election> for ClusterElection {
             ElectionCause::Failure => ClusterElectionCause::Failure,
             ElectionCause::Transfer => ClusterElectionCause::Transfer,
         };
-        Self { at: election.at, shard: election.shard.0, from: election.from, to: election.to, cause }
+        Self {
+            at: election.at,
+            shard: election.shard.0,
+            from: election.from,
+            to: election.to,
+            cause,
+        }
     }
 }

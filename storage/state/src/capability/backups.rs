@@ -86,7 +86,10 @@ pub struct Backup {
 /// Result of a backup. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BackupResult {
-    Complete { bytes: u64, sha256: String },
+    Complete {
+        bytes: u64,
+        sha256: String,
+    },
     /// The backup has failed for this reason.
     Failed(String),
 }
@@ -166,7 +169,8 @@ impl Command for StartBackup {
             return Ok(());
         }
         if let Some(Scheduled { interval_ms, .. }) = scheduled
-            && history.due_in(Duration::from_millis(interval_ms), context.now) != Some(Duration::ZERO)
+            && history.due_in(Duration::from_millis(interval_ms), context.now)
+                != Some(Duration::ZERO)
         {
             return Err(Rejection::Stale.into());
         }
@@ -196,7 +200,9 @@ impl Command for FinishBackup {
         let found = history.backups.iter_mut().find(|backup| backup.id == self.id);
         let Some(backup) = found else { return Ok(()) };
         let mut event = match &self.result {
-            BackupResult::Complete { bytes, sha256 } if backup.end.is_none() || backup.has_failed() => {
+            BackupResult::Complete { bytes, sha256 }
+                if backup.end.is_none() || backup.has_failed() =>
+            {
                 history.last_complete = Some(backup.started);
                 let event = backup.event(COMPLETED);
                 event.with("bytes", Detail::Number(*bytes)).with("sha256", sha256.as_str())

@@ -10,15 +10,15 @@ mod settings;
 
 use serde::{Deserialize, Serialize};
 
+pub use deliveries::{DeliveryPause, PauseDeliveries, ResumeDeliveries};
+pub use events::{Maintenance, RecordMaintenance};
+use events::{NODE_DRAINING, NODE_JOINED, NODE_REMOVED};
+pub(crate) use events::{OPERATOR_TOKEN_RESET, event};
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantNumber, UserId};
 use janua_base::records::Records;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-pub use deliveries::{DeliveryPause, PauseDeliveries, ResumeDeliveries};
-pub(crate) use events::{OPERATOR_TOKEN_RESET, event};
-pub use events::{Maintenance, RecordMaintenance};
-use events::{NODE_DRAINING, NODE_JOINED, NODE_REMOVED};
 pub use settings::{AgreeOnVersion, REPLICAS, SetReplicas, agreed, replicas};
 use settings::{AgreedVersion, ReplicaCount};
 

@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 
 use super::BootstrapKey;
 use crate::capability::backups::RECOVERY_KEY_SET;
-use crate::event::PendingEvent;
 use crate::command::{ApplyError, Command, Rejection};
+use crate::event::PendingEvent;
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;

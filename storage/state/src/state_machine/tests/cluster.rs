@@ -1,11 +1,13 @@
 //! The records of the cluster: its data version, nodes, backups and events.
 
 use super::*;
+use crate::capability::backups::{
+    BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup,
+};
 use crate::capability::cluster::{
     self, AgreeOnVersion, Announce, DeliveryPause, Drain, Join, Maintenance, Node, PauseDeliveries,
     RecordMaintenance, Remove, ResumeDeliveries, SetReplicas, Version,
 };
-use crate::capability::backups::{BackupHistory, BackupResult, FinishBackup, Scheduled, StartBackup};
 
 impl World {
     fn decide<C: Command>(&mut self, command: C) -> Result<C::Reply, Rejection> {
@@ -49,11 +51,16 @@ impl World {
     /// Names of the events in the log of the console that begin with `prefix`, without it.
     fn cluster_events(&self, prefix: &str) -> Vec<String> {
         let events = self.of_cluster().events_after(0, 1000).expect("no fault");
-        events.iter().filter_map(|event| event.name.strip_prefix(prefix)).map(str::to_owned).collect()
+        events
+            .iter()
+            .filter_map(|event| event.name.strip_prefix(prefix))
+            .map(str::to_owned)
+            .collect()
     }
 
     fn start_backup(&mut self, id: u64, interval_ms: Option<u64>) -> Result<(), Rejection> {
-        let scheduled = interval_ms.map(|interval_ms| Scheduled { interval_ms, location: "file".into() });
+        let scheduled =
+            interval_ms.map(|interval_ms| Scheduled { interval_ms, location: "file".into() });
         self.decide(StartBackup { id, node: 1, key_fingerprint: "key".into(), scheduled })
     }
 
@@ -133,8 +140,7 @@ fn each_change_of_the_cluster_has_one_event() {
         assert_eq!(world.decide(Remove { node: 2 }), Ok(()));
     }
     assert_eq!(world.of_cluster().get::<DeliveryPause>(()).expect("no fault"), None);
-    let expected =
-        "node_joined replicas_changed rebalanced deliveries_paused deliveries_resumed node_draining node_removed";
+    let expected = "node_joined replicas_changed rebalanced deliveries_paused deliveries_resumed node_draining node_removed";
     assert_eq!(world.cluster_events("cluster.").join(" "), expected);
 }
 
@@ -145,7 +151,11 @@ fn a_scheduled_backup_starts_once_in_each_interval() {
     assert_eq!(world.start_backup(1, Some(HOUR)), Ok(()));
     assert_eq!(world.start_backup(1, Some(HOUR)), Ok(()), "a repeated proposal");
     world.now.0 += 2 * HOUR;
-    assert_eq!(world.start_backup(2, Some(HOUR)), Err(Rejection::Stale), "the first one still runs");
+    assert_eq!(
+        world.start_backup(2, Some(HOUR)),
+        Err(Rejection::Stale),
+        "the first one still runs"
+    );
     world.finish_backup(1, false);
     assert_eq!(world.start_backup(2, Some(HOUR)), Err(Rejection::Stale));
     world.now.0 += 60_000;
@@ -156,11 +166,15 @@ fn a_scheduled_backup_starts_once_in_each_interval() {
     }
     world.now.0 += HOUR / 2;
     assert_eq!(world.start_backup(3, Some(HOUR)), Err(Rejection::Stale));
-    assert_eq!(world.cluster_events("backup."), ["started", "failed", "started", "failed", "completed"]);
+    assert_eq!(
+        world.cluster_events("backup."),
+        ["started", "failed", "started", "failed", "completed"]
+    );
     world.now.0 += HOUR / 2;
     assert_eq!(world.start_backup(3, Some(HOUR)), Ok(()));
     (4..60).for_each(|id| assert_eq!(world.start_backup(id, None), Ok(())));
-    let history = world.of_cluster().get::<BackupHistory>(()).expect("no fault").expect("a history");
+    let history =
+        world.of_cluster().get::<BackupHistory>(()).expect("no fault").expect("a history");
     assert_eq!((history.backups.len(), history.backups[0].id), (50, 59));
     assert!(history.last_complete.is_some());
 }
