@@ -26,6 +26,7 @@ use ractor::ActorRef;
 
 use crate::backup::{ActiveBackups, Schedule};
 use crate::cache_versions::CacheVersions;
+use crate::capability::administrators::ConsoleOptions;
 use crate::capability::api_keys::KeyUses;
 use crate::capability::audit::OpenStreams;
 use crate::error::RequestError;
@@ -48,6 +49,8 @@ use crate::tokens::TokenCache;
 pub struct Options {
     /// Default settings of tenants.
     pub defaults: Settings,
+    /// Links and sessions of administrators.
+    pub console: ConsoleOptions,
     /// Cost of password hashes.
     pub cost: Cost,
     /// `iss` of access tokens.
@@ -94,6 +97,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             defaults: Settings::default(),
+            console: ConsoleOptions::default(),
             cost: Cost::default(),
             issuer: "http://localhost:3000".into(),
             mail: mail::Options::default(),
@@ -131,6 +135,7 @@ pub struct LocalNode {
     pub(crate) read_batches: ReadBatches,
     pub(crate) upstream: UpstreamClient,
     pub(crate) defaults: Settings,
+    pub(crate) console: ConsoleOptions,
     pub(crate) issuer: String,
     pub(crate) mail: mail::Options,
     pub(crate) mail_limits: MailLimits,
@@ -242,6 +247,7 @@ impl Runtime {
             remote_tenants: RemoteTenants::default(),
             upstream,
             defaults: options.defaults,
+            console: options.console,
             issuer: options.issuer,
             mail: options.mail,
             mail_limits: options.mail_limits,
@@ -324,8 +330,19 @@ impl Runtime {
         &self.0.node.clock
     }
 
-    /// Finds the tenant with this number.
+    /// Finds the tenant with this number. It is never the console.
     pub async fn tenant(&self, number: TenantNumber) -> Result<Option<TenantRef>, RequestError> {
+        if number == TenantNumber::CLUSTER {
+            Ok(None)
+        } else {
+            self.tenant_or_console(number).await
+        }
+    }
+
+    pub(crate) async fn tenant_or_console(
+        &self,
+        number: TenantNumber,
+    ) -> Result<Option<TenantRef>, RequestError> {
         self.require_leadership(number)?;
         let known = self.0.tenants.get(&number).map(|found| found.clone());
         let tenant = match known {
@@ -344,9 +361,6 @@ impl Runtime {
     }
 
     async fn load(&self, number: TenantNumber) -> Result<Option<TenantRef>, RequestError> {
-        if number == TenantNumber::CLUSTER {
-            return Ok(None);
-        }
         let records = self.0.node.shards.of(number).read().await?;
         let Some(record) = View::new(&records, number).tenant()? else { return Ok(None) };
         Ok(Some(TenantRef(TenantInner::new(record.id, number, self.0.node.clone()))))

@@ -3,7 +3,9 @@
 use std::net::IpAddr;
 
 use http::{HeaderMap, HeaderName};
+use janua_actors::capability::administrators::AdministratorCaller;
 use janua_base::ids::OrganizationId;
+use janua_state::capability::administrators::Role;
 use janua_state::command::Rejection;
 use janua_state::permission::Permission;
 
@@ -21,9 +23,18 @@ pub(crate) fn check(endpoint: &Endpoint, caller: &Caller) -> Result<(), Error> {
     let access = endpoint.access;
     match (access, &caller.credential) {
         (Access::Service | Access::Public, _) => Ok(()),
-        (Access::Operator, Credential::Operator) => Ok(()),
-        (Access::Operator, Credential::Session(_)) => Err(Error::operator_required()),
-        (Access::Operator, Credential::Anonymous) => Err(Error::new(
+        (_, Credential::Administrator(one)) => check_administrator(endpoint, caller, one),
+        (Access::Administrator, credential) => {
+            let is_anonymous = matches!(credential, Credential::Anonymous);
+            let code = if is_anonymous {
+                Code::AuthenticationRequired
+            } else {
+                Code::InsufficientPermissions
+            };
+            Err(Error::new(code, "Sign in to the console; send its cookie and X-Janua-Console: 1"))
+        }
+        (Access::Operator | Access::OperatorOr(_), Credential::Operator) => Ok(()),
+        (Access::Operator | Access::OperatorOr(_), Credential::Anonymous) => Err(Error::new(
             Code::AuthenticationRequired,
             "Send the operator token as Authorization: Bearer jop_…",
         )),
@@ -40,6 +51,30 @@ pub(crate) fn check(endpoint: &Endpoint, caller: &Caller) -> Result<(), Error> {
             None => Err(Error::authentication_required()),
         },
     }
+}
+
+/// Checks the role of an administrator, and the age of the login.
+fn check_administrator(
+    endpoint: &Endpoint,
+    caller: &Caller,
+    administrator: &AdministratorCaller,
+) -> Result<(), Error> {
+    let has_access = |role: &Role| match endpoint.access {
+        Access::Administrator => true,
+        Access::Operator => *role == Role::Operator,
+        Access::OperatorOr(lowest) => *role >= lowest,
+        access => access.tenant_permission().is_some_and(|one| role.permissions().covers(one)),
+    };
+    if !has_access(&caller.role(administrator)) {
+        let lowest = Role::ALL.into_iter().rfind(has_access).unwrap_or(Role::Operator);
+        let message = format!("The administrator needs the role {}", lowest.name());
+        return Err(Error::new(Code::InsufficientPermissions, message));
+    }
+    if endpoint.needs_recent_login && !administrator.has_recent_login {
+        let message = "This action requires a recent login; sign in to the console again";
+        return Err(Error::new(Code::ReauthenticationRequired, message));
+    }
+    Ok(())
 }
 
 /// Checks a caller without a session, or with one that has no access.

@@ -65,6 +65,7 @@ pub struct App {
     pub(crate) node: HeaderValue,
     pub(crate) https: bool,
     pub(crate) base_path: BasePath,
+    pub(crate) admin_base_path: BasePath,
     pub(crate) in_flight: Gauge,
     pub(crate) protocols: Protocols,
     pub(crate) tags: Vec<Tag>,
@@ -107,6 +108,7 @@ impl App {
                 .unwrap_or(HeaderValue::from_static("unnamed")),
             https: settings.is_https(),
             base_path: BasePath::of(&settings.public_url),
+            admin_base_path: BasePath::of(settings.admin_url.as_deref().unwrap_or_default()),
             in_flight: metrics::gauge!("janua_http_requests_in_flight"),
             documents: OnceLock::new(),
             runtime: SetOnce::new(),
@@ -214,8 +216,8 @@ impl App {
         }
     }
 
-    /// True if the listener accepts operator tokens. If a separate admin listener exists, only that
-    /// one does.
+    /// True if the listener accepts operator tokens and the cookie of the console. If a separate admin
+    /// listener exists, only that one does.
     pub fn allows_operator_tokens(&self, listener: Listener) -> bool {
         listener == Listener::Admin || !self.settings.separate_admin
     }

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use http::header::USER_AGENT;
 use http::{HeaderMap, HeaderName, HeaderValue};
+use janua_actors::capability::administrators::AdministratorCaller;
 use janua_actors::context::{ClientIdempotencyKey, Context, Operation};
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
@@ -138,6 +139,14 @@ impl Call {
         let Some(token) = caller::access_token(&self.headers) else { return Ok(None) };
         let runtime = self.app.runtime().map_err(|_| RequestError::unavailable("starting"))?;
         runtime.authenticate(token).await.map(Some)
+    }
+
+    /// Returns the administrator. There is one on every endpoint with `Access::Administrator`.
+    pub fn administrator(&self) -> Result<&AdministratorCaller, Error> {
+        match &self.caller.credential {
+            Credential::Administrator(administrator) => Ok(administrator),
+            _ => Err(Error::authentication_required()),
+        }
     }
 
     /// Returns the session of the caller. It exists on every endpoint with `Access::Session`.

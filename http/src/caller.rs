@@ -8,12 +8,14 @@
 mod browser;
 mod claims;
 mod client;
+mod console;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
+use janua_actors::capability::administrators::AdministratorCaller;
 use janua_actors::capability::api_keys::ApiKeyCaller;
 use janua_actors::error::VerifiedCredentials;
 use janua_actors::runtime::SessionCaller;
@@ -23,11 +25,13 @@ use janua_actors::tenant::TenantRef;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::secret::Secret;
 use janua_state::authorization::{Authorization, Principal};
+use janua_state::capability::administrators::Role;
 use janua_state::permission::Permission;
 
 pub use self::claims::Claims;
 use self::claims::{API_KEY, TENANT_ID};
 pub use self::client::{Client, ClientRequest};
+pub use self::console::ConsoleCookie;
 use crate::app::{App, Listener};
 use crate::endpoint::{Access, Endpoint};
 use crate::error::{Code, Detail, Error};
@@ -59,6 +63,8 @@ pub enum Credential {
     Client(Arc<dyn Client>),
     /// The operator token.
     Operator,
+    /// The cookie of the console. The administrator has a role in the tenant of the request, if there is one.
+    Administrator(Box<AdministratorCaller>),
 }
 
 impl Caller {
@@ -83,7 +89,7 @@ impl Caller {
     pub fn rate_limit_subject(&self, network: Network) -> RateLimitSubject {
         let number = match (&self.tenant, &self.credential) {
             (Some(tenant), _) => tenant.number(),
-            (None, Credential::Operator) => TenantNumber::CLUSTER,
+            (None, Credential::Operator | Credential::Administrator(_)) => TenantNumber::CLUSTER,
             (None, _) => TenantNumber::DEFAULT,
         };
         let mut subject = RateLimitSubject::anonymous(number.0, network);
@@ -96,8 +102,19 @@ impl Caller {
             subject.api = Key::Session(session.session());
         } else if let Credential::Client(client) = &self.credential {
             subject.api = Key::Client(client.rate_limit_id());
+        } else if let Credential::Administrator(administrator) = &self.credential {
+            subject.api = Key::Session(administrator.session);
+            subject.api_rate = Some(administrator.rate);
         }
         subject
+    }
+
+    /// Returns the role of an administrator in the tenant of the request, else the highest one.
+    pub(crate) fn role(&self, administrator: &AdministratorCaller) -> Role {
+        let account = &administrator.account;
+        let in_tenant =
+            |tenant: &TenantRef| account.role_in(tenant.number()).unwrap_or(Role::Viewer);
+        self.tenant.as_ref().map_or_else(|| account.highest_role(), in_tenant)
     }
 
     /// True if the API key of the caller has a permission.
@@ -117,8 +134,10 @@ impl Caller {
     pub fn authorization(&self, access: Access) -> Authorization {
         let permission = access.tenant_permission();
         let principal = match (&self.credential, &self.api_key) {
-            (Credential::Operator, _) if access == Access::Operator || permission.is_some() => {
-                Principal::Operator
+            (Credential::Operator, _) if access.allows_administrators() => Principal::Operator,
+            (Credential::Administrator(one), _) => {
+                let (id, session) = (one.account.id, one.session);
+                Principal::Administrator { id, session, role: self.role(one) }
             }
             (Credential::Session(caller), _) if access.allows_sessions() => {
                 Principal::User { user: caller.user(), session: caller.session() }
@@ -141,6 +160,7 @@ impl Caller {
             (Credential::Session(session), _) => session.session().to_string(),
             (Credential::Client(client), _) => client.name(),
             (Credential::Operator, _) => "operator".into(),
+            (Credential::Administrator(one), _) => one.account.id.to_string(),
             (Credential::Anonymous, Some(caller)) => caller.key.id.to_string(),
             (Credential::Anonymous, None) => "anonymous".into(),
         }
@@ -170,6 +190,10 @@ pub(crate) async fn resolve(
     credentials: VerifiedCredentials,
     admitted: bool,
 ) -> Result<Caller, Error> {
+    if let Some(cookie) = console::presented(app, endpoint, claimed.headers) {
+        // Boxed to keep the future small, because most requests have no cookie.
+        return Box::pin(console::authenticate(app, endpoint, claimed, &cookie)).await;
+    }
     match authenticate(app, endpoint, claimed, credentials, admitted).await {
         // A request without credentials is rejected for that reason first. The response must not
         // reveal if the named tenant exists.
@@ -207,7 +231,9 @@ async fn authenticate(
         _ if access.tenant_permission().is_some() && claims.operator_token().is_some() => {
             operator_for_tenant(app, &claims, credentials).await
         }
-        Access::Operator => operator(app, &claims, credentials).await,
+        Access::Operator | Access::OperatorOr(_) | Access::Administrator => {
+            operator(app, &claims, credentials).await
+        }
         Access::Session
         | Access::Permission(_)
         | Access::SessionOr(_)

@@ -1,5 +1,5 @@
-//! Cookies (RFC 6265bis). They do not authenticate API requests. They bind redirect flows to the
-//! browser that started them, and store the state of the hosted pages.
+//! Cookies (RFC 6265bis). They bind redirect flows to the browser that started them, and store the state
+//! of the hosted pages. Only that of the console authenticates API requests.
 
 use http::header::COOKIE;
 use http::{HeaderMap, HeaderValue};
@@ -20,8 +20,18 @@ pub fn get<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 /// Creates a `Set-Cookie` header for the given number of seconds; `0` removes the cookie. Scripts
 /// cannot read it. The browser sends it when another site redirects here (`SameSite=Lax`).
 pub fn set(name: &str, value: &str, seconds: u64, https: bool) -> Option<HeaderValue> {
+    header(name, value, seconds, "Lax", https)
+}
+
+/// Creates a `Set-Cookie` header as [`set`] does, for a cookie that no navigation from another site contains.
+pub fn set_strict(name: &str, value: &str, seconds: u64, https: bool) -> Option<HeaderValue> {
+    header(name, value, seconds, "Strict", https)
+}
+
+fn header(name: &str, value: &str, seconds: u64, site: &str, https: bool) -> Option<HeaderValue> {
     let secure = if https { "; Secure" } else { "" };
-    let text = format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}");
+    let text =
+        format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite={site}{secure}");
     HeaderValue::from_str(&text).ok()
 }
 

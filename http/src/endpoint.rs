@@ -31,6 +31,9 @@ use crate::observe::RouteMetrics;
 use crate::output::{Output, Response};
 use crate::protocol::{Protocol, Rest};
 
+/// Path prefix of the console.
+pub const CONSOLE_PREFIX: &str = "/console/";
+
 /// Content of a response without the JSON envelope.
 pub struct Content {
     /// The status of the response.
@@ -82,6 +85,8 @@ pub struct Endpoint {
     pub idempotent: bool,
     /// True if a restricted session may call the endpoint although it selects no organization.
     pub allows_restricted_session: bool,
+    /// True if an administrator needs a recent login. It is the default for deletions and sensitive changes.
+    pub needs_recent_login: bool,
     /// The effect of a request on the activity of its session.
     pub usage: Usage,
     /// True if a replica may answer instead of the leader.
@@ -140,7 +145,10 @@ impl Endpoint {
         output: crate::output::Describe,
     ) -> Self {
         let metrics = RouteMetrics::new(Some(method.clone()), path);
+        let needs_recent_login = access.allows_administrators()
+            && (method == Method::DELETE || (!method.is_safe() && access.is_sensitive()));
         Self {
+            needs_recent_login,
             method,
             path,
             access,
@@ -206,6 +214,11 @@ impl Endpoint {
     pub fn idempotent(mut self) -> Self {
         self.idempotent = true;
         self
+    }
+
+    /// Replaces the default of [`Self::needs_recent_login`].
+    pub fn with_recent_login(self, needs_recent_login: bool) -> Self {
+        Self { needs_recent_login, ..self }
     }
 
     /// Declares that a request is no activity of its session.
@@ -295,9 +308,10 @@ impl Endpoint {
                 Code::AuthenticationRequired,
                 Code::InvalidToken,
             ]),
-            Access::Operator => codes.extend([
+            Access::Operator | Access::OperatorOr(_) | Access::Administrator => codes.extend([
                 Code::AuthenticationRequired,
                 Code::InvalidToken,
+                Code::SessionExpired,
                 Code::InsufficientPermissions,
             ]),
             Access::Permission(_)
@@ -317,6 +331,9 @@ impl Endpoint {
         if self.access.selects_organization() {
             codes.extend(IN_ORGANIZATION);
         }
+        if self.needs_recent_login {
+            codes.push(Code::ReauthenticationRequired);
+        }
         codes.extend(&self.errors);
         codes.sort_unstable_by_key(|code| (code.status(), code.as_str()));
         codes.dedup();
@@ -330,7 +347,14 @@ impl Endpoint {
 
     /// True if the endpoint belongs on the separate admin listener, if one is configured.
     pub fn is_administrative(&self) -> bool {
-        self.path.starts_with("/admin/") || ["/metrics", "/health/cluster"].contains(&self.path)
+        self.path.starts_with("/admin/")
+            || ["/metrics", "/health/cluster"].contains(&self.path)
+            || self.is_of_console()
+    }
+
+    /// True for the pages and files of the console.
+    pub fn is_of_console(&self) -> bool {
+        self.path.starts_with(CONSOLE_PREFIX) || self.path == "/console"
     }
 
     /// True if the endpoint reports the health of the node.

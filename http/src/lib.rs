@@ -45,6 +45,7 @@ mod request_id;
 pub mod resources;
 mod response_headers;
 pub mod router;
+pub mod same_origin;
 pub mod serialize;
 pub mod server;
 pub mod session_stream;

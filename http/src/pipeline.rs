@@ -22,7 +22,7 @@ use crate::app::{App, Listener};
 use crate::body::{RequestBody, Stream};
 use crate::call::Call;
 use crate::caller::{Caller, Credential};
-use crate::endpoint::{Access, Endpoint, Limit};
+use crate::endpoint::{Endpoint, Limit};
 use crate::error::Error;
 use crate::forwarding::{self, LeaderForwarder, RetryReason};
 use crate::identification::identify;
@@ -103,7 +103,11 @@ where
     let started = Instant::now();
     let _in_flight = InFlightGuard::in_gauge(&app.in_flight);
     let (mut head, body) = request.into_parts();
-    app.base_path.strip(&mut head.uri, |path| app.router(listener).path(path).is_some());
+    let exists = |path: &str| app.router(listener).path(path).is_some();
+    if listener == Listener::Admin {
+        app.admin_base_path.strip(&mut head.uri, exists);
+    }
+    app.base_path.strip(&mut head.uri, exists);
     let endpoint = app.find(listener, &head.method, head.uri.path()).ok().map(|found| found.0);
     if let Some(endpoint) = endpoint {
         endpoint.protocol.prepare(app, endpoint, &mut head);
@@ -315,7 +319,7 @@ fn count(
     let network = Network::of(client);
     let subject = match resolved {
         Ok(caller) => {
-            let of_a_tenant = !matches!(endpoint.access, Access::Service | Access::Operator);
+            let of_a_tenant = endpoint.access.has_tenant();
             if caller.tenant.is_none() && of_a_tenant && endpoint.limit != Limit::Free {
                 // The request counts against the default tenant, whose leader keeps the counter.
                 app.runtime()?.require_leadership(TenantNumber::DEFAULT)?;

@@ -15,11 +15,13 @@ use crate::limits::rate::Rate;
 pub struct Settings {
     /// Public base URL, without a trailing slash.
     pub public_url: String,
+    /// Base URL of the console if it has its own listener, without a trailing slash.
+    pub admin_url: Option<String>,
     /// Name of this node, sent as `X-Janua-Node`.
     pub node_name: String,
     /// Tenant of requests that name none. Without it, every request must name its tenant.
     pub default_tenant: Option<TenantId>,
-    /// True if a separate listener serves `/admin/*` and `/metrics`.
+    /// True if a separate listener serves `/admin/*`, `/metrics` and the console.
     pub separate_admin: bool,
     /// Proxies whose `X-Forwarded-For` is trusted.
     pub trusted_proxies: Vec<IpNet>,
@@ -39,6 +41,7 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             public_url: "http://localhost:3000".into(),
+            admin_url: None,
             node_name: "node-1".into(),
             default_tenant: Some(TenantId::default_tenant()),
             separate_admin: false,
@@ -56,6 +59,16 @@ impl Settings {
     /// True if browsers reach this server through TLS, either directly or through a proxy.
     pub fn is_https(&self) -> bool {
         self.tls.is_some() || self.public_url.starts_with("https://")
+    }
+
+    /// Returns the base URL of the console.
+    pub fn console_url(&self) -> &str {
+        self.admin_url.as_ref().unwrap_or(&self.public_url)
+    }
+
+    /// True if browsers reach the console through TLS.
+    pub fn is_console_https(&self) -> bool {
+        self.tls.is_some() || self.console_url().starts_with("https://")
     }
 }
 

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand};
 use clap_complete::Shell;
 
+use crate::administrators::AdminCommand;
 use crate::audit_verify::AuditCommand;
 use crate::backup::Backup;
 use crate::cluster::ClusterCommand;
@@ -44,6 +45,9 @@ pub enum Command {
     /// Manage the cluster
     #[command(subcommand)]
     Cluster(ClusterCommand),
+    /// Give a person access to the console
+    #[command(subcommand)]
+    Admin(AdminCommand),
     /// Create tenants
     #[command(subcommand)]
     Tenant(TenantCommand),
@@ -116,7 +120,7 @@ pub struct Settings {
     /// Address and port of the API [http.listen; default: 127.0.0.1:3000]
     #[arg(long, value_name = "ADDR")]
     listen: Option<String>,
-    /// Address and port of /admin and /metrics [http.admin_listen; default: as --listen]
+    /// Address and port of the console, /admin and /metrics [http.admin_listen; default: as --listen]
     #[arg(long, value_name = "ADDR")]
     admin_listen: Option<String>,
     /// Public URL of the cluster [http.public_url; default: http://localhost:3000]

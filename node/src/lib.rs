@@ -26,5 +26,6 @@ pub fn endpoints() -> Vec<Capability> {
     register_extensions();
     let mut capabilities = janua_api::capabilities();
     capabilities.extend([janua_webhooks_api::capability(), janua_pages::capability()]);
+    capabilities.push(janua_console::capability());
     capabilities
 }

@@ -1,6 +1,7 @@
 //! The program `janua`: command line, configuration, start-up, shutdown and telemetry. It connects
 //! the other crates, and contains no identity rules.
 
+mod administrators;
 mod audit_verify;
 mod backup;
 mod cli;
@@ -51,6 +52,7 @@ fn main() -> ExitCode {
         Command::Demo(demo) => demo::run(&demo),
         Command::Backup(backup) => backup::run(&backup),
         Command::Restore(restore) => restore::run(&restore),
+        Command::Admin(admin) => administrators::run(&admin),
         Command::Tenant(tenant) => tenant::run(&tenant),
         Command::Key(key) => tenant::run_key(&key),
         Command::Users(users) => import::run(&users),

@@ -5,6 +5,7 @@
 use std::io::Write;
 use std::net::SocketAddr;
 
+use janua_actors::capability::administrators::SetupLink;
 use serde_json::{Value, json};
 
 use crate::failure::{Failure, failed};
@@ -49,6 +50,24 @@ impl Output {
                      token `janua key create --tenant default`"
             ))),
             _ => Ok(()),
+        }
+    }
+
+    /// Prints the link that creates the first operator account. A write error is only logged, because
+    /// `janua admin link` prints another one.
+    pub fn print_setup_link(self, link: &SetupLink) {
+        let url = link.url.expose();
+        let shown = write(&match self {
+            Self::Text => format!(
+                "Open this link to create your account for the console. It works once, for 30 minutes:\n\n  {url}\n\n"
+            ),
+            Self::Json => {
+                let expires = link.expires.to_string();
+                line(&json!({ "event": "setupLink", "url": url, "expiresAt": expires }))
+            }
+        });
+        if let Err(error) = shown {
+            tracing::warn!(%error, "the setup link cannot be written to standard output");
         }
     }
 

@@ -39,6 +39,8 @@ async fn every_protected_endpoint_requires_credentials() {
         match endpoint.access {
             Access::Session
             | Access::Operator
+            | Access::OperatorOr(_)
+            | Access::Administrator
             | Access::Permission(_)
             | Access::SessionOr(_)
             | Access::Organization(_)
@@ -101,9 +103,9 @@ const PARTIES: [Party; 5] =
 fn admitted(access: Access) -> &'static [Party] {
     match access {
         Access::Public | Access::Service => &PARTIES,
-        Access::Client => &[],
+        Access::Client | Access::Administrator => &[],
         Access::Session => &[Party::User],
-        Access::Operator => &[Party::Operator],
+        Access::Operator | Access::OperatorOr(_) => &[Party::Operator],
         Access::Permission(_) => &[Party::SecretKey, Party::Operator],
         Access::SessionOr(_)
         | Access::Organization(_)
@@ -127,7 +129,7 @@ async fn each_party_reaches_exactly_what_the_declarations_say() {
         for party in PARTIES {
             let is_admitted = admitted(access).contains(&party);
             // The operator could stop the cluster, and organizations have a matrix of their own.
-            let is_elsewhere = access == Access::Operator
+            let is_elsewhere = access.is_of_cluster()
                 || access.selects_organization() && party == Party::User
                 || matches!(access, Access::Public | Access::Service);
             if is_admitted && is_elsewhere {
@@ -160,12 +162,12 @@ async fn a_key_without_the_required_scope_is_rejected() {
     for endpoint in endpoints::all() {
         let Some(permission) = endpoint.access.tenant_permission() else { continue };
         assert!(
-            Permission::predefined().any(|known| known == *permission),
+            Permission::scopes().any(|known| known == *permission),
             "{permission} is in no catalogue"
         );
         if !keys.contains_key(permission) {
             let scopes: Vec<_> =
-                Permission::predefined().filter(|known| known != permission).collect();
+                Permission::scopes().filter(|known| !known.covers(permission)).collect();
             let body = json!({ "name": "Other", "type": "secret", "scopes": scopes });
             let made = answer(node.server(Method::POST, "/api-keys").json(&body)).await;
             keys.insert(permission, made.expect_ok(201).text_of("key"));

@@ -23,13 +23,13 @@ async fn send(
     let request = request.json(body);
     answer(match endpoint.access {
         Access::Session => request.bearer_auth(&alice.session.access_token),
-        Access::Operator => request.bearer_auth(node.keys().operator),
+        Access::Operator | Access::OperatorOr(_) => request.bearer_auth(node.keys().operator),
         Access::Permission(_)
         | Access::SessionOr(_)
         | Access::Organization(_)
         | Access::TenantOrOrganization(_)
         | Access::ClientOr(_) => request.header("X-API-Key", node.keys().secret),
-        Access::Public | Access::Service | Access::Client => request,
+        Access::Public | Access::Service | Access::Client | Access::Administrator => request,
     })
     .await
 }

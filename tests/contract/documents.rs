@@ -32,7 +32,7 @@ async fn common_request_errors_are_documented() {
     let (mut met, mut undocumented) = (0, Vec::new());
     for endpoint in endpoints::all().into_iter().filter(|one| !endpoints::is_scim(one)) {
         let sign = |request: RequestBuilder| match endpoint.access {
-            Access::Operator => request.bearer_auth(&keys.operator),
+            Access::Operator | Access::OperatorOr(_) => request.bearer_auth(&keys.operator),
             access if access.tenant_permission().is_some() => {
                 request.header("X-API-Key", &keys.secret)
             }

@@ -77,7 +77,8 @@ impl Two {
 /// Returns the endpoints for servers and users of a tenant, without pages.
 fn endpoints() -> impl Iterator<Item = Endpoint> {
     let of_tenants = |endpoint: &Endpoint| {
-        !matches!(endpoint.access, Access::Public | Access::Service | Access::Operator)
+        endpoint.access.has_tenant()
+            && endpoint.access != Access::Public
             && !endpoints::is_page(endpoint)
     };
     endpoints::all().into_iter().filter(of_tenants)

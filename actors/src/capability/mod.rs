@@ -1,5 +1,6 @@
 //! Capabilities, each with the same file name in every crate.
 
+pub mod administrators;
 pub mod api_keys;
 pub mod audit;
 pub mod email_verification;

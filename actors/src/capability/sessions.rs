@@ -18,6 +18,7 @@ use janua_state::pagination::{Page, PageRequest};
 use sha2::{Digest, Sha256};
 
 pub use self::browser::SessionCookie;
+pub(crate) use self::browser::parse_cookie;
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
 use crate::runtime::{Runtime, SessionCaller};

@@ -76,7 +76,7 @@ pub async fn cluster_exists(shards: &Shards) -> Result<bool, RequestError> {
 }
 
 impl Runtime {
-    /// Creates the cluster, unless it exists. The default tenant comes first, in its shard. The
+    /// Creates the cluster, unless it exists. The default tenant and the console come first. The
     /// cluster's own records come last and complete the creation. After an interruption, the
     /// creation starts again.
     pub async fn create_cluster(
@@ -87,7 +87,14 @@ impl Runtime {
             return Ok(None);
         }
         let secrets = self.generate_secrets(bootstrap);
-        self.create_default_tenant(&secrets).await?;
+        let api_keys = vec![
+            api_key_record(self.node(), &secrets.publishable_key, ApiKeyKind::Publishable),
+            api_key_record(self.node(), &secrets.secret_key, ApiKeyKind::Secret),
+        ];
+        let default = secrets.tenant.clone();
+        self.create_first_tenant(default, TenantNumber::DEFAULT, DEFAULT_NAME, api_keys).await?;
+        let console = TenantId::console();
+        self.create_first_tenant(console, TenantNumber::CLUSTER, "Console", Vec::new()).await?;
         self.record_cluster(&secrets).await?;
         Ok(Some(secrets))
     }
@@ -121,16 +128,21 @@ impl Runtime {
         }
     }
 
-    async fn create_default_tenant(&self, secrets: &ClusterSecrets) -> Result<(), RequestError> {
+    async fn create_first_tenant(
+        &self,
+        id: TenantId,
+        number: TenantNumber,
+        name: &str,
+        api_keys: Vec<ApiKey>,
+    ) -> Result<(), RequestError> {
         let node = self.node();
-        let number = TenantNumber::DEFAULT;
         let key = Key::new(node.clock.random());
         let algorithm = node.defaults.tokens.signing_algorithm.into();
         let tenant = Tenant {
-            id: secrets.tenant.clone(),
+            slug: id.as_str().into(),
+            id,
             number,
-            name: DEFAULT_NAME.into(),
-            slug: secrets.tenant.as_str().into(),
+            name: name.into(),
             created: node.clock.now(),
             settings: "{}".into(),
             revision: 0,
@@ -139,10 +151,7 @@ impl Runtime {
         };
         let create = Create {
             signing_key: tokens::generate(algorithm, number, 1, &key, &*node.clock)?,
-            api_keys: vec![
-                api_key_record(node, &secrets.publishable_key, ApiKeyKind::Publishable),
-                api_key_record(node, &secrets.secret_key, ApiKeyKind::Secret),
-            ],
+            api_keys,
             tenant,
             replace: true,
         };

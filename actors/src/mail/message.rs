@@ -40,6 +40,8 @@ pub(crate) enum MailKind {
     ScimTokenEnded,
     /// Notice that a server has removed the second factor.
     MfaReset,
+    /// Setup link of a new administrator.
+    AdministratorLink,
 }
 
 /// Content of a mail in the outbox. It is rendered when it is sent, in the tenant's

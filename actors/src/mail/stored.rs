@@ -127,7 +127,7 @@ impl LocalNode {
         let records = shard.read().await?;
         let tenants = match tenant {
             Some(tenant) => vec![tenant],
-            None => View::new(&records, TenantNumber::CLUSTER).tenants_here()?,
+            None => View::new(&records, TenantNumber::CLUSTER).senders_here()?,
         };
         // Records can only be read oldest first, so a newer mail displaces the oldest selected one.
         let mut newest: BTreeMap<MessageId, (TenantNumber, Message)> = BTreeMap::new();

@@ -150,6 +150,12 @@ const fn english(kind: MailKind) -> Texts {
             button: "View your organizations",
             otherwise: "Issue a new token and enter it in your directory.",
         },
+        MailKind::AdministratorLink => Texts {
+            subject: "You are invited to the console of ",
+            lead: "An administrator has invited you to the admin console. Use this link to choose how you sign in.",
+            button: "Set up your account",
+            otherwise: "If you did not expect this, ignore this email, and give the link to nobody.",
+        },
         MailKind::MfaReset => Texts {
             subject: "Your second factor was removed on ",
             lead: "An administrator has removed the authenticator app and the backup codes of your account, and signed out all devices. Sign in and set up a new app.",
@@ -226,6 +232,12 @@ const fn spanish(kind: MailKind) -> Texts {
             lead: "El miembro que emitió un token de SCIM de tu organización ya no tiene permiso para ello. Un directorio con este token ya no puede añadir ni desactivar usuarios.",
             button: "Ver tus organizaciones",
             otherwise: "Emite un token nuevo e introdúcelo en tu directorio.",
+        },
+        MailKind::AdministratorLink => Texts {
+            subject: "Tienes una invitación a la consola de ",
+            lead: "Un administrador te ha invitado a la consola de administración. Usa este enlace para elegir cómo inicias sesión.",
+            button: "Configurar tu cuenta",
+            otherwise: "Si no esperabas este mensaje, ignóralo y no des el enlace a nadie.",
         },
         MailKind::MfaReset => Texts {
             subject: "Se ha eliminado tu segundo factor en ",

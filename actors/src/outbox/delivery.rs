@@ -141,7 +141,7 @@ impl Deliveries {
         let shard = self.node.shards.get(shard).ok_or_else(no_such_shard)?;
         let records = shard.read().await?;
         let mut found = Vec::new();
-        for tenant in View::new(&records, TenantNumber::CLUSTER).tenants_here()? {
+        for tenant in View::new(&records, TenantNumber::CLUSTER).senders_here()? {
             for channel in [Channel::Mail, Channel::Sms] {
                 let messages = View::new(&records, tenant).list::<Message>(channel)?;
                 found.extend(messages.iter().map(|message| message.address(tenant)));

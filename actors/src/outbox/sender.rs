@@ -183,13 +183,14 @@ impl State {
     /// Logs a mail that was stored instead of sent.
     ///
     /// Invariant: the log contains a link only if no mail is sent and the cluster has a loopback
-    /// address. In any other deployment, the link is a secret.
+    /// address. In any other deployment, the link is a secret. The link of an administrator always is one.
     async fn log_stored_mail(&self, message: MessageAddress) {
         if !self.leads(message.tenant) {
             return;
         }
+        let logs_link = self.node.mail.logs_links && message.tenant != TenantNumber::CLUSTER;
         match self.deliveries.stored_mail(message).await {
-            Ok(Some(Rendered { to, subject, link, .. })) if self.node.mail.logs_links => {
+            Ok(Some(Rendered { to, subject, link, .. })) if logs_link => {
                 tracing::info!(to, subject, link, "a mail is kept for /admin/outbox");
             }
             Ok(Some(Rendered { to, subject, .. })) => {

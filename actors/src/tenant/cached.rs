@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use janua_base::encryption::Key;
+use janua_base::ids::TenantNumber;
 use janua_engine::View as ShardView;
 use janua_state::capability::tenants::{SigningKey, Tenant};
 use janua_state::command::Rejection;
@@ -38,7 +39,10 @@ impl CachedTenant {
     ) -> Result<Arc<Self>, RequestError> {
         let view = shared.view(records);
         let tenant = view.tenant()?.ok_or(Rejection::NotFound)?;
-        let settings = Arc::new(shared.node.defaults.with(&tenant.settings)?);
+        let settings = Arc::new(match shared.number {
+            TenantNumber::CLUSTER => shared.node.console.settings(&shared.node.defaults),
+            _ => shared.node.defaults.with(&tenant.settings)?,
+        });
         let key = decrypt_tenant_key(&shared.node.cluster_key, &tenant)?;
         let stored = view.list::<SigningKey>(())?;
         let issuer = &shared.node.issuer;

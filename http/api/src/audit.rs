@@ -9,6 +9,7 @@ use futures::stream;
 use garde::Validate;
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, StatusCode};
+use janua_actors::tenant::TenantRef;
 use janua_base::ids::{EventId, OrganizationId};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -77,23 +78,32 @@ async fn find(
     call: Call,
     OptionalJson(query): OptionalJson<AuditQuery>,
 ) -> Result<Data<AuditEvents>, Error> {
+    find_in(&call, call.tenant()?, query).await.map(Data)
+}
+
+/// Finds events in the log of a tenant.
+pub async fn find_in(
+    call: &Call,
+    tenant: &TenantRef,
+    query: AuditQuery,
+) -> Result<AuditEvents, Error> {
     let AuditQuery { start_date, end_date, event_type, user_id, actor, organization_id, .. } =
         &query;
     let conditions = (start_date, end_date, event_type, user_id, actor, organization_id);
-    let list = ListId::new(&call, "events", &conditions);
+    let list = ListId::new(call, "events", &conditions);
     let request = PageRequest {
         cursor: query.cursor.as_deref().map(|text| list.parse_cursor(text)).transpose()?,
         offset: query.offset.unwrap_or_default() as usize,
         limit: query.limit.unwrap_or(50) as usize,
     };
     let found = match query.filter(call.authorization.organization)? {
-        Some(filter) => call.tenant()?.find_events(filter, request).await?,
+        Some(filter) => tenant.find_events(filter, request).await?,
         None => Page { items: Vec::new(), total: 0, next: None },
     };
     let reader = call.authorization.organization;
-    let names = call.tenant()?.names_in(&found.items, reader).await?;
+    let names = tenant.names_in(&found.items, reader).await?;
     let (events, page) = list.split(found);
-    Ok(Data(AuditEvents { events, names, page }))
+    Ok(AuditEvents { events, names, page })
 }
 
 async fn verify(call: Call, _: Empty) -> Result<Data<AuditVerification>, Error> {
@@ -182,7 +192,7 @@ pub struct AuditQuery {
     /// The user whom the events are about.
     #[garde(length(max = 100))]
     #[schema(max_length = 100, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    user_id: Option<String>,
+    pub user_id: Option<String>,
     /// The party that has caused the events, as `details.actor` names it.
     #[garde(length(max = 100))]
     #[schema(max_length = 100, example = "key_01jhmz5ajs9p9tbgc0n4d5x9xq")]
@@ -223,10 +233,10 @@ impl AuditQuery {
 /// A page of events.
 #[derive(Serialize, ToSchema)]
 pub struct AuditEvents {
-    events: Vec<AuditEvent>,
+    pub events: Vec<AuditEvent>,
     /// Present names of the users, actors and organizations of these events, by id. Deleted ones are absent.
     #[schema(example = json!({ "org_01jhmz5ajs9p9tbgc0n4d5x9xq": "Acme" }))]
-    names: BTreeMap<String, String>,
+    pub names: BTreeMap<String, String>,
     #[serde(flatten)]
     page: PageInfo,
 }
@@ -243,7 +253,7 @@ pub struct AuditEvent {
     #[schema(example = "user.created")]
     event_type: String,
     #[schema(example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
-    user_id: Option<String>,
+    pub user_id: Option<String>,
     #[schema(example = "org_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     organization_id: Option<String>,
     #[schema(example = "203.0.113.7")]

@@ -1,5 +1,6 @@
 //! The endpoints of the REST API and of SCIM, one module for each capability.
 
+mod administrators;
 mod api_keys;
 mod audit;
 mod backups;
@@ -46,6 +47,7 @@ pub fn capabilities() -> Vec<Capability> {
         single_sign_on::capability(),
         tenants::current_capability(),
         tenants::capability(),
+        administrators::capability(),
         outbox::capability(),
         mail::capability(),
         api_keys::capability(),

@@ -188,7 +188,7 @@ impl From<Tokens> for SessionTokens {
 #[derive(Serialize, ToSchema)]
 pub struct OwnSessions {
     /// Sessions, oldest first.
-    sessions: Vec<Session>,
+    pub sessions: Vec<Session>,
 }
 
 /// A page of a user's sessions.

@@ -1,1 +1,25 @@
-//! The files of the admin console and its sign-in pages.
+//! The admin console: its static files, and the pages on which an administrator signs in. The console itself is a client
+//! of the REST API.
+//!
+//! Invariant: all addresses are relative, and all pages are directly below `/console/`. The console therefore works behind
+//! any proxy and base path.
+
+mod assets;
+mod page;
+mod passkeys;
+mod protocol;
+mod setup;
+mod sign_in;
+mod texts;
+
+use janua_http::capability::Capability;
+
+pub use self::protocol::ConsoleProtocol;
+
+/// Returns the endpoints of the console. They are for browsers, so the API documents omit them.
+pub fn capability() -> Capability {
+    let all =
+        [assets::endpoints(), sign_in::endpoints(), setup::endpoints(), passkeys::endpoints()];
+    let all = all.into_iter().flatten().map(|endpoint| endpoint.with_protocol(&ConsoleProtocol));
+    Capability::new(all.collect()).undocumented()
+}

@@ -169,10 +169,14 @@ if (window.PublicKeyCredential) {
   for (const form of document.querySelectorAll("[data-passkey]")) {
     form.hidden = false;
     form.addEventListener("submit", (event) => {
+      // The form may offer a password instead.
+      const withPassword = event.submitter?.matches("[data-with-password]") || document.activeElement?.type === "password";
+      if (withPassword) return;
       event.preventDefault();
       run(form);
     });
     if (form.dataset.passkey === "offer") offer(form);
   }
+  for (const part of document.querySelectorAll("[data-with-passkeys]")) part.hidden = false;
   for (const note of document.querySelectorAll("[data-without-passkeys]")) note.hidden = true;
 }

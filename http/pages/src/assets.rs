@@ -16,11 +16,15 @@ use super::theme::Colour;
 const CSS: &str = "text/css";
 const JAVASCRIPT: &str = "text/javascript";
 
-static STYLE: LazyLock<Asset> =
-    LazyLock::new(|| Asset::new("css", CSS, include_str!("../assets/pages.css")));
+/// The style sheet, which the console also serves.
+pub const STYLE_SHEET: &str = include_str!("../assets/pages.css");
 
-static SCRIPT: LazyLock<Asset> =
-    LazyLock::new(|| Asset::new("js", JAVASCRIPT, include_str!("../assets/pages.js")));
+/// The script, which the console also serves.
+pub const SCRIPT_MODULE: &str = include_str!("../assets/pages.js");
+
+static STYLE: LazyLock<Asset> = LazyLock::new(|| Asset::new("css", CSS, STYLE_SHEET));
+
+static SCRIPT: LazyLock<Asset> = LazyLock::new(|| Asset::new("js", JAVASCRIPT, SCRIPT_MODULE));
 
 /// The endpoint of the static files.
 pub fn endpoints() -> Vec<Endpoint> {
@@ -42,7 +46,7 @@ pub fn script() -> &'static str {
 }
 
 /// Returns the path of the style sheet for a colour.
-pub fn theme(colour: Colour) -> String {
+pub(crate) fn theme(colour: Colour) -> String {
     format!("/ui/assets/theme-{}.css", colour.to_string().trim_start_matches('#'))
 }
 

@@ -7,17 +7,15 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use http::header::{HOST, ORIGIN};
-use http::{HeaderMap, HeaderName};
+use http::HeaderMap;
 use janua_http::error::{Code, Error};
+use janua_http::same_origin::is_same_origin;
 use sha2::{Digest, Sha256};
-
-const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
 /// Rejects a form that another site has sent, or that was issued to another browser.
 pub fn guard(headers: &HeaderMap, cookie: Option<&str>, sent: &str) -> Result<(), Error> {
     let given = cookie.is_some_and(|cookie| digest(cookie) == digest(sent));
-    if given && is_our_own(headers) { Ok(()) } else { Err(stale()) }
+    if given && is_same_origin(headers) { Ok(()) } else { Err(stale()) }
 }
 
 /// Returns the text of an optional field without the spaces around it; `None` if it is empty.
@@ -54,25 +52,9 @@ fn digest(text: &str) -> [u8; 32] {
     Sha256::digest(text.as_bytes()).into()
 }
 
-/// True if a hosted page has sent the request. `Origin` is `null` for pages with a strict referrer
-/// policy, such as the hosted pages. In that case only the cookie protects the form.
-fn is_our_own(headers: &HeaderMap) -> bool {
-    let text = |name: &HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
-    if let Some(site) = text(&FETCH_SITE) {
-        return matches!(site, "same-origin" | "none");
-    }
-    match text(&ORIGIN) {
-        None | Some("null") => true,
-        Some(origin) => {
-            let authority = origin.split_once("://").map(|(_, authority)| authority);
-            authority.is_some_and(|authority| text(&HOST) == Some(authority))
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use http::HeaderValue;
+    use http::{HeaderName, HeaderValue};
 
     use super::*;
 

@@ -15,7 +15,7 @@
 //! bar when it has loaded.
 
 mod account;
-mod assets;
+pub mod assets;
 pub mod cookies;
 pub mod error_page;
 pub mod form;
@@ -30,7 +30,7 @@ pub mod notice;
 mod organizations;
 mod outcome;
 pub mod page;
-mod passkeys;
+pub mod passkeys;
 mod password;
 mod password_reset;
 mod protocol;

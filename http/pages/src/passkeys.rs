@@ -3,7 +3,7 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_actors::capability::passkeys::{AssertionResponse, PasskeyOwner};
+use janua_actors::capability::passkeys::{AssertionResponse, AttestationResponse, PasskeyOwner};
 use janua_actors::context::DeviceInfo;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -190,9 +190,14 @@ async fn change(call: &Call, form: &PasskeyForm) -> Result<(), Error> {
 
 async fn register(call: &Call, credential: &str) -> Result<(), Error> {
     let caller = call.session()?;
-    let attested = read::<AttestedCredential>(call, credential)?.read()?;
+    let attested = attested(call, credential)?;
     caller.tenant.complete_passkey_registration(&call.context(), caller, attested).await?;
     Ok(())
+}
+
+/// Parses the new passkey that the script has put into the form.
+pub fn attested(call: &Call, credential: &str) -> Result<AttestationResponse, Error> {
+    read::<AttestedCredential>(call, credential)?.read()
 }
 
 /// Parses the signed assertion that the script has put into the form.

@@ -1,5 +1,6 @@
 //! Access level and rate limit of an endpoint.
 
+use janua_state::capability::administrators::Role;
 use janua_state::permission::Permission;
 
 use crate::limits::Bucket;
@@ -13,10 +14,15 @@ pub enum Access {
     Service,
     /// A user with an active session.
     Session,
-    /// The operator of the cluster.
+    /// The operator token, or an administrator with the role `operator`.
     Operator,
-    /// A caller with this permission. It is a server whose secret key has the scope, or the
-    /// operator on behalf of the named tenant.
+    /// A caller as for `Operator`, or an administrator with at least this role in any tenant. The use case shows and
+    /// changes only what belongs to those tenants.
+    OperatorOr(Role),
+    /// An administrator with a session of the console.
+    Administrator,
+    /// A caller with this permission. It is a server whose secret key has the scope, the
+    /// operator on behalf of the named tenant, or an administrator whose role in it has the permission.
     Permission(&'static Permission),
     /// A user with an active session, or a caller with this permission for the whole tenant.
     SessionOr(&'static Permission),
@@ -41,8 +47,36 @@ impl Access {
             | Self::Organization(permission)
             | Self::TenantOrOrganization(permission)
             | Self::ClientOr(permission) => Some(permission),
-            Self::Public | Self::Service | Self::Session | Self::Operator | Self::Client => None,
+            Self::Public
+            | Self::Service
+            | Self::Session
+            | Self::Operator
+            | Self::OperatorOr(_)
+            | Self::Administrator
+            | Self::Client => None,
         }
+    }
+
+    /// True if a request concerns one tenant.
+    pub fn has_tenant(self) -> bool {
+        self != Self::Service && !self.is_of_cluster()
+    }
+
+    /// True if only the operator or administrators have access, without a tenant.
+    pub fn is_of_cluster(self) -> bool {
+        matches!(self, Self::Operator | Self::OperatorOr(_) | Self::Administrator)
+    }
+
+    /// True if administrators may have access.
+    pub fn allows_administrators(self) -> bool {
+        self.is_of_cluster() || self.tenant_permission().is_some()
+    }
+
+    /// True if a change with this access concerns administrators, keys, settings or the cluster.
+    pub(super) fn is_sensitive(self) -> bool {
+        let sensitive = ["api_keys:write", "settings:write", "tenant:write"];
+        matches!(self, Self::Operator | Self::OperatorOr(_))
+            || self.tenant_permission().is_some_and(|one| sensitive.contains(&one.as_str()))
     }
 
     /// True if users with a session have access.

@@ -136,7 +136,7 @@ catalogue! {
     ExternalIdTaken(ExternalIdTaken) = row(S::CONFLICT, "external_id_taken",
         "Another organization has this externalId; find it with GET /organizations?externalId=");
     /// The organization would have no owner.
-    LastOwner(LastOwner, OwnerNotDeletable) = row(S::CONFLICT, "last_owner",
+    LastOwner(LastOwner, OwnerNotDeletable, LastOperator) = row(S::CONFLICT, "last_owner",
         "The organization needs an owner; make another member the owner first")
         .form(None,
             "The organization needs an owner. Make another member the owner first.",
@@ -270,6 +270,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::SessionTimedOut => {
             "The session was inactive for longer than the organization allows; sign in again"
+        }
+        Rejection::LastOperator => {
+            "The cluster needs an operator who can sign in; give another administrator the role first"
         }
         Rejection::OwnerNotDeletable => {
             "A directory cannot delete an owner; deactivate the user, or change the role first"

@@ -27,9 +27,8 @@ use crate::request_head::RequestHead;
 const VERSION: u8 = 1;
 
 /// Headers that concern only the client's connection, or that the format encodes separately.
-const LEFT_OUT: [HeaderName; 9] = [
+const LEFT_OUT: [HeaderName; 8] = [
     header::CONNECTION,
-    header::HOST,
     header::CONTENT_LENGTH,
     header::TRANSFER_ENCODING,
     header::TE,

@@ -25,6 +25,7 @@ use utoipa::openapi::{
 };
 
 use crate::app::App;
+use crate::caller::ConsoleCookie;
 use crate::document::Document;
 use crate::endpoint::{Access, Endpoint, Limit};
 use crate::error::{Code, Error};
@@ -104,10 +105,15 @@ fn document(app: &App, public_url: &str) -> OpenApi {
         paths = paths
             .path(endpoint.path, PathItem::new(method, operation(app, endpoint, &mut schemas)));
     }
+    let cookie = "The session of an administrator; with the prefix `__Host-` under HTTPS";
+    let cookie = ApiKeyValue::with_description(ConsoleCookie::SESSION_NAME, cookie);
+    let header = ApiKeyValue::with_description("X-Janua-Console", "`1`, beside the cookie");
     let components = ComponentsBuilder::new()
         .schemas_from_iter(schemas)
         .security_scheme("accessToken", bearer("The access token of a session", Some("JWT")))
         .security_scheme("operatorToken", bearer("The operator token, jop_…", None))
+        .security_scheme("consoleSession", SecurityScheme::ApiKey(ApiKey::Cookie(cookie)))
+        .security_scheme("consoleHeader", SecurityScheme::ApiKey(ApiKey::Header(header)))
         .security_scheme("apiKey", api_key("A publishable or secret key, jpk_… or jsk_…"))
         .security_scheme("secretKey", api_key("A secret key (`jsk_…`) with the required scope"));
     let clients = app.protocols.iter().filter_map(|protocol| protocol.client_scheme());
@@ -195,7 +201,11 @@ fn conditions(endpoint: &Endpoint) -> String {
         Access::Public => "Needs no key where there is a default tenant.".into(),
         Access::Service => "Needs no credential.".into(),
         Access::Session => "Needs the access token of a session.".into(),
-        Access::Operator => "Needs the operator token.".into(),
+        Access::Operator => "Needs the operator token, or the console's role `operator`.".into(),
+        Access::OperatorOr(role) => {
+            format!("Needs the operator token, or at least the console's role `{}`.", role.name())
+        }
+        Access::Administrator => "Needs the session of an administrator.".into(),
         Access::Permission(permission) => format!("Needs the permission `{permission}`."),
         Access::SessionOr(permission) => {
             format!(
@@ -251,7 +261,10 @@ fn securities(endpoint: &Endpoint) -> Vec<SecurityRequirement> {
         Access::Service => vec![],
         Access::Public => vec![scheme("apiKey"), SecurityRequirement::default()],
         Access::Session => vec![scheme("accessToken")],
-        Access::Operator => vec![scheme("operatorToken")],
+        Access::Operator | Access::OperatorOr(_) => vec![scheme("operatorToken")],
+        Access::Administrator => {
+            vec![scheme("consoleSession").add("consoleHeader", Vec::<String>::new())]
+        }
         Access::Permission(_) => vec![scheme("secretKey"), scheme("operatorToken")],
         Access::SessionOr(_) | Access::Organization(_) | Access::TenantOrOrganization(_) => {
             vec![scheme("accessToken"), scheme("secretKey"), scheme("operatorToken")]

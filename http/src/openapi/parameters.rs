@@ -8,7 +8,7 @@ use utoipa::openapi::schema::{Object, ObjectBuilder, Type};
 use utoipa::openapi::{RefOr, Required, Schema};
 
 use crate::app::App;
-use crate::endpoint::{Access, Endpoint};
+use crate::endpoint::Endpoint;
 use crate::error::Code;
 use crate::fields::{TenantId, string};
 use crate::input::Schemas;
@@ -52,7 +52,7 @@ fn in_query(query: Object) -> Vec<Parameter> {
 
 fn headers(endpoint: &Endpoint) -> Vec<Parameter> {
     let mut headers = Vec::new();
-    if endpoint.access != Access::Service && endpoint.access != Access::Operator {
+    if endpoint.access.has_tenant() {
         headers.push(parameter("X-Tenant-ID", ParameterIn::Header, TenantId::schema()));
     }
     if endpoint.access.selects_organization() && !endpoint.path.contains("{orgId}") {

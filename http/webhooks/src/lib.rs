@@ -75,6 +75,7 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(not_found),
         post("/webhooks/{webhookId}/rotate-secret", WRITE, Limit::Api, rotate_secret)
             .describes("Replace the secret; deliveries are signed with both for 24 hours")
+            .with_recent_login(true)
             .errors(not_found),
         get("/webhooks/{webhookId}/deliveries", READ, Limit::Api, deliveries)
             .describes("List the failed deliveries and the last successful ones, newest first")

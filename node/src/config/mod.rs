@@ -11,7 +11,7 @@ mod memory;
 mod problem;
 mod values;
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use ipnet::IpNet;
@@ -69,6 +69,7 @@ sections! {
         listen: SocketAddr,
         public_url: WebUrl,
         admin_listen: Option<SocketAddr>,
+        admin_url: Option<WebUrl>,
         trusted_proxies: Vec<IpNet>,
         tls_certificate: Option<PathBuf>,
         tls_key: Option<PathBuf>,
@@ -147,6 +148,12 @@ sections! {
         actors: Number<0, 10_000_000>,
         watched: Number<0, 10_000_000>,
     }
+    /// Sessions of administrators.
+    console: Console {
+        session_ttl: Span,
+        idle_timeout: Span,
+        fresh: Span,
+    }
     /// Parameters of Argon2id, and the breach check.
     passwords: Passwords {
         memory_kib: Number<8, 4_194_304>,
@@ -196,6 +203,7 @@ sections! {
         magic_link: Rate,
         invitations: Rate,
         api: Rate,
+        console: Rate,
         scim: Rate,
         webhook_delivery: Rate,
         phone_verification: Rate,
@@ -251,9 +259,22 @@ impl OauthProvider {
 impl Config {
     /// Returns the domain of the public URL; `localhost` if its host is an IP address.
     pub fn public_domain(&self) -> String {
-        let host = self.http.public_url.host();
-        let is_address = host.starts_with('[') || host.parse::<IpAddr>().is_ok();
-        if is_address { "localhost".into() } else { host }
+        self.http.public_url.domain()
+    }
+
+    /// Returns the base URL of a console that has its own listener or address. The default is that listener's address.
+    pub fn admin_url(&self) -> Option<WebUrl> {
+        let http = &self.http;
+        let of_listener = |address: SocketAddr| {
+            let scheme = if http.tls_key.is_some() { "https" } else { "http" };
+            let host = match address.ip() {
+                ip if ip.is_unspecified() => http.public_url.host(),
+                ip if ip == Ipv4Addr::LOCALHOST => "localhost".into(),
+                _ => return WebUrl::parse(&format!("{scheme}://{address}")),
+            };
+            WebUrl::parse(&format!("{scheme}://{host}:{}", address.port()))
+        };
+        http.admin_url.clone().or_else(|| http.admin_listen.and_then(of_listener))
     }
 
     /// Returns the relying party id of passkeys: by default the domain of the public URL.

@@ -223,6 +223,20 @@ impl WebUrl {
         format!("{scheme}://{host}{}", port.unwrap_or_default())
     }
 
+    /// Parses an `http` or `https` URL without user, query and fragment.
+    pub fn parse(text: &str) -> Option<Self> {
+        let url = url::Url::parse(text).ok()?;
+        let plain = url.query().is_none() && url.fragment().is_none() && url.username().is_empty();
+        let web = matches!(url.scheme(), "http" | "https") && url.has_host();
+        (plain && web).then(|| Self(text.trim_end_matches('/').into()))
+    }
+
+    /// Returns the domain; `localhost` if the host is an IP address.
+    pub fn domain(&self) -> String {
+        let url = url::Url::parse(&self.0).ok();
+        url.as_ref().and_then(url::Url::domain).unwrap_or("localhost").into()
+    }
+
     /// Returns the host name or address.
     pub fn host(&self) -> String {
         let url = url::Url::parse(&self.0).ok();
@@ -236,11 +250,7 @@ impl Setting for WebUrl {
     }
 
     fn read(value: &Value) -> Option<Self> {
-        let text = value.as_str()?;
-        let url = url::Url::parse(text).ok()?;
-        let plain = url.query().is_none() && url.fragment().is_none() && url.username().is_empty();
-        let web = matches!(url.scheme(), "http" | "https") && url.has_host();
-        (plain && web).then(|| Self(text.trim_end_matches('/').into()))
+        Self::parse(value.as_str()?)
     }
 }
 

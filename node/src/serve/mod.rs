@@ -1,6 +1,7 @@
 //! `janua serve`: starts storage, actors and the HTTP server, and stops them in the opposite order.
 
 mod descriptors;
+mod first_link;
 mod gauges;
 pub mod membership;
 mod monitoring;
@@ -82,6 +83,8 @@ struct Opened {
     runtime: Runtime,
     membership: Option<Arc<Membership>>,
     wrapping: WrappingKeys,
+    /// True if this start has created the cluster.
+    founded: bool,
 }
 
 async fn serve(
@@ -125,6 +128,8 @@ async fn serve(
     if let Some(membership) = &opened.membership {
         app.set_membership(membership.clone());
     }
+    let first_link =
+        first_link::offer(config, opened.runtime.clone(), opened.founded, output).await;
     app.open(opened.runtime.clone());
     let _sampling = monitoring.start(&app, &opened.shards);
     output.print_addresses(
@@ -140,6 +145,7 @@ async fn serve(
         }
         never = reload_on_sighup(sighups, command, &opened) => match never {},
     };
+    drop(first_link);
     // Also transfers leaderships that the node received in the meantime.
     opened.shards.transfer_leadership().await;
     drop(opened.membership);
@@ -212,10 +218,12 @@ async fn open(
             // start.
             drop(timeout(AGREEMENT_TIMEOUT, shards.data_versions().fully_agreed()).await);
         }
-        Ok((runtime, membership.map(Arc::new)))
+        Ok((runtime, membership.map(Arc::new), founded))
     };
     match started.await {
-        Ok((runtime, membership)) => Ok(Opened { shards, runtime, membership, wrapping }),
+        Ok((runtime, membership, founded)) => {
+            Ok(Opened { shards, runtime, membership, wrapping, founded })
+        }
         Err(failure) => {
             let rejection = shards.rejection();
             shards.close().await;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use janua::ExtensionOptions;
 use janua_actors::backup::Schedule;
+use janua_actors::capability::administrators::ConsoleOptions;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Settings, Tokens, Webauthn};
@@ -104,6 +105,7 @@ pub fn actor_options(config: &Config) -> Result<Actors, Failure> {
     };
     Ok(Actors {
         defaults,
+        console: console(config),
         cost: Cost {
             memory_kib: saturate(config.passwords.memory_kib),
             iterations: saturate(config.passwords.iterations),
@@ -159,6 +161,20 @@ pub fn backup_store(config: &Config) -> Result<Option<BackupStore>, Failure> {
     let bucket = BucketClient::new(settings, outbound(config)?);
     let bucket = bucket.map_err(|error| failed(format!("backup.bucket: {error}")))?;
     Ok(Some(BackupStore::Bucket(Box::new(bucket))))
+}
+
+/// Returns the options of the console. Its passkeys belong to its own address, whatever those of tenants belong to.
+fn console(config: &Config) -> ConsoleOptions {
+    let url = config.admin_url().unwrap_or_else(|| config.http.public_url.clone());
+    let rp_id = url.domain();
+    ConsoleOptions {
+        base_url: url.as_str().into(),
+        webauthn: Webauthn { origins: vec![url.origin_at(&rp_id)], rp_id, rp_name: "Janua".into() },
+        session_ttl: config.console.session_ttl.0,
+        idle_timeout: config.console.idle_timeout.0,
+        fresh_for: config.console.fresh.0,
+        rate: config.limits.console,
+    }
 }
 
 /// Returns the settings of outgoing HTTP calls.
@@ -275,6 +291,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Failure> {
     };
     Ok(Http {
         public_url: http.public_url.as_str().into(),
+        admin_url: config.admin_url().map(|url| url.as_str().into()),
         node_name: config.node.name.clone(),
         default_tenant: default_tenant(config)?,
         separate_admin: http.admin_listen.is_some(),

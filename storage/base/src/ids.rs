@@ -134,7 +134,7 @@ pub fn parse_id(prefix: &str, text: &str) -> Result<[u8; 16], InvalidId> {
 pub struct TenantNumber(pub u32);
 
 impl TenantNumber {
-    /// The cluster's own records, in shard 0.
+    /// The cluster's own records, in shard 0. They include the tenant `console`.
     pub const CLUSTER: Self = Self(0);
     /// The tenant that is created with the cluster.
     pub const DEFAULT: Self = Self(1);
@@ -182,6 +182,11 @@ impl TenantId {
     /// The tenant that is created with the cluster.
     pub fn default_tenant() -> Self {
         Self("default".into())
+    }
+
+    /// The reserved tenant of the administrators.
+    pub fn console() -> Self {
+        Self("console".into())
     }
 
     /// Creates an id with this time and 80 random bits.

@@ -63,6 +63,8 @@ pub enum Purpose {
     Code,
     /// Permits its holder to set up the single sign-on of an organization.
     SetupLink,
+    /// Permits its holder to set the login methods of an administrator.
+    AdministratorLink,
 }
 
 impl Purpose {
@@ -82,6 +84,7 @@ impl Purpose {
             Self::State => "state",
             Self::Code => "code",
             Self::SetupLink => "setup",
+            Self::AdministratorLink => "adl",
         }
     }
 }

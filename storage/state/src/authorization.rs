@@ -13,6 +13,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use serde::{Deserialize, Serialize};
 
+use crate::capability::administrators::{AdministratorId, Role};
 use crate::capability::api_keys::ApiKey;
 use crate::capability::organizations::{self, access};
 use crate::capability::scim::ScimToken;
@@ -44,6 +45,9 @@ pub enum Principal {
     System,
     /// Holder of a link that sets up the single sign-on of an organization, by the hash of its token.
     SetupLink(SecretHash),
+    /// Administrator of the console, with the role that the request had on arrival. The session is in shard 0, so `apply`
+    /// cannot verify it.
+    Administrator { id: AdministratorId, session: SessionId, role: Role },
 }
 
 /// Authorization of a proposal.
@@ -70,14 +74,19 @@ impl Principal {
             Self::ApiKey { key, .. } => Some(key.to_string()),
             Self::ScimClient { .. } => Some("scim".into()),
             Self::Operator => Some("operator".into()),
+            Self::Administrator { id, .. } => Some(id.to_string()),
             Self::SetupLink(_) => Some("setup_link".into()),
             Self::Anonymous | Self::System => None,
         }
     }
 
-    /// True for a party that the tenant trusts: a secret key within its scopes, the operator, or the cluster itself.
+    /// True for a party that the tenant trusts: a secret key within its scopes, an administrator within the role, the
+    /// operator, or the cluster itself.
     pub fn is_server(&self) -> bool {
-        matches!(self, Self::ApiKey { .. } | Self::Operator | Self::System)
+        matches!(
+            self,
+            Self::ApiKey { .. } | Self::Administrator { .. } | Self::Operator | Self::System
+        )
     }
 
     /// Rejects a secret key whose scopes do not cover an effect of its request.
@@ -101,6 +110,7 @@ impl Principal {
             }
             Self::ScimClient { .. } => ScimToken::permissions(),
             Self::Operator | Self::System => Permissions::all(),
+            Self::Administrator { role, .. } => role.permissions(),
             Self::SetupLink(_) => SETUP_PERMISSIONS.iter().cloned().collect(),
             Self::User { .. } | Self::Anonymous => Permissions::default(),
         })
@@ -158,7 +168,10 @@ impl Authorization {
                 ScimToken::require_live(context, self.organization, token)?;
             }
             Principal::SetupLink(token) => require_setup_link(context, token, self)?,
-            Principal::Anonymous | Principal::Operator | Principal::System => {}
+            Principal::Anonymous
+            | Principal::Administrator { .. }
+            | Principal::Operator
+            | Principal::System => {}
         }
         if let (Some(organization), Principal::User { .. }) = (self.organization, self.principal) {
             let session = context.session()?;

@@ -69,6 +69,12 @@ impl Reply for Vec<bool> {
     }
 }
 
+impl Reply for Timestamp {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
 impl Reply for TenantNumber {
     fn user(&self) -> Option<UserId> {
         None
@@ -275,6 +281,8 @@ pub enum Rejection {
     MembershipRequired,
     /// A user has changed a field of an organization that only a server sets.
     ServerFields,
+    /// The cluster would have no operator account.
+    LastOperator,
 }
 
 impl Rejection {

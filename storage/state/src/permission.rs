@@ -34,6 +34,13 @@ pub fn catalogue() -> &'static [&'static CatalogueEntry] {
     capability::registry().permissions()
 }
 
+/// Permits help with the login of any user. It sets neither password nor address.
+pub const SUPPORT_USERS: Permission = Permission::new("users:support");
+
+/// Permissions that only servers hold. They are not in the catalogue, so no role of an organization grants them.
+pub static OF_SERVERS: [Permission; 3] =
+    [SUPPORT_USERS, Permission::new("tenant:read"), Permission::new("tenant:write")];
+
 /// Maximum number of characters of a resource or an action.
 const MAX_NAME_LENGTH: usize = 40;
 
@@ -53,6 +60,11 @@ impl Permission {
     /// The permissions of the catalogue.
     pub fn predefined() -> impl Iterator<Item = Self> + Clone {
         catalogue().iter().map(|entry| Self::new(entry.id))
+    }
+
+    /// The permissions that a server may hold.
+    pub fn scopes() -> impl Iterator<Item = Self> + Clone {
+        Self::predefined().chain(OF_SERVERS.iter().cloned())
     }
 
     /// Parses a permission that may be defined by a tenant, or a wildcard. It need not be known.
@@ -85,6 +97,7 @@ impl Permission {
         let (held, wanted) = (self.as_str(), other.as_str());
         held == "*"
             || held == wanted
+            || (held == "users:write" && *other == SUPPORT_USERS)
             || held.strip_suffix('*').is_some_and(|resource| {
                 resource.ends_with(':')
                     && wanted.len() > resource.len()
@@ -106,10 +119,10 @@ pub struct MalformedPermission;
 impl FromStr for Permission {
     type Err = UnknownPermission;
 
-    /// Accepts the permissions of the catalogue, and wildcards over some of them.
+    /// Accepts the permissions that a server may hold, and wildcards over some of them.
     fn from_str(text: &str) -> Result<Self, UnknownPermission> {
         let permission = Self(Cow::Owned(text.to_owned()));
-        let is_known = Self::predefined().any(|known| permission.covers(&known));
+        let is_known = Self::scopes().any(|known| permission.covers(&known));
         if is_known { Ok(permission) } else { Err(UnknownPermission) }
     }
 }
@@ -190,11 +203,13 @@ mod tests {
             ("users:*", "users:read"),
             ("users:*", "users:*"),
             ("users:read", "users:read"),
+            ("users:write", "users:support"),
         ] {
             assert!(Permission::new(held).covers(&Permission::new(wanted)), "{held} {wanted}");
         }
         for (held, wanted) in [
             ("users:read", "users:write"),
+            ("users:support", "users:write"),
             ("users:read", "users:*"),
             ("users:*", "*"),
             ("user*", "users:read"),

@@ -140,6 +140,9 @@ impl Runtime {
         let organization = request.authorization.organization;
         let filter = EventFilter { types: types.collect(), organization, ..EventFilter::default() };
         let (user, permit) = match request.authorization.principal {
+            Principal::Administrator { session, .. } => {
+                (None, Some(self.node().open_streams.admit(session)?))
+            }
             Principal::User { user, session } => {
                 (Some(user), Some(self.node().open_streams.admit(session)?))
             }
@@ -166,6 +169,14 @@ impl EventStream {
 
     /// Waits for the next events. Returns none after a time without events, and `None` at the end of the stream.
     pub async fn next(&mut self) -> Result<Option<Vec<Event>>, RequestError> {
+        let events = self.wait_for_events().await?;
+        let (principal, tenant) = (self.request.authorization.principal, self.request.tenant);
+        // Boxed to keep the future of every stream small.
+        Box::pin(self.node.verify_administrator(principal, tenant)).await?;
+        Ok(events)
+    }
+
+    async fn wait_for_events(&mut self) -> Result<Option<Vec<Event>>, RequestError> {
         self.catch_up().await?;
         loop {
             self.changes.mark_unchanged();

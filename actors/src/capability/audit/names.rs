@@ -1,16 +1,22 @@
 //! Names of the users, actors and organizations of events.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{ApiKeyId, OrganizationId, UserId};
+use janua_base::ids::{ApiKeyId, OrganizationId, TenantNumber, UserId};
+use janua_state::capability::administrators::AdministratorId;
 use janua_state::capability::organizations::{Member, Organization};
 use janua_state::capability::users::{Profile, User};
 use janua_state::event::{ACTOR, Event};
 use janua_state::view::View;
+use tokio::time::timeout;
 
 use crate::error::RequestError;
 use crate::tenant::TenantRef;
+
+/// Maximum time to read the names of administrators from shard 0.
+const ADMINISTRATORS_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl TenantRef {
     /// Returns the present names for the ids in some events. Deleted users, keys and organizations have none.
@@ -30,8 +36,26 @@ impl TenantRef {
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
         let mut names = BTreeMap::new();
-        for id in ids {
-            names.extend(name_of(&view, &id, reader)?.map(|name| (id, name)));
+        for id in &ids {
+            names.extend(name_of(&view, id, reader)?.map(|name| (id.clone(), name)));
+        }
+        if reader.is_none() {
+            // The log of a tenant stays readable while shard 0 is unavailable.
+            let found = timeout(ADMINISTRATORS_TIMEOUT, self.administrator_names(ids)).await;
+            names.extend(found.ok().and_then(Result::ok).unwrap_or_default());
+        }
+        Ok(names)
+    }
+
+    async fn administrator_names(
+        &self,
+        ids: BTreeSet<String>,
+    ) -> Result<Vec<(String, String)>, RequestError> {
+        let mut names = Vec::new();
+        for text in ids {
+            let Ok(id) = text.parse::<AdministratorId>() else { continue };
+            let user = self.0.node.get_anywhere::<User>(TenantNumber::CLUSTER, id.user()).await?;
+            names.extend(user.map(|user| (text, person(&user.profile))));
         }
         Ok(names)
     }

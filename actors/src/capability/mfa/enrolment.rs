@@ -9,7 +9,7 @@ use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
 use janua_state::capability::mfa::{
-    Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, Totp, VERIFICATION_TTL,
+    Disable, Enable, Enroll, Factors, Proof, RenewBackupCodes, StepUp, VERIFICATION_TTL,
 };
 use janua_state::capability::passkeys::Passkey;
 use janua_state::command::Rejection;
@@ -144,20 +144,36 @@ impl TenantRef {
         let enrolled = self.propose_with(context, async {
             self.require_second_factor(caller).await?;
             let confirmed = self.confirm(context, caller, password).await?;
-            let clock = &*self.0.node.clock;
-            let seed = Seed::generate(clock);
-            let encrypted = self.cached().await?.key.encrypt(clock.random(), SEED, &seed.0)?;
-            let enroll = Enroll { verified: confirmed.verified, seed: encrypted };
-            let prepared = PreparedCommand::new(&enroll)?.with_secrets(seed.secret());
-            Ok(prepared.with_permit(confirmed.permit))
+            let seed = self.new_seed().await?;
+            let secret = self.decrypt_seed(&seed).await?.secret();
+            let prepared = PreparedCommand::new(&Enroll { verified: confirmed.verified, seed })?;
+            Ok(prepared.with_secrets(secret).with_permit(confirmed.permit))
         });
         let ((), seed) = enrolled.await?.with_secrets()?;
-        let seed = Seed::of_secret(&seed)?;
+        self.describe_seed(Seed::of_secret(&seed)?, &caller.active.user.profile.email).await
+    }
+
+    /// Creates the encrypted seed of an app.
+    pub(crate) async fn new_seed(&self) -> Result<Encrypted, RequestError> {
+        let clock = &*self.0.node.clock;
+        Ok(self.cached().await?.key.encrypt(clock.random(), SEED, &Seed::generate(clock).0)?)
+    }
+
+    /// Returns the forms in which the app of an address receives an encrypted seed.
+    pub(crate) async fn enrolment(
+        &self,
+        seed: &Encrypted,
+        email: &str,
+    ) -> Result<Enrolment, RequestError> {
+        self.describe_seed(self.decrypt_seed(seed).await?, email).await
+    }
+
+    async fn describe_seed(&self, seed: Seed, email: &str) -> Result<Enrolment, RequestError> {
         let settings = self.settings().await?;
         let brand = [&settings.mail.brand, &settings.webauthn.rp_name];
         let issuer = brand.into_iter().find(|name| !name.is_empty());
         let issuer = issuer.map_or("Janua", String::as_str);
-        let uri = seed.uri(issuer, &caller.active.user.profile.email)?;
+        let uri = seed.uri(issuer, email)?;
         Ok(Enrolment { secret: seed.secret(), qr_code: qr_code(&uri)?, uri })
     }
 
@@ -175,7 +191,7 @@ impl TenantRef {
             let records = self.0.shard.read().await?;
             let factors = self.0.view(&records).get::<Factors>(caller.user())?;
             let app = factors.and_then(|factors| factors.pending).ok_or(Rejection::NotFound)?;
-            let time_step = self.step_of(code, &app).await?;
+            let time_step = self.step_of(code, &app.seed).await?;
             let codes = generate_backup_codes(&*self.0.node.clock);
             let enable = Enable {
                 generation: app.generation,
@@ -276,16 +292,24 @@ impl TenantRef {
         let factors = self.0.view(&records).get::<Factors>(user)?;
         match factors.and_then(|factors| factors.totp) {
             Some(app) => {
-                let time_step = self.step_of(code, &app).await?;
+                let time_step = self.step_of(code, &app.seed).await?;
                 Ok(Proof::Totp { generation: app.generation, time_step })
             }
             None => Ok(Proof::Totp { generation: 0, time_step: None }),
         }
     }
 
-    async fn step_of(&self, code: &str, app: &Totp) -> Result<Option<u64>, RequestError> {
-        let decrypted = self.cached().await?.key.decrypt(SEED, &app.seed)?;
-        Ok(Seed(Zeroizing::new(decrypted)).step_of(code, self.0.node.clock.now()))
+    /// Returns the time step of a code, if it is valid for an encrypted seed.
+    pub(crate) async fn step_of(
+        &self,
+        code: &str,
+        seed: &Encrypted,
+    ) -> Result<Option<u64>, RequestError> {
+        Ok(self.decrypt_seed(seed).await?.step_of(code, self.0.node.clock.now()))
+    }
+
+    async fn decrypt_seed(&self, seed: &Encrypted) -> Result<Seed, RequestError> {
+        Ok(Seed(Zeroizing::new(self.cached().await?.key.decrypt(SEED, seed)?)))
     }
 
     /// Encrypts the seed of an imported user. The nonce derives from address and seed, so that a repeated import

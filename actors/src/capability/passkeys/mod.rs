@@ -133,7 +133,7 @@ impl TenantRef {
 }
 
 /// Reads the options of a ceremony from the secrets of the response.
-fn options<T: DeserializeOwned>(secrets: &Secret) -> Result<T, RequestError> {
+pub(crate) fn options<T: DeserializeOwned>(secrets: &Secret) -> Result<T, RequestError> {
     serde_json::from_str(secrets.expose()).map_err(unreadable)
 }
 

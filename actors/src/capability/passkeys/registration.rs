@@ -1,6 +1,7 @@
 //! Registration of passkeys.
 
 use janua_base::ids::{CredentialId, UserId};
+use janua_base::secret::SecretHash;
 use janua_services::hashing::Plaintext;
 use janua_state::capability::passkeys::{CeremonyPurpose, MAX_PASSKEYS, Passkey, Register};
 use janua_state::command::Rejection;
@@ -71,28 +72,12 @@ impl TenantRef {
                     format!("at most {MAX_PASSKEYS} for one account"),
                 ));
             }
-            let settings = self.settings().await?;
-            let profile = &caller.active.user.profile;
             let display_name = display_name.unwrap_or_else(|| display_name_of(caller));
-            let existing: Vec<_> = passkeys.into_iter().map(|passkey| passkey.credential).collect();
-            let names = (profile.email.as_str(), display_name.as_str());
-            let party = self.relying_party().await?;
-            let (challenge, algorithms) =
-                party.begin_registration(caller.user(), names, existing.clone())?;
-            let options = RegistrationOptions {
-                challenge: challenge.challenge.clone(),
-                rp_id: settings.webauthn.rp_id.clone(),
-                rp_name: settings.webauthn.rp_name.clone(),
-                user: caller.user(),
-                email: profile.email.clone(),
-                display_name,
-                algorithms,
-                existing,
-                timeout_ms: u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX),
-            };
-            let purpose =
-                CeremonyPurpose::Register { user: caller.user(), session: caller.session() };
-            Ok(self.begin(purpose, &challenge, &options).await?.with_permit(permit))
+            let names = (caller.active.user.profile.email.as_str(), display_name.as_str());
+            let existing = passkeys.into_iter().map(|passkey| passkey.credential).collect();
+            let (user, session) = (caller.user(), caller.session());
+            let purpose = CeremonyPurpose::Register { user, session };
+            Ok(self.begin_registration(purpose, user, names, existing).await?.with_permit(permit))
         });
         let ((), begun) = begun.await?.with_secrets()?;
         options(&begun)
@@ -107,43 +92,82 @@ impl TenantRef {
     ) -> Result<CredentialId, RequestError> {
         let context = &context.by(caller);
         let registered = self.propose_with(context, async {
-            let client = ClientData::read(&attested.client_data).ok_or_else(|| {
-                RequestError::field(
-                    "response.clientDataJSON",
-                    "is not valid client data (WebAuthn §5.8.1)",
-                )
-            })?;
-            let ceremony = self.ceremony(&client.challenge()).await?;
-            let (user, session, challenge) = (caller.user(), caller.session(), ceremony.challenge);
-            if ceremony.purpose != (CeremonyPurpose::Register { user, session }) {
-                return Err(Rejection::InvalidToken.into());
-            }
-            let party = self.relying_party().await?;
-            let verified = match party.finish_registration(&attested, &ceremony.state) {
-                Ok(verified) if !client.cross_origin => verified,
-                Ok(_) => return Err(self.fail(context, challenge, None, "cross_origin").await),
-                Err(VerificationError::Internal(error)) => return Err(error),
-                Err(VerificationError::Rejected(reason)) => {
-                    return Err(self.fail(context, challenge, None, reason).await);
-                }
-            };
-            let (ms, random) = self.0.node.clock.id_bits();
-            let passkey = Passkey {
-                id: CredentialId::new(ms, random),
-                user,
-                credential: attested.credential,
-                name: attested.name,
-                verifier: verified.verifier,
-                counter: verified.counter,
-                backup_eligible: verified.backup_eligible,
-                backed_up: verified.backed_up,
-                transports: attested.transports,
-                created: self.0.node.clock.now(),
-                last_used: None,
-            };
+            let (user, session) = (caller.user(), caller.session());
+            let purpose = CeremonyPurpose::Register { user, session };
+            let (challenge, passkey) =
+                self.verify_registration(context, &purpose, user, attested).await?;
             PreparedCommand::new(&Register { challenge, passkey })
         });
         Ok(registered.await?.reply.id)
+    }
+
+    /// Creates the challenge for a new passkey. `names` are the address and the display name of its owner.
+    pub(crate) async fn begin_registration(
+        &self,
+        purpose: CeremonyPurpose,
+        user: UserId,
+        names: (&str, &str),
+        existing: Vec<Vec<u8>>,
+    ) -> Result<PreparedCommand<()>, RequestError> {
+        let settings = self.settings().await?;
+        let party = self.relying_party().await?;
+        let (challenge, algorithms) = party.begin_registration(user, names, existing.clone())?;
+        let options = RegistrationOptions {
+            challenge: challenge.challenge.clone(),
+            rp_id: settings.webauthn.rp_id.clone(),
+            rp_name: settings.webauthn.rp_name.clone(),
+            user,
+            email: names.0.into(),
+            display_name: names.1.into(),
+            algorithms,
+            existing,
+            timeout_ms: u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX),
+        };
+        self.begin(purpose, &challenge, &options).await
+    }
+
+    /// Verifies a new passkey, and returns it with the hash of its challenge. An invalid one consumes the challenge.
+    pub(crate) async fn verify_registration(
+        &self,
+        context: &Context,
+        purpose: &CeremonyPurpose,
+        user: UserId,
+        attested: AttestationResponse,
+    ) -> Result<(SecretHash, Passkey), RequestError> {
+        let client = ClientData::read(&attested.client_data).ok_or_else(|| {
+            RequestError::field(
+                "response.clientDataJSON",
+                "is not valid client data (WebAuthn §5.8.1)",
+            )
+        })?;
+        let ceremony = self.ceremony(&client.challenge()).await?;
+        if ceremony.purpose != *purpose {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let (party, challenge) = (self.relying_party().await?, ceremony.challenge);
+        let verified = match party.finish_registration(&attested, &ceremony.state) {
+            Ok(verified) if !client.cross_origin => verified,
+            Ok(_) => return Err(self.fail(context, challenge, None, "cross_origin").await),
+            Err(VerificationError::Internal(error)) => return Err(error),
+            Err(VerificationError::Rejected(reason)) => {
+                return Err(self.fail(context, challenge, None, reason).await);
+            }
+        };
+        let (ms, random) = self.0.node.clock.id_bits();
+        let passkey = Passkey {
+            id: CredentialId::new(ms, random),
+            user,
+            credential: attested.credential,
+            name: attested.name,
+            verifier: verified.verifier,
+            counter: verified.counter,
+            backup_eligible: verified.backup_eligible,
+            backed_up: verified.backed_up,
+            transports: attested.transports,
+            created: self.0.node.clock.now(),
+            last_used: None,
+        };
+        Ok((challenge, passkey))
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_base::encryption;
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::capability::sessions::{
@@ -41,7 +41,7 @@ impl TenantRef {
         usage: Usage,
     ) -> Result<SessionCaller, RequestError> {
         let PresentedCookie { user, session, hash } =
-            self.parse_cookie(cookie).ok_or(Rejection::InvalidToken)?;
+            parse_cookie(self.number(), cookie).ok_or(Rejection::InvalidToken)?;
         let tokens = &self.settings().await?.tokens;
         let visit = RecordVisit {
             sliding_ttl_ms: tokens.sliding_session.then_some(tokens.session_ttl * 1000),
@@ -82,7 +82,8 @@ impl TenantRef {
 
     /// Creates the part of a new session that binds it to the browser.
     pub(super) fn browser_login(&self, login: &HostedLogin, seed: &Secret) -> BrowserLogin {
-        let presented = login.cookie.as_ref().and_then(|cookie| self.parse_cookie(cookie));
+        let presented =
+            login.cookie.as_ref().and_then(|cookie| parse_cookie(self.number(), cookie));
         BrowserLogin { cookie: SecretHash::of_bytes(&*cookie_secret(seed)), presented }
     }
 
@@ -100,23 +101,24 @@ impl TenantRef {
         let lifetime = if tokens.sliding_session { MAX_COOKIE_LIFETIME } else { ttl };
         let (user, session, secret) = (claims.user, claims.session, cookie_secret(seed));
         let parts: [&[u8]; 3] = [user.as_bytes(), session.as_bytes(), &*secret];
-        let mut text = Zeroizing::new(self.cookie_prefix());
+        let mut text = Zeroizing::new(cookie_prefix(self.number()));
         URL_SAFE_NO_PAD.encode_string(Zeroizing::new(parts.concat()), &mut text);
         Ok(SessionCookie { user, session, secret: Secret::given(&text), lifetime })
     }
+}
 
-    fn parse_cookie(&self, cookie: &Secret) -> Option<PresentedCookie> {
-        let text = cookie.expose().strip_prefix(&self.cookie_prefix())?;
-        let bytes = Zeroizing::new(URL_SAFE_NO_PAD.decode(text).ok()?);
-        let (user, rest) = bytes.split_first_chunk()?;
-        let (session, secret) = rest.split_first_chunk()?;
-        let (user, session) = (UserId::from_bytes(*user), SessionId::from_bytes(*session));
-        Some(PresentedCookie { user, session, hash: SecretHash::of_bytes(secret) })
-    }
+/// Parses the cookie of a session in a tenant. It verifies nothing.
+pub(crate) fn parse_cookie(tenant: TenantNumber, cookie: &Secret) -> Option<PresentedCookie> {
+    let text = cookie.expose().strip_prefix(&cookie_prefix(tenant))?;
+    let bytes = Zeroizing::new(URL_SAFE_NO_PAD.decode(text).ok()?);
+    let (user, rest) = bytes.split_first_chunk()?;
+    let (session, secret) = rest.split_first_chunk()?;
+    let (user, session) = (UserId::from_bytes(*user), SessionId::from_bytes(*session));
+    Some(PresentedCookie { user, session, hash: SecretHash::of_bytes(secret) })
+}
 
-    fn cookie_prefix(&self) -> String {
-        format!("bs_{}_", self.number())
-    }
+fn cookie_prefix(tenant: TenantNumber) -> String {
+    format!("bs_{tenant}_")
 }
 
 /// Derives the secret of a cookie from the recorded secret of its login, so that a retried login sets the same cookie.

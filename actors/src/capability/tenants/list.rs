@@ -26,7 +26,7 @@ pub struct TenantFilter {
     /// Part of the name, slug or id, in any case.
     pub search: Option<String>,
     /// The tenants that the caller may see; `None` for all.
-    pub only: Option<Vec<TenantId>>,
+    pub only: Option<Vec<(TenantId, TenantNumber)>>,
 }
 
 impl TenantFilter {
@@ -43,11 +43,11 @@ impl TenantFilter {
         };
         match self.only {
             Some(mut ids) => {
-                ids.sort_by(|one, other| one.as_str().cmp(other.as_str()));
-                ids.dedup();
+                ids.sort_by(|one, other| one.0.as_str().cmp(other.0.as_str()));
                 let mut entries = Vec::new();
-                for id in &ids {
+                for (id, number) in &ids {
                     let entry = registry.get::<TenantRegistryEntry>(id.as_str())?;
+                    let entry = entry.filter(|entry| entry.number == *number);
                     entries.extend(entry.filter(matches).map(|entry| (id.as_str(), entry)));
                 }
                 let page = Page::of(entries, request, |(id, _)| *id);

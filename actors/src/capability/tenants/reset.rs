@@ -56,6 +56,9 @@ impl Runtime {
             tenant.restart(cause).await?;
             report.tenants += 1;
         }
+        let console = self.console().await?;
+        report.ended += console.tenant().end_all_access(EndReason::Restored).await?;
+        console.tenant().restart(cause).await?;
         Ok(report)
     }
 

@@ -3,7 +3,7 @@
 use janua_base::timestamp::Timestamp;
 use janua_http::fields::{Field, Rule, Violation, string, string_or_integer};
 use janua_http::limits::rate::Rate;
-use janua_state::permission;
+use janua_state::permission::Permission;
 use serde_json::Value;
 use utoipa::openapi::schema::{KnownFormat, SchemaFormat, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Schema};
@@ -28,7 +28,9 @@ impl Rule for ScopesRule {
     }
 
     fn schema() -> impl Into<Schema> {
-        let names = permission::catalogue().iter().map(|known| known.id);
+        let mut scopes: Vec<_> = Permission::scopes().collect();
+        scopes.sort_unstable();
+        let names = scopes.iter().map(Permission::as_str);
         let resources = names.clone().filter_map(|name| name.split_once(':'));
         let mut wildcards: Vec<_> = resources.map(|(name, _)| format!("{name}:*")).collect();
         wildcards.dedup();

@@ -11,7 +11,7 @@ use http::{HeaderValue, StatusCode};
 use janua_actors::capability::tenants::{NewTenant, TenantChanges, TenantFilter, TenantInfo};
 use janua_actors::settings::Settings;
 use janua_actors::tenant::TenantRef;
-use janua_base::ids::TenantId;
+use janua_base::ids::{TenantId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -24,6 +24,7 @@ use janua_http::openapi::Tag;
 use janua_http::output::{self, Created, Data, Done, Raw, Tagged};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
+use janua_state::capability::administrators::Role;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use utoipa::ToSchema;
@@ -53,8 +54,8 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get the public keys of a tenant's access tokens (RFC 7517)")
             .sends(StatusCode::OK, "application/json", key_set)
             .errors(&[Code::ResourceNotFound]),
-        get("/admin/tenants", Access::Operator, Limit::Api, list)
-            .describes("List or search the tenants"),
+        get("/admin/tenants", Access::OperatorOr(Role::Viewer), Limit::Api, list)
+            .describes("List or search the tenants; an administrator sees those of the own roles"),
         post("/admin/tenants", Access::Operator, Limit::Api, create)
             .describes("Create a tenant; the response contains its first API keys only once")
             .errors(&[Code::SlugTaken]),
@@ -109,10 +110,16 @@ async fn list(
     Filtered(query, page): Filtered<TenantQuery>,
 ) -> Result<Data<Tenants>, Error> {
     let list = ListId::new(&call, "tenants", &query.search);
-    let filter = TenantFilter { search: query.search, only: None };
+    let filter = TenantFilter { search: query.search, only: granted(&call) };
     let found = call.app.runtime()?.tenants(filter, &list.request(page)?).await?;
     let (tenants, page) = list.split(found);
     Ok(Data(Tenants { tenants, page }))
+}
+
+/// Returns the tenants that the caller may see; `None` for all.
+fn granted(call: &Call) -> Option<Vec<(TenantId, TenantNumber)>> {
+    let account = &call.administrator().ok()?.account;
+    (!account.is_operator()).then(|| account.tenants().cloned().collect())
 }
 
 async fn create(

@@ -66,7 +66,6 @@ fn a_request_is_forwarded_without_its_connection_headers() {
     assert_eq!(read.credentials, context().credentials);
     assert_eq!((read.counted, read.admitted), (Some(Some(SHOWN)), true));
     let mut headers = HeaderMap::clone(&expected.headers);
-    headers.remove("host");
     assert_eq!(*read.head.headers, headers);
 }
 

@@ -3,6 +3,7 @@
 //! A capability declares its parts in a constant. A module of the core adds that constant to `CORE`. An extension is a
 //! crate of its own, and the program passes its constant to [`register`].
 
+pub mod administrators;
 pub mod api_keys;
 pub mod audit;
 pub mod backups;
@@ -67,6 +68,7 @@ static CORE: &[&Capability] = &[
     &subject_index::CAPABILITY,
     &tenants::CAPABILITY,
     &users::CAPABILITY,
+    &administrators::CAPABILITY,
     #[cfg(test)]
     &crate::testing::CAPABILITY,
 ];

@@ -60,7 +60,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<BackupRecipient>(),
         RecordType::of::<TenantCount>(),
     ],
-    events: &[CREATED, UPDATED, SIGNING_KEYS_REVOKED, RESTORED],
+    events: &[CREATED, UPDATED, DELETED, SIGNING_KEYS_REVOKED, RESTORED],
     ..Capability::EMPTY
 };
 
@@ -77,6 +77,9 @@ pub const UPDATED: EventType = EventType::new("tenant.updated", "Tenant settings
     .about("tenantId")
     .with(&[TENANT_ID, FIELDS])
     .showing(Resource::Tenant);
+/// A tenant was deleted. Only the log of the console has the event.
+pub const DELETED: EventType =
+    EventType::new("tenant.deleted", "Tenant deleted").about("tenantId").with(&[TENANT_ID]);
 /// All signing keys of a tenant were replaced at once.
 pub const SIGNING_KEYS_REVOKED: EventType =
     EventType::new("tenant.signing_keys_revoked", "All earlier access tokens are invalid")
@@ -274,7 +277,10 @@ impl Command for Create {
             key.create(context)?;
         }
         self.tenant.save(context)?;
-        context.record(self.tenant.event(CREATED));
+        // In the log of the console, the event stands for other tenants.
+        if context.tenant != TenantNumber::CLUSTER {
+            context.record(self.tenant.event(CREATED));
+        }
         Ok(())
     }
 }

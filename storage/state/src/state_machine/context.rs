@@ -11,6 +11,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 
 use crate::authorization::{Authorization, Principal};
+use crate::capability::administrators::AdministratorId;
 use crate::capability::audit::{self, Relations};
 use crate::capability::organizations::Organization;
 use crate::capability::organizations::access::SessionRequest;
@@ -175,14 +176,25 @@ impl<'c, 't> ApplyContext<'c, 't> {
     ///
     /// Invariant: an event names the party that has caused it, unless the event is about that party.
     pub fn record(&mut self, event: PendingEvent) {
-        let is_own =
-            matches!(self.principal, Principal::User { user, .. } if event.user == Some(user));
-        let actor = self.principal.name().filter(|_| !is_own);
-        let event = match actor {
+        let event = match self.actor(&event) {
             Some(actor) => event.with(crate::event::ACTOR, actor.as_str()),
             None => event,
         };
         self.events.push((self.tenant, event));
+    }
+
+    /// Returns the name of the party that has caused an event. The log of the console names an administrator also in
+    /// their own events.
+    fn actor(&self, event: &PendingEvent) -> Option<String> {
+        let user = match self.principal {
+            Principal::User { user, .. } => Some(user),
+            Principal::Anonymous if event.event_type == LOGGED_IN => event.user,
+            principal => return principal.name(),
+        };
+        if self.tenant == TenantNumber::CLUSTER {
+            return user.map(|user| AdministratorId::from(user).to_string());
+        }
+        self.principal.name().filter(|_| event.user != user)
     }
 
     /// Adds a detail to the last event of a type, if the command has caused one.

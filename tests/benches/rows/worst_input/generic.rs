@@ -66,7 +66,7 @@ impl Owner {
         match endpoint.access {
             Access::Public | Access::Service => request,
             Access::Session => request.bearer_auth(&self.user.session.access_token),
-            Access::Operator => request.bearer_auth(node.keys().operator),
+            Access::Operator | Access::OperatorOr(_) => request.bearer_auth(node.keys().operator),
             _ => request.header("X-API-Key", node.keys().secret),
         }
     }

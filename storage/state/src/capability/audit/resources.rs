@@ -40,6 +40,8 @@ pub(super) fn read(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Fou
         Resource::ApiKey => api_key(view, event),
         Resource::Tenant => Ok(view
             .get::<Tenant>(())?
+            // The log of the console has events about other tenants.
+            .filter(|tenant| event.text("tenantId") == Some(tenant.id.as_str()))
             .map(|tenant| Snapshot::default().with("name", tenant.name).with("slug", tenant.slug))),
     }
 }

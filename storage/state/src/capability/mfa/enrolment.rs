@@ -134,17 +134,28 @@ pub(crate) fn import_app(
     if factors.totp.is_some_and(|app| app.seed == seed) {
         return Ok(false);
     }
-    let generation = factors.generation + 1;
-    let totp = Some(Totp { generation, seed, enrolled: context.now, last_step: 0 });
-    context.put::<Factors>(user.profile.id, &Factors { totp, generation, ..Factors::default() })?;
-    user.profile.mfa_enabled = true;
+    replace_app(context, user, seed, 0)?;
     Ok(true)
+}
+
+/// Replaces the second factors by an app that accepts codes after a time step. The caller saves the user.
+pub(crate) fn replace_app(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+    seed: Encrypted,
+    last_step: u64,
+) -> Result<(), StorageError> {
+    let id = user.profile.id;
+    let generation = context.get::<Factors>(id)?.unwrap_or_default().generation + 1;
+    let totp = Some(Totp { generation, seed, enrolled: context.now, last_step });
+    user.profile.mfa_enabled = true;
+    context.put::<Factors>(id, &Factors { totp, generation, ..Factors::default() })
 }
 
 /// Disables the second factor of a user. The caller saves the user.
 ///
 /// Invariant: the count of apps remains, so that no code of this one is valid for another one.
-pub(super) fn disable(
+pub(crate) fn disable(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
 ) -> Result<(), StorageError> {

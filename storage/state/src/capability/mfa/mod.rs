@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 pub use disown::Disown;
 pub use enrolment::{Disable, Enable, Enroll, RenewBackupCodes};
-pub(crate) use enrolment::{import_app, reset};
+pub(crate) use enrolment::{disable, import_app, replace_app, reset};
 pub use factors::{FactorVerification, Factors, Totp, VERIFICATION_TTL};
 pub(crate) use verification::{FailedCodes, unlock};
 pub use verification::{GUESSES, Proof, StepUp, VerifySecondFactor};

@@ -58,7 +58,10 @@ pub fn current(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyEr
     match context.principal {
         Principal::User { user, .. } => Ok(Some(user)),
         Principal::SetupLink(token) => Ok(setup_link(context, token)?.author),
-        Principal::ApiKey { .. } | Principal::Operator | Principal::System => Ok(None),
+        Principal::ApiKey { .. }
+        | Principal::Administrator { .. }
+        | Principal::Operator
+        | Principal::System => Ok(None),
         Principal::Anonymous | Principal::ScimClient { .. } => {
             Err(Rejection::InsufficientPermissions.into())
         }

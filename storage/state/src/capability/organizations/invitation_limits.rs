@@ -75,7 +75,7 @@ impl InvitationLimits {
 }
 
 fn is_exempt(principal: Principal) -> bool {
-    matches!(principal, Principal::ApiKey { .. } | Principal::Operator | Principal::System)
+    principal.is_server()
 }
 
 /// Returns the owners of the counts: the organization, and the user if one acts.

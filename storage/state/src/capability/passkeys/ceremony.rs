@@ -39,6 +39,8 @@ pub enum CeremonyPurpose {
     LogIn(AllowedUser),
     /// The second factor of the login with this temporary token.
     SecondFactor(SecretHash),
+    /// Registration of a passkey by the holder of this setup link of an administrator.
+    SetUp(SecretHash),
 }
 
 /// The users who may answer a challenge. Append-only.
@@ -58,8 +60,9 @@ impl TokenPayload for Ceremony {
         match self.purpose {
             CeremonyPurpose::Register { user, .. } => Some(Subject::User(user)),
             CeremonyPurpose::LogIn(AllowedUser::User(user)) => Some(Subject::UserChallenge(user)),
-            // The temporary token has a subject, and the challenge is useless without it.
+            // The temporary token or the link has a subject, and the challenge is useless without it.
             CeremonyPurpose::SecondFactor(_)
+            | CeremonyPurpose::SetUp(_)
             | CeremonyPurpose::LogIn(AllowedUser::Any | AllowedUser::None) => None,
         }
     }

@@ -178,6 +178,33 @@ fn remove_all(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(),
 }
 
 impl Passkey {
+    /// Adds the passkey to the account of its user, and uses its challenge up.
+    pub(crate) fn register(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+        challenge: SecretHash,
+        purpose: &CeremonyPurpose,
+    ) -> Result<Self, ApplyError> {
+        let (found, ceremony) = OneTimeToken::find::<Ceremony>(context, challenge)?;
+        if ceremony.purpose != *purpose {
+            return Err(Rejection::InvalidToken.into());
+        }
+        let (user, credential) = (self.user, SecretHash::of_bytes(&self.credential));
+        if context.contains::<CredentialOwner>(credential)? {
+            return Err(Rejection::CredentialExists.into());
+        }
+        if context.list::<Self>(user)?.len() >= MAX_PASSKEYS {
+            return Err(Rejection::TooMany.into());
+        }
+        found.consume(context, challenge)?;
+        self.created = context.now;
+        context.put::<CredentialOwner>(credential, &CredentialOwner { user, id: self.id })?;
+        self.save(context)?;
+        let registered = PendingEvent::new(REGISTERED, user);
+        context.record(registered.with("credentialId", self.id.to_string().as_str()));
+        Ok(self)
+    }
+
     fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>((self.user, self.id), self)
     }
@@ -209,28 +236,11 @@ impl Command for Register {
     type Reply = Passkey;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Passkey, ApplyError> {
-        let Self { challenge, mut passkey } = self;
         let (user, session) = context.user_session()?;
-        let (found, ceremony) = OneTimeToken::find::<Ceremony>(context, challenge)?;
-        if ceremony.purpose != (CeremonyPurpose::Register { user, session }) || passkey.user != user
-        {
+        if self.passkey.user != user {
             return Err(Rejection::InvalidToken.into());
         }
-        let credential = SecretHash::of_bytes(&passkey.credential);
-        if context.contains::<CredentialOwner>(credential)? {
-            return Err(Rejection::CredentialExists.into());
-        }
-        if context.list::<Passkey>(user)?.len() >= MAX_PASSKEYS {
-            return Err(Rejection::TooMany.into());
-        }
-        found.consume(context, challenge)?;
-        passkey.created = context.now;
-        let owner = CredentialOwner { user, id: passkey.id };
-        context.put::<CredentialOwner>(credential, &owner)?;
-        passkey.save(context)?;
-        let registered = PendingEvent::new(REGISTERED, user);
-        context.record(registered.with("credentialId", passkey.id.to_string().as_str()));
-        Ok(passkey)
+        self.passkey.register(context, self.challenge, &CeremonyPurpose::Register { user, session })
     }
 }
 
@@ -264,7 +274,8 @@ impl Command for RecordInvalidSignature {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let (found, ceremony) = OneTimeToken::find::<Ceremony>(context, self.challenge)?;
         found.consume(context, self.challenge)?;
-        if !matches!(ceremony.purpose, CeremonyPurpose::Register { .. }) {
+        if !matches!(ceremony.purpose, CeremonyPurpose::Register { .. } | CeremonyPurpose::SetUp(_))
+        {
             ceremony::record_failure(context, self.user, &self.reason);
         }
         Err(ApplyError::FailedAttempt(Rejection::InvalidCredentials))

@@ -12,7 +12,7 @@ use super::{
 use crate::capability::organizations::Organization;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
-use crate::permission::Permission;
+use crate::permission::{OF_SERVERS, Permission};
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 
@@ -70,7 +70,8 @@ impl Command for DefinePermission {
     type Reply = PermissionDefinition;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<PermissionDefinition, ApplyError> {
-        if context.view().definitions()?.is_known(&self.definition.permission) {
+        let permission = &self.definition.permission;
+        if OF_SERVERS.contains(permission) || context.view().definitions()?.is_known(permission) {
             return Err(Rejection::PermissionAlreadyExists.into());
         }
         self.definition.save(context, PERMISSION_CREATED)?;
@@ -129,7 +130,7 @@ fn find(
     context: &ApplyContext<'_, '_>,
     permission: &Permission,
 ) -> Result<PermissionDefinition, ApplyError> {
-    if Permission::predefined().any(|known| known == *permission) {
+    if Permission::scopes().any(|known| known == *permission) {
         return Err(Rejection::PredefinedPermission.into());
     }
     Ok(context.get::<PermissionDefinition>(permission.as_str())?.ok_or(Rejection::NotFound)?)

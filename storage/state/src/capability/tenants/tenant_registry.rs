@@ -12,7 +12,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::BootstrapKey;
+use super::{BootstrapKey, CREATED, DELETED};
 use crate::capability::backups::RECOVERY_KEY_SET;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
@@ -162,7 +162,9 @@ impl Command for Reserve {
     /// tenants have the same.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
         require_tenant_registry(context)?;
-        let is_taken = context.contains::<SlugOwner>(&self.slug)?
+        let is_taken = [self.id.as_str(), self.slug.as_str()]
+            .contains(&TenantId::console().as_str())
+            || context.contains::<SlugOwner>(&self.slug)?
             || context.contains::<TenantRegistryEntry>(&self.slug)?
             || context.contains::<TenantRegistryEntry>(self.id.as_str())?
             || context.contains::<SlugOwner>(self.id.as_str())?
@@ -208,6 +210,7 @@ impl Command for Publish {
         let (id, name, slug) = (self.id.clone(), self.name, unsettled.slug);
         TenantRegistryEntry { id, number: self.number, slug, name, revision: 0 }.add(context)?;
         context.delete::<IncompleteTenant>(self.number);
+        context.record(PendingEvent::new(CREATED, None).with("tenantId", self.id.as_str()));
         context.tenant_changed();
         Ok(())
     }
@@ -240,6 +243,7 @@ impl Command for Unpublish {
         context.delete::<TenantRegistryEntry>(self.id.as_str());
         let count = context.view().tenant_count()?.saturating_sub(1);
         context.put::<TenantCount>((), &TenantCount(count))?;
+        context.record(PendingEvent::new(DELETED, None).with("tenantId", self.id.as_str()));
         let Self { id, slug } = self;
         let unsettled = IncompleteTenant { id, number, slug, since: context.now, leaving: true };
         context.put::<IncompleteTenant>(number, &unsettled)?;
@@ -314,6 +318,11 @@ impl View<'_> {
     pub fn tenant_numbers(&self) -> Result<Vec<TenantNumber>, StorageError> {
         let entries = self.list::<TenantRegistryEntry>(())?;
         Ok(entries.into_iter().map(|entry| entry.number).collect())
+    }
+
+    /// The numbers of all tenants that may have messages in the shard. The console is one of them.
+    pub fn senders_here(&self) -> Result<Vec<TenantNumber>, StorageError> {
+        Ok([vec![TenantNumber::CLUSTER], self.tenants_here()?].concat())
     }
 
     /// The numbers of all tenants with records in the shard.

@@ -1,0 +1,275 @@
+//! Setup links of administrators: their issue, and the two ways to redeem them.
+
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::codec;
+use janua_base::email::EmailAddress;
+use janua_base::encryption::Encrypted;
+use janua_base::ids::{TenantNumber, UserId};
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
+use janua_services::hashing::Plaintext;
+use janua_state::capability::administrators::{
+    AdministratorId, IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Operators, Redeem,
+};
+use janua_state::capability::passkeys::CeremonyPurpose;
+use janua_state::command::Rejection;
+use janua_state::outbox::OutgoingMessage;
+use serde::{Deserialize, Serialize};
+
+use super::Console;
+use crate::capability::mfa::Enrolment;
+use crate::capability::passkeys::{self, AttestationResponse, RegistrationOptions};
+use crate::capability::passwords::Rules;
+use crate::capability::sessions::LoggedIn;
+use crate::context::{Context, DeviceInfo};
+use crate::error::RequestError;
+use crate::mail::{MailContent, MailKind};
+use crate::outbox::millis;
+use crate::proposal::PreparedCommand;
+use crate::runtime::{LocalNode, Runtime};
+
+/// Lifetime of a link for an account.
+pub(super) const LINK_TTL: Duration = Duration::from_secs(24 * 3600);
+
+/// Lifetime of the link that a start prints.
+const FIRST_LINK_TTL: Duration = Duration::from_secs(30 * 60);
+
+/// A link that sets the login methods of an administrator.
+#[derive(Debug, Clone)]
+pub struct SetupLink {
+    pub url: Secret,
+    pub expires: Timestamp,
+}
+
+/// The account that a link sets up.
+pub struct SetupTarget {
+    user: UserId,
+    /// The address; `None` if the holder of the link chooses it.
+    pub email: Option<String>,
+    pub name: String,
+    /// True if the account has login methods, which the link replaces.
+    pub is_active: bool,
+}
+
+/// The holder of a link, with the values of its form.
+pub struct Applicant {
+    pub token: Secret,
+    pub email: EmailAddress,
+    pub name: String,
+}
+
+/// A password that waits for the first code of its authenticator app.
+pub struct PendingSetup {
+    pub enrolment: Enrolment,
+    /// Encrypted state, which the browser returns with the code.
+    pub state: String,
+}
+
+/// Content of [`PendingSetup::state`].
+///
+/// Decision: the browser holds it. Until both factors exist, the account and the link stay unchanged.
+#[derive(Serialize, Deserialize)]
+struct PendingState {
+    email: String,
+    name: String,
+    password_hash: String,
+    seed: Encrypted,
+}
+
+impl LocalNode {
+    /// Creates a link, and returns it with its URL.
+    pub(super) fn new_link(&self, ttl: Duration) -> (NewLink, Secret) {
+        let (purpose, random) = (Purpose::AdministratorLink, self.clock.random());
+        let token = Secret::new(purpose, TenantNumber::CLUSTER, &random);
+        let url = format!("{}/console/setup?token={}", self.console.base_url, token.expose());
+        (NewLink { token: token.hash(), ttl_ms: millis(ttl) }, Secret::given(&url))
+    }
+
+    pub(super) fn new_administrator_id(&self) -> AdministratorId {
+        let (ms, random) = self.clock.id_bits();
+        AdministratorId::new(ms, random)
+    }
+}
+
+impl Runtime {
+    /// Issues a link that creates the first operator, on any node. Returns `None` if there is an operator account.
+    pub async fn issue_first_link(&self) -> Result<Option<SetupLink>, RequestError> {
+        let node = self.node();
+        let operators = node.get_anywhere::<Operators>(TenantNumber::CLUSTER, ()).await?;
+        if !operators.unwrap_or_default().is_empty() {
+            return Ok(None);
+        }
+        let (link, url) = node.new_link(FIRST_LINK_TTL);
+        let issue = IssueFirstLink { id: node.new_administrator_id(), link };
+        Ok(Some(SetupLink { url, expires: self.cluster(&Context::system(), &issue).await? }))
+    }
+}
+
+impl Console {
+    /// Issues a link for an administrator. Earlier ones end.
+    pub async fn issue_link(
+        &self,
+        context: &Context,
+        id: AdministratorId,
+    ) -> Result<SetupLink, RequestError> {
+        let issued = self.0.propose_with(context, async {
+            let (link, url) = self.0.node().new_link(LINK_TTL);
+            Ok(PreparedCommand::new(&IssueLink { id, link })?.with_secrets(url))
+        });
+        let (expires, url) = issued.await?.with_secrets()?;
+        Ok(SetupLink { url, expires })
+    }
+
+    /// Creates the mail with the link of a new administrator.
+    pub(super) async fn invitation(
+        &self,
+        email: &str,
+        name: &str,
+        url: &Secret,
+    ) -> Result<OutgoingMessage, RequestError> {
+        let content = MailContent {
+            kind: MailKind::AdministratorLink,
+            to: email.into(),
+            name: Some(name.into()),
+            link: url.expose().into(),
+            valid_ms: Some(millis(LINK_TTL)),
+            invitation: None,
+        };
+        self.0.outgoing_mail(&content, LINK_TTL).await
+    }
+
+    /// Reads the account of a link that is still valid.
+    pub async fn setup_target(&self, token: &Secret) -> Result<SetupTarget, RequestError> {
+        let link: Link = self.0.unused_token(&token.hash()).await?;
+        let records = self.0.shard().read().await?;
+        let view = self.0.view(&records);
+        let id = link.target(&view, token.hash())?.id;
+        let user = id.user();
+        if link.is_first {
+            return Ok(SetupTarget { user, email: None, name: String::new(), is_active: false });
+        }
+        let account = view.administrator_account(id)?;
+        let (email, name, is_active) = (Some(account.email), account.name, account.is_active);
+        Ok(SetupTarget { user, email, name, is_active })
+    }
+
+    /// Returns the user of an applicant.
+    ///
+    /// Invariant: a link keeps the address of its account. Its holder could otherwise receive the grants for another one.
+    async fn user_of(&self, applicant: &Applicant) -> Result<UserId, RequestError> {
+        let target = self.setup_target(&applicant.token).await?;
+        if target.email.is_some_and(|email| email != applicant.email.as_str()) {
+            return Err(RequestError::field("email", "must be the address of the link"));
+        }
+        Ok(target.user)
+    }
+
+    /// Creates the challenge for the passkey of an applicant.
+    pub async fn begin_passkey_setup(
+        &self,
+        context: &Context,
+        applicant: &Applicant,
+    ) -> Result<RegistrationOptions, RequestError> {
+        let begun = self.0.propose_with(context, async {
+            let user = self.user_of(applicant).await?;
+            let purpose = CeremonyPurpose::SetUp(applicant.token.hash());
+            let names = (applicant.email.as_str(), applicant.name.as_str());
+            self.0.begin_registration(purpose, user, names, Vec::new()).await
+        });
+        passkeys::options(&begun.await?.with_secrets()?.1)
+    }
+
+    /// Redeems a link with a new passkey.
+    pub async fn redeem_with_passkey(
+        &self,
+        context: &Context,
+        applicant: &Applicant,
+        attested: AttestationResponse,
+    ) -> Result<LoggedIn, RequestError> {
+        self.redeem(context, &applicant.token, async {
+            let user = self.user_of(applicant).await?;
+            let purpose = CeremonyPurpose::SetUp(applicant.token.hash());
+            let (challenge, passkey) =
+                self.0.verify_registration(context, &purpose, user, attested).await?;
+            let method = LoginMethod::Passkey { challenge, passkey: Box::new(passkey) };
+            Ok((applicant.email.as_str().to_owned(), applicant.name.clone(), method))
+        })
+        .await
+    }
+
+    /// Checks the password of an applicant, and creates the secret of the authenticator app.
+    pub async fn begin_password_setup(
+        &self,
+        applicant: &Applicant,
+        password: Plaintext,
+    ) -> Result<PendingSetup, RequestError> {
+        self.user_of(applicant).await?;
+        let (email, name) = (applicant.email.as_str().to_owned(), applicant.name.clone());
+        let settings = self.0.settings().await?;
+        let rules = Rules::of(&settings.passwords, &email, [&Some(name.clone()), &None]);
+        let password_hash = self.0.hash_new_password(self.0.party(None), password, rules).await?;
+        let state = PendingState { email, name, password_hash, seed: self.0.new_seed().await? };
+        let enrolment = self.0.enrolment(&state.seed, &state.email).await?;
+        let (key, nonce) = (self.0.encryption_key().await?, self.0.node().clock.random());
+        let encrypted = key.encrypt(nonce, &applicant.token.hash().0, &codec::encode(&state)?)?;
+        Ok(PendingSetup { enrolment, state: URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?) })
+    }
+
+    /// Returns a pending setup again, after a wrong code.
+    pub async fn pending_setup(
+        &self,
+        token: &Secret,
+        state: &str,
+    ) -> Result<PendingSetup, RequestError> {
+        self.setup_target(token).await?;
+        let PendingState { seed, email, .. } = self.decrypt(token, state).await?;
+        Ok(PendingSetup { enrolment: self.0.enrolment(&seed, &email).await?, state: state.into() })
+    }
+
+    /// Redeems a link with the password of a pending setup and the first code of its app.
+    pub async fn redeem_with_code(
+        &self,
+        context: &Context,
+        token: &Secret,
+        state: &str,
+        code: &Secret,
+    ) -> Result<LoggedIn, RequestError> {
+        self.redeem(context, token, async {
+            let PendingState { email, name, password_hash: hash, seed } =
+                self.decrypt(token, state).await?;
+            let time_step = self.0.step_of(code.expose(), &seed).await?;
+            let time_step = time_step.ok_or(Rejection::InvalidMfaCode)?;
+            Ok((email, name, LoginMethod::Password { hash, seed, time_step }))
+        })
+        .await
+    }
+
+    async fn decrypt(&self, token: &Secret, state: &str) -> Result<PendingState, RequestError> {
+        let key = self.0.encryption_key().await?;
+        let decrypt = |bytes: Vec<u8>| {
+            let plain = key.decrypt(&token.hash().0, &codec::decode(&bytes).ok()?).ok()?;
+            codec::decode(&plain).ok()
+        };
+        Ok(URL_SAFE_NO_PAD.decode(state).ok().and_then(decrypt).ok_or(Rejection::InvalidToken)?)
+    }
+
+    /// Redeems a link with the address, the name and the login method that `verify` returns.
+    async fn redeem(
+        &self,
+        context: &Context,
+        token: &Secret,
+        verify: impl Future<Output = Result<(String, String, LoginMethod), RequestError>>,
+    ) -> Result<LoggedIn, RequestError> {
+        let redeemed = self.0.propose_with(context, async {
+            let (email, name, method) = verify.await?;
+            let (session, seed) = self.0.new_session(context, &DeviceInfo::default()).await?;
+            let redeem = Redeem { token: token.hash(), email, name, method, session };
+            Ok(PreparedCommand::new(&redeem)?.with_secrets(seed))
+        });
+        let (started, seed) = redeemed.await?.with_secrets()?;
+        self.0.login_response(context, started, seed).await
+    }
+}

@@ -1,0 +1,94 @@
+//! Administrators of the console: their accounts, roles and setup links.
+
+mod audit;
+mod own;
+mod types;
+
+use janua_actors::capability::administrators::NewAdministrator;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Error};
+use janua_http::fields::FieldValue;
+use janua_http::input::{Empty, Json};
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{Filtered, ListId};
+use janua_state::capability::administrators::{Role, Update};
+
+use self::types::{
+    Administrator, AdministratorFilter, AdministratorLink, Administrators,
+    InviteAdministratorRequest, InvitedAdministrator, UpdateAdministratorRequest, parse_grants,
+};
+
+/// An `admin` manages the grants of its tenants.
+const MANAGE: Access = Access::OperatorOr(Role::Admin);
+
+const ID: &str = "administratorId";
+
+/// The endpoints for administrators.
+pub fn capability() -> Capability {
+    let endpoints =
+        own::endpoints().into_iter().chain(endpoints()).chain([audit::endpoint()]).collect();
+    Capability::new(endpoints).with_path_example(ID, "adm_01jhmz5ajs9p9tbgc0n4d5x9xq")
+}
+
+fn endpoints() -> Vec<Endpoint> {
+    let one = "/admin/administrators/{administratorId}";
+    vec![
+        get("/admin/administrators", MANAGE, Limit::Api, list).describes("List the administrators"),
+        post("/admin/administrators", MANAGE, Limit::Api, invite)
+            .describes("Invite an administrator, or add roles to the account of an address"),
+        patch(one, MANAGE, Limit::Api, update)
+            .describes("Change the name or the roles of an administrator")
+            .errors(&[Code::LastOwner]),
+        delete(one, MANAGE, Limit::Api, remove)
+            .describes("Remove the roles of an administrator, and with the last one the account")
+            .errors(&[Code::LastOwner]),
+        post("/admin/administrators/{administratorId}/link", Access::Operator, Limit::Api, link)
+            .describes("Create a link that replaces the login methods of an administrator"),
+    ]
+}
+
+async fn list(
+    call: Call,
+    Filtered(filter, page): Filtered<AdministratorFilter>,
+) -> Result<Data<Administrators>, Error> {
+    let list = ListId::new(&call, "administrators", &filter.email);
+    let console = call.app.runtime()?.console().await?;
+    let found =
+        console.accounts(&call.context(), filter.email.value()?, list.request(page)?).await?;
+    let (administrators, page) = list.split(found);
+    Ok(Data(Administrators { administrators, page }))
+}
+
+async fn invite(
+    call: Call,
+    Json(body): Json<InviteAdministratorRequest>,
+) -> Result<Created<InvitedAdministrator>, Error> {
+    let email = body.email.value()?;
+    let local_part = || email.as_str().split('@').next().unwrap_or_default().to_owned();
+    let name = body.name.value()?.unwrap_or_else(local_part);
+    let new = NewAdministrator { email, name, grants: parse_grants(&body.grants)? };
+    let (account, link) = call.app.runtime()?.console().await?.invite(&call.context(), new).await?;
+    Ok(Created(InvitedAdministrator { administrator: account.into(), link: link.map(Into::into) }))
+}
+
+async fn update(
+    call: Call,
+    Json(body): Json<UpdateAdministratorRequest>,
+) -> Result<Data<Administrator>, Error> {
+    let grants = body.grants.as_deref().map(parse_grants).transpose()?;
+    let update = Update { id: call.parameter(ID)?, name: body.name.value()?, grants };
+    let console = call.app.runtime()?.console().await?;
+    Ok(Data(console.update(&call.context(), update).await?.into()))
+}
+
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+    call.app.runtime()?.console().await?.remove(&call.context(), call.parameter(ID)?).await?;
+    Ok(Done("Administrator removed successfully"))
+}
+
+async fn link(call: Call, _: Empty) -> Result<Created<AdministratorLink>, Error> {
+    let console = call.app.runtime()?.console().await?;
+    Ok(Created(console.issue_link(&call.context(), call.parameter(ID)?).await?.into()))
+}

@@ -1,0 +1,192 @@
+//! Requests and responses about administrators.
+
+use std::collections::HashSet;
+
+use garde::Validate;
+use janua_actors::capability::administrators::SetupLink;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
+use janua_http::error::{Detail, Error};
+use janua_http::fields::{Email, FieldValue, RequiredName, TenantId, string};
+use janua_http::pagination::PageInfo;
+use janua_http::serialize;
+use janua_state::capability::administrators::{Account, Grant, MAX_GRANTS, RequestedGrant, Role};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa::openapi::{Array, ArrayBuilder, Object};
+
+/// Filter of the list.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(default)]
+pub struct AdministratorFilter {
+    /// Selects the administrator with this address.
+    #[garde(dive)]
+    pub email: Option<Email>,
+}
+
+/// Request to invite an administrator.
+#[derive(Deserialize, Validate, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({
+    "email": "ada@example.com", "name": "Ada", "grants": [{ "role": "support", "tenantId": "default" }]
+})))]
+pub struct InviteAdministratorRequest {
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    pub email: Email,
+    /// Name of a new account; by default, the local part of the address.
+    #[garde(dive)]
+    pub name: Option<RequiredName>,
+    /// Each grant replaces the role in its tenant.
+    #[garde(length(min = 1, max = MAX_GRANTS), dive)]
+    #[schema(min_items = 1, max_items = 1000)]
+    pub grants: Vec<GrantRequest>,
+}
+
+/// Changes to an administrator.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "grants": [{ "role": "viewer", "tenantId": "default" }] })))]
+pub struct UpdateAdministratorRequest {
+    #[garde(dive)]
+    pub name: Option<RequiredName>,
+    /// Replaces all grants that the caller can see.
+    #[garde(length(max = MAX_GRANTS), dive)]
+    #[schema(max_items = 1000)]
+    pub grants: Option<Vec<GrantRequest>>,
+}
+
+/// A role to grant.
+#[derive(Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct GrantRequest {
+    #[garde(skip)]
+    #[schema(schema_with = role)]
+    role: Role,
+    /// The tenant. Only the role `operator` has none.
+    #[garde(dive)]
+    tenant_id: Option<TenantId>,
+}
+
+/// Converts the grants of a request. Each tenant occurs at most once.
+pub fn parse_grants(sent: &[GrantRequest]) -> Result<Vec<RequestedGrant>, Error> {
+    let mut tenants = HashSet::new();
+    let parse = |(index, grant): (usize, &GrantRequest)| {
+        let (role, tenant) = (grant.role, grant.tenant_id.value()?);
+        let field = format!("grants[{index}].tenantId");
+        let detail = match (role == Role::Operator, &tenant) {
+            (true, Some(_)) => Detail::new(field, "must be absent for the role operator"),
+            (false, None) => Detail::missing(field),
+            _ if !tenants.insert(tenant.clone()) => Detail::new(field, "must occur only once"),
+            _ => return Ok(RequestedGrant { role, tenant }),
+        };
+        Err(Error::invalid(vec![detail]))
+    };
+    sent.iter().enumerate().map(parse).collect()
+}
+
+/// An administrator of the console.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Administrator {
+    #[schema(example = "adm_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: String,
+    #[schema(example = "ada@example.com")]
+    email: String,
+    #[schema(example = "Ada")]
+    name: String,
+    #[schema(schema_with = status)]
+    status: &'static str,
+    grants: Vec<AdministratorGrant>,
+    #[schema(schema_with = methods)]
+    methods: Vec<&'static str>,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    created_at: Timestamp,
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    last_login_at: Option<Timestamp>,
+}
+
+impl From<Account> for Administrator {
+    fn from(account: Account) -> Self {
+        Self {
+            id: account.id.to_string(),
+            email: account.email,
+            name: account.name,
+            status: if account.is_active { "active" } else { "invited" },
+            grants: account.grants.into_iter().map(AdministratorGrant::from).collect(),
+            methods: account.methods.into_iter().map(|method| method.name()).collect(),
+            created_at: account.created,
+            last_login_at: account.last_login,
+        }
+    }
+}
+
+/// A role of an administrator.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AdministratorGrant {
+    #[schema(schema_with = role)]
+    role: Role,
+    /// The tenant; `null` for the role `operator`.
+    #[schema(example = "default")]
+    tenant_id: Option<String>,
+}
+
+impl From<Grant> for AdministratorGrant {
+    fn from(grant: Grant) -> Self {
+        Self { role: grant.role, tenant_id: grant.tenant.map(|(id, _)| id.to_string()) }
+    }
+}
+
+/// An invited administrator.
+#[derive(Serialize, ToSchema)]
+pub struct InvitedAdministrator {
+    #[serde(flatten)]
+    pub administrator: Administrator,
+    /// The mailed link of a new account. Only an operator receives it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub link: Option<AdministratorLink>,
+}
+
+/// A single-use link that sets the login methods of an administrator.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AdministratorLink {
+    #[serde(serialize_with = "serialize::secret")]
+    #[schema(value_type = String, example = "https://id.example.com/console/setup?token=adl_0_…")]
+    url: Secret,
+    #[serde(serialize_with = "serialize::as_text")]
+    #[schema(value_type = String, format = DateTime)]
+    expires_at: Timestamp,
+}
+
+impl From<SetupLink> for AdministratorLink {
+    fn from(link: SetupLink) -> Self {
+        Self { url: link.url, expires_at: link.expires }
+    }
+}
+
+/// A page of administrators.
+#[derive(Serialize, ToSchema)]
+pub struct Administrators {
+    pub administrators: Vec<Administrator>,
+    #[serde(flatten)]
+    pub page: PageInfo,
+}
+
+fn role() -> Object {
+    string("support").enum_values(Some(Role::ALL.map(Role::name))).build()
+}
+
+fn status() -> Object {
+    string("active").enum_values(Some(["invited", "active"])).build()
+}
+
+fn methods() -> Array {
+    let method = string("passkey").enum_values(Some(["passkey", "password", "totp"]));
+    ArrayBuilder::new().items(method).build()
+}

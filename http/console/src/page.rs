@@ -1,0 +1,163 @@
+//! A page of the console that the server renders. It reads no record, so it also opens without a quorum.
+
+use askama::Template;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use http::header::SET_COOKIE;
+use http::{HeaderMap, StatusCode};
+use janua_actors::capability::sessions::LoggedIn;
+use janua_actors::context::{Context, HostedLogin};
+use janua_http::call::Call;
+use janua_http::caller::ConsoleCookie;
+use janua_http::error::{Code, Error};
+use janua_http::language::Language;
+use janua_http::output::Raw;
+use janua_pages::form;
+use janua_pages::form_errors::{FormErrors, minutes};
+use janua_pages::frame::Frame;
+use janua_pages::hosted_flow::parameter;
+use janua_pages::page::{html, see_other};
+use janua_pages::texts::fill;
+use url::form_urlencoded;
+
+use crate::assets::Bundle;
+use crate::texts::Texts;
+
+/// Lifetime of a form in seconds.
+const FORM_TTL: u64 = 12 * 3600;
+
+/// Data that every template of the console receives.
+pub struct Page {
+    /// Language, form token and errors, for the parts of the hosted pages.
+    pub frame: Frame,
+    pub t: &'static Texts,
+    /// Address of the console, relative to this page.
+    pub root: String,
+    /// Directory of the static files, relative to the console.
+    pub assets: String,
+    /// Query or fragment of the console's view that follows the login.
+    view: String,
+    /// The language that the visitor has chosen.
+    chosen: Option<Language>,
+    has_cookie: bool,
+}
+
+impl Page {
+    /// Creates a page without a form.
+    pub fn new(query: &str, headers: &HeaderMap) -> Self {
+        let chosen = parameter(query, "lang").and_then(|tag| Language::of_tag(&tag));
+        let language = Language::of(chosen, headers, "");
+        let is_view = |view: &String| {
+            view.starts_with(['?', '#']) && view.bytes().all(|byte| byte.is_ascii_graphic())
+        };
+        Self {
+            frame: Frame::plain(language),
+            t: Texts::of(language),
+            root: "./".into(),
+            assets: Bundle::for_page().directory(),
+            view: parameter(query, "return").filter(is_view).unwrap_or_default(),
+            chosen,
+            has_cookie: false,
+        }
+    }
+
+    /// Creates the page of a request.
+    pub fn of(call: &Call) -> Self {
+        let mut page = Self::new(&call.query, &call.headers);
+        let cookie = ConsoleCookie::Form.of(&call.app, &call.headers);
+        page.has_cookie = cookie.is_some();
+        page.frame.form_token = match cookie {
+            Some(cookie) => cookie.expose().into(),
+            None => URL_SAFE_NO_PAD.encode(call.app.services.clock.random::<32>()),
+        };
+        page
+    }
+
+    /// Creates the page of a submitted form, if the form was issued to this browser.
+    pub fn posted(call: &Call, token: &str) -> Result<Self, Error> {
+        let page = Self::of(call);
+        form::guard(&call.headers, page.has_cookie.then_some(&page.frame.form_token), token)?;
+        Ok(page)
+    }
+
+    /// Returns the address of another page, with the language and the view of this one.
+    pub fn to(&self, name: &str) -> String {
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        query.extend_pairs(self.chosen.map(|language| ("lang", language.tag())));
+        query.extend_pairs(Some(("return", &self.view)).filter(|_| !self.view.is_empty()));
+        let query = query.finish();
+        let separator = if query.is_empty() { "" } else { "?" };
+        format!("{}{name}{separator}{query}", self.root)
+    }
+
+    /// Returns the address of the login page that explains the need for a recent login.
+    pub fn to_reauthentication(&self) -> String {
+        let address = self.to("sign-in");
+        format!("{address}{}reauthenticate=1", if address.contains('?') { '&' } else { '?' })
+    }
+
+    /// Returns the address of the view from which the visitor has come.
+    pub fn console(&self) -> String {
+        format!("{}{}", self.root, self.view)
+    }
+
+    /// Adds an error to the page and returns the status of the response. Returns the error itself if the visitor cannot
+    /// correct it.
+    pub fn add_error(&mut self, error: Error) -> Result<StatusCode, Error> {
+        let status = error.code().status();
+        self.frame.form_errors = match error.code() {
+            // The texts of the hosted pages suggest a password reset, which administrators do not have.
+            Code::AccountLocked => {
+                FormErrors::general(fill(self.t.locked, "number", &minutes(&error)))
+            }
+            Code::EmailAlreadyExists => {
+                FormErrors::field(self.frame.t, "email", self.t.email_taken)
+            }
+            _ => FormErrors::explain(error, &self.frame)?,
+        };
+        Ok(status)
+    }
+
+    /// Adds the general error for a failed passkey, and returns the status of the response.
+    pub fn add_passkey_error(&mut self, error: Error) -> Result<StatusCode, Error> {
+        let status = error.code().status();
+        if status.is_server_error() || error.code() == Code::EmailAlreadyExists {
+            return self.add_error(error);
+        }
+        self.frame.form_errors = FormErrors::general(self.frame.t.passkey_failed);
+        Ok(status)
+    }
+
+    /// Renders a template into a response.
+    pub fn show(
+        &self,
+        call: &Call,
+        status: StatusCode,
+        template: &impl Template,
+    ) -> Result<Raw, Error> {
+        let mut response = html(status, self.frame.language, None, template)?;
+        if !self.has_cookie
+            && let Some(cookie) =
+                ConsoleCookie::Form.set(&call.app, &self.frame.form_token, FORM_TTL)
+        {
+            response.headers_mut().append(SET_COOKIE, cookie);
+        }
+        Ok(Raw(response))
+    }
+
+    /// Stores the cookie of a new session, and redirects to the console.
+    pub fn enter(&self, call: &Call, logged_in: LoggedIn) -> Result<Raw, Error> {
+        let cookie = logged_in.cookie.ok_or_else(Error::internal)?;
+        let (value, seconds) = (cookie.secret.expose(), cookie.lifetime.as_secs());
+        let cookie = ConsoleCookie::Session.set(&call.app, value, seconds);
+        let mut response = see_other(&self.console())?;
+        response.headers_mut().append(SET_COOKIE, cookie.ok_or_else(Error::internal)?);
+        Ok(Raw(response))
+    }
+}
+
+/// Returns the context of a login, which continues the session of this browser.
+pub fn login_context(call: &Call) -> Context {
+    let cookie = ConsoleCookie::Session.of(&call.app, &call.headers);
+    Context { hosted_login: Some(HostedLogin { cookie }), ..call.context() }
+}

@@ -1,0 +1,81 @@
+//! The page on which an administrator adds a passkey.
+
+use askama::Template;
+use garde::Validate;
+use http::StatusCode;
+use janua_actors::runtime::SessionCaller;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::Error;
+use janua_http::input::{Empty, Form};
+use janua_http::output::{Data, Raw};
+use janua_http::webauthn::{CreationOptions, Selection};
+use janua_pages::page::see_other;
+use janua_pages::passkeys::attested;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::page::Page;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let all = [
+        get("/console/passkey", Access::Administrator, Limit::Api, show)
+            .describes("Console: the page that adds a passkey"),
+        post("/console/passkey-challenge", Access::Administrator, Limit::Api, challenge)
+            .describes("Console: start to add a passkey"),
+        post("/console/passkey", Access::Administrator, Limit::Api, add)
+            .describes("Console: add a passkey"),
+    ];
+    all.map(|endpoint| endpoint.with_recent_login(true)).into()
+}
+
+#[derive(Template)]
+#[template(path = "console/passkey.html")]
+struct AddPasskey<'a> {
+    page: &'a Page,
+}
+
+/// Fields of the form.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+struct PasskeyForm {
+    form_token: String,
+    /// New passkey, as JSON.
+    credential: String,
+}
+
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    let page = Page::of(&call);
+    page.show(&call, StatusCode::OK, &AddPasskey { page: &page })
+}
+
+async fn challenge(
+    call: Call,
+    Form(form): Form<PasskeyForm>,
+) -> Result<Data<CreationOptions>, Error> {
+    Page::posted(&call, &form.form_token)?;
+    let user = user(&call).await?;
+    let begun = user.tenant.begin_passkey_registration(&call.context(), &user, None, None).await?;
+    Ok(Data(CreationOptions::of(begun, Selection::default())))
+}
+
+async fn add(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, &form.form_token)?;
+    let user = user(&call).await?;
+    let registered = async {
+        let attested = attested(&call, &form.credential)?;
+        Ok(user.tenant.complete_passkey_registration(&call.context(), &user, attested).await?)
+    };
+    match registered.await {
+        Ok(_) => see_other(&page.console()).map(Raw),
+        Err(error) => {
+            let status = page.add_passkey_error(error)?;
+            page.show(&call, status, &AddPasskey { page: &page })
+        }
+    }
+}
+
+async fn user(call: &Call) -> Result<SessionCaller, Error> {
+    Ok(call.app.runtime()?.console().await?.user(call.administrator()?).await?)
+}

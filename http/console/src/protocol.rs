@@ -1,0 +1,87 @@
+//! The protocol of the console's pages: errors as HTML.
+
+use askama::Template;
+use http::StatusCode;
+use http::header::RETRY_AFTER;
+use janua_http::endpoint::{Access, CONSOLE_PREFIX, Endpoint};
+use janua_http::error::{Code, Error};
+use janua_http::output::Response;
+use janua_http::protocol::Protocol;
+use janua_http::request_head::RequestHead;
+use janua_pages::error_page::ErrorPage;
+use janua_pages::form_errors;
+use janua_pages::page::{html, see_other};
+
+use crate::page::Page;
+
+/// The protocol of the console's pages.
+pub struct ConsoleProtocol;
+
+impl Protocol for ConsoleProtocol {
+    fn name(&self) -> &'static str {
+        "console"
+    }
+
+    fn prefix(&self) -> Option<&'static str> {
+        Some(CONSOLE_PREFIX)
+    }
+
+    fn allows_cross_origin(&self) -> bool {
+        false
+    }
+
+    /// Creates an HTML page for a person, and the JSON envelope for a program.
+    fn error_response(
+        &self,
+        endpoint: Option<&Endpoint>,
+        request: &RequestHead,
+        error: Error,
+    ) -> Response {
+        // A listener without the console does not serve the files of its pages either.
+        if endpoint.is_none() || ErrorPage::of(endpoint, request).is_none() {
+            return error.into_response();
+        }
+        error_page(endpoint, request, &error).unwrap_or_else(|_| error.into_response())
+    }
+}
+
+#[derive(Template)]
+#[template(path = "console/problem.html")]
+struct Problem<'a> {
+    page: &'a Page,
+    title: &'a str,
+    text: &'a str,
+}
+
+fn error_page(
+    endpoint: Option<&Endpoint>,
+    request: &RequestHead,
+    error: &Error,
+) -> Result<Response, Error> {
+    let mut page = Page::new(request.uri.query().unwrap_or_default(), &request.headers);
+    let depth = request.uri.path().matches('/').count();
+    page.root.push_str(&"../".repeat(depth.saturating_sub(2)));
+    let (code, t) = (error.code(), page.frame.t);
+    if code == Code::ReauthenticationRequired {
+        return see_other(&page.to_reauthentication());
+    }
+    let needs_session = endpoint.is_some_and(|endpoint| endpoint.access == Access::Administrator);
+    if needs_session && code.status() == StatusCode::UNAUTHORIZED {
+        return see_other(&page.to("sign-in"));
+    }
+    let general = form_errors::text(error, &page.frame);
+    let (title, text) = match code {
+        Code::InvalidToken | Code::TokenUsed => (page.t.link_ended_title, page.t.link_ended),
+        Code::ResourceNotFound => (t.problem_title, t.not_found),
+        Code::ServiceUnavailable => (t.problem_title, t.unavailable),
+        Code::InternalError => (t.problem_title, t.broken),
+        Code::InsufficientPermissions => (t.problem_title, t.stale_form),
+        _ => (t.problem_title, general.as_deref().unwrap_or(t.bad_request)),
+    };
+    let problem = Problem { page: &page, title, text };
+    let mut response = html(code.status(), page.frame.language, None, &problem)?;
+    if let Some(wait) = error.retry_after() {
+        response.headers_mut().insert(RETRY_AFTER, wait.as_secs().max(1).into());
+    }
+    Ok(response)
+}

@@ -1,0 +1,183 @@
+//! The page of a setup link: name, address, and a passkey or a password with an authenticator app.
+//!
+//! Invariant: only the last form uses the link up and changes the account.
+
+use askama::Template;
+use garde::Validate;
+use http::StatusCode;
+use janua_actors::capability::administrators::{Applicant, Console, PendingSetup, SetupTarget};
+use janua_actors::capability::sessions::LoggedIn;
+use janua_base::secret::Secret;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::Error;
+use janua_http::fields::{self, Email, FieldValue, OneTimeCode, Password, RequiredName};
+use janua_http::input::{Empty, Form};
+use janua_http::output::{Data, Raw};
+use janua_http::webauthn::{CreationOptions, Selection};
+use janua_pages::hosted_flow::parameter;
+use janua_pages::passkeys::attested;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::page::{Page, login_context};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get("/console/setup", Access::Service, Limit::Api, show)
+            .describes("Console: the page of a setup link"),
+        post("/console/setup-challenge", Access::Service, Limit::Api, challenge)
+            .describes("Console: start to create the passkey for a setup link"),
+        post("/console/setup", Access::Service, Limit::Authentication, submit)
+            .describes("Console: redeem a setup link with a passkey, or choose a password"),
+        post("/console/setup-code", Access::Service, Limit::Authentication, with_code)
+            .describes("Console: redeem a setup link with the first code of an authenticator app"),
+    ]
+}
+
+#[derive(Template)]
+#[template(path = "console/setup.html")]
+struct Setup<'a> {
+    page: &'a Page,
+    token: &'a str,
+    target: &'a SetupTarget,
+    name: &'a str,
+    email: &'a str,
+}
+
+impl Setup<'_> {
+    fn title(&self) -> &'static str {
+        self.texts().0
+    }
+
+    fn lead(&self) -> &'static str {
+        self.texts().1
+    }
+
+    fn texts(&self) -> (&'static str, &'static str) {
+        let t = self.page.t;
+        match self.target {
+            SetupTarget { email: None, .. } => (t.first_title, t.first_lead),
+            SetupTarget { is_active: false, .. } => (t.invited_title, t.invited_lead),
+            SetupTarget { is_active: true, .. } => (t.recovery_title, t.recovery_lead),
+        }
+    }
+}
+
+#[derive(Template)]
+#[template(path = "console/setup_app.html")]
+struct AppStep<'a> {
+    page: &'a Page,
+    token: &'a str,
+    pending: &'a PendingSetup,
+}
+
+/// Fields of the forms of a setup link.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+struct SetupForm {
+    form_token: String,
+    /// Token of the link.
+    token: String,
+    name: String,
+    email: Email,
+    /// New passkey, as JSON; empty for a password.
+    credential: String,
+    password: Password,
+    /// State of a pending setup.
+    state: String,
+    code: String,
+}
+
+impl SetupForm {
+    fn applicant(&self) -> Result<Applicant, Error> {
+        let name = RequiredName::new(self.name.trim());
+        fields::check([name.detail("name"), self.email.detail("email")])?;
+        let token = Secret::given(&self.token);
+        Ok(Applicant { token, email: self.email.value()?, name: name.value()? })
+    }
+}
+
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    let token = parameter(&call.query, "token").unwrap_or_default();
+    let console = call.app.runtime()?.console().await?;
+    let page = with_password_rules(Page::of(&call), &console).await?;
+    let target = console.setup_target(&Secret::given(&token)).await?;
+    let setup =
+        Setup { page: &page, token: &token, target: &target, name: &target.name, email: "" };
+    page.show(&call, StatusCode::OK, &setup)
+}
+
+async fn challenge(
+    call: Call,
+    Form(form): Form<SetupForm>,
+) -> Result<Data<CreationOptions>, Error> {
+    Page::posted(&call, &form.form_token)?;
+    let console = call.app.runtime()?.console().await?;
+    let begun = console.begin_passkey_setup(&call.context(), &form.applicant()?).await?;
+    Ok(Data(CreationOptions::of(begun, Selection::default())))
+}
+
+async fn submit(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
+    let console = call.app.runtime()?.console().await?;
+    let mut page = with_password_rules(Page::posted(&call, &form.form_token)?, &console).await?;
+    let token = form.token.as_str();
+    let status = if form.credential.is_empty() {
+        match check_password(&console, &form).await {
+            Ok(pending) => {
+                let step = AppStep { page: &page, token, pending: &pending };
+                return page.show(&call, StatusCode::OK, &step);
+            }
+            Err(error) => page.add_error(error)?,
+        }
+    } else {
+        match redeem_with_passkey(&call, &console, &form).await {
+            Ok(logged_in) => return page.enter(&call, logged_in),
+            Err(error) => page.add_passkey_error(error)?,
+        }
+    };
+    let target = console.setup_target(&Secret::given(token)).await?;
+    let (name, email) = (form.name.as_str(), form.email.as_sent());
+    page.show(&call, status, &Setup { page: &page, token, target: &target, name, email })
+}
+
+async fn check_password(console: &Console, form: &SetupForm) -> Result<PendingSetup, Error> {
+    let (applicant, password) = (form.applicant()?, form.password.checked("password")?);
+    Ok(console.begin_password_setup(&applicant, password).await?)
+}
+
+async fn redeem_with_passkey(
+    call: &Call,
+    console: &Console,
+    form: &SetupForm,
+) -> Result<LoggedIn, Error> {
+    let (applicant, attested) = (form.applicant()?, attested(call, &form.credential)?);
+    Ok(console.redeem_with_passkey(&login_context(call), &applicant, attested).await?)
+}
+
+async fn with_code(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, &form.form_token)?;
+    let (console, token) = (call.app.runtime()?.console().await?, Secret::given(&form.token));
+    let redeemed = async {
+        let code = OneTimeCode::new(form.code.trim()).checked("code")?;
+        Ok(console.redeem_with_code(&login_context(&call), &token, &form.state, &code).await?)
+    };
+    match redeemed.await {
+        Ok(logged_in) => page.enter(&call, logged_in),
+        Err(error) => {
+            let status = page.add_error(error)?;
+            let pending = console.pending_setup(&token, &form.state).await?;
+            page.show(
+                &call,
+                status,
+                &AppStep { page: &page, token: &form.token, pending: &pending },
+            )
+        }
+    }
+}
+
+async fn with_password_rules(mut page: Page, console: &Console) -> Result<Page, Error> {
+    page.frame.min_password_length = console.tenant().settings().await?.passwords.min_length();
+    Ok(page)
+}

@@ -1,0 +1,159 @@
+//! The login of an administrator: a passkey, or a password and the code of an authenticator app.
+
+use askama::Template;
+use garde::Validate;
+use http::StatusCode;
+use janua_actors::capability::mfa::{Factor, LoginResult};
+use janua_actors::capability::passkeys::PasskeyOwner;
+use janua_actors::capability::passwords::Credentials;
+use janua_actors::capability::sessions::LoggedIn;
+use janua_actors::context::DeviceInfo;
+use janua_base::secret::Secret;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::fields::{self, Email, FieldValue, OneTimeCode, Password};
+use janua_http::input::{Empty, Form};
+use janua_http::output::{Data, Raw};
+use janua_http::webauthn::RequestOptions;
+use janua_pages::form_errors::FormErrors;
+use janua_pages::hosted_flow::parameter;
+use janua_pages::passkeys::signed;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::page::{Page, login_context};
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let attempt = Limit::Authentication;
+    vec![
+        get("/console/sign-in", Access::Service, Limit::Free, show).describes("Console: sign in"),
+        post("/console/sign-in", Access::Service, attempt, with_password)
+            .describes("Console: sign in with a password"),
+        post("/console/sign-in-code", Access::Service, attempt, with_code)
+            .describes("Console: complete a login with the code of an authenticator app"),
+        post("/console/sign-in-challenge", Access::Service, Limit::Api, challenge)
+            .describes("Console: start to sign in with a passkey"),
+        post("/console/sign-in-passkey", Access::Service, attempt, with_passkey)
+            .describes("Console: sign in with a passkey"),
+    ]
+}
+
+#[derive(Template)]
+#[template(path = "console/sign_in.html")]
+struct SignIn<'a> {
+    page: &'a Page,
+    email: &'a str,
+    /// True if a change needs a recent login.
+    is_repeated: bool,
+}
+
+#[derive(Template)]
+#[template(path = "console/code.html")]
+struct CodeStep<'a> {
+    page: &'a Page,
+    first_factor: &'a str,
+}
+
+/// Fields of the login forms.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+struct SignInForm {
+    form_token: String,
+    email: Email,
+    password: Password,
+    /// The temporary token that proves the password.
+    first_factor: String,
+    code: String,
+    /// Signed assertion of a passkey, as JSON.
+    credential: String,
+}
+
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    render(&Page::of(&call), &call, StatusCode::OK, "")
+}
+
+async fn with_password(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, &form.form_token)?;
+    match check_password(&call, &form).await {
+        Ok(first_factor) => {
+            let step = CodeStep { page: &page, first_factor: first_factor.expose() };
+            page.show(&call, StatusCode::OK, &step)
+        }
+        Err(error) => {
+            let status = page.add_error(error)?;
+            render(&page, &call, status, form.email.as_sent())
+        }
+    }
+}
+
+async fn check_password(call: &Call, form: &SignInForm) -> Result<Secret, Error> {
+    fields::check([form.email.detail("email"), form.password.detail("password")])?;
+    let (email, password) = (form.email.value()?, form.password.value()?);
+    let credentials = Credentials { email, password, device: DeviceInfo::default() };
+    let console = call.app.runtime()?.console().await?;
+    match console.tenant().log_in(&login_context(call), credentials).await? {
+        LoginResult::MfaRequired(challenge) => Ok(challenge.temp_token),
+        // An administrator with a password always has an authenticator app.
+        LoginResult::LoggedIn(_) => Err(Error::internal()),
+    }
+}
+
+async fn with_code(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, &form.form_token)?;
+    match check_code(&call, &form).await {
+        Ok(logged_in) => page.enter(&call, logged_in),
+        // The login has expired or had too many wrong codes.
+        Err(error) if matches!(error.code(), Code::InvalidToken | Code::TokenUsed) => {
+            page.frame.form_errors = FormErrors::general(page.t.login_expired);
+            render(&page, &call, error.code().status(), "")
+        }
+        Err(error) => {
+            let status = page.add_error(error)?;
+            page.show(&call, status, &CodeStep { page: &page, first_factor: &form.first_factor })
+        }
+    }
+}
+
+async fn check_code(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
+    let factor = Factor::Totp(OneTimeCode::new(form.code.trim()).checked("code")?);
+    let (context, token) = (login_context(call), Secret::given(&form.first_factor));
+    let (console, device) = (call.app.runtime()?.console().await?, DeviceInfo::default());
+    Ok(console.tenant().log_in_with_second_factor(&context, &token, factor, &device).await?)
+}
+
+async fn challenge(
+    call: Call,
+    Form(form): Form<SignInForm>,
+) -> Result<Data<RequestOptions>, Error> {
+    Page::posted(&call, &form.form_token)?;
+    let console = call.app.runtime()?.console().await?;
+    Ok(Data(console.tenant().begin_passkey_login(&call.context(), PasskeyOwner::Any).await?.into()))
+}
+
+async fn with_passkey(call: Call, Form(form): Form<SignInForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, &form.form_token)?;
+    match check_passkey(&call, &form).await {
+        Ok(logged_in) => page.enter(&call, logged_in),
+        Err(error) => {
+            let status = page.add_passkey_error(error)?;
+            render(&page, &call, status, "")
+        }
+    }
+}
+
+async fn check_passkey(call: &Call, form: &SignInForm) -> Result<LoggedIn, Error> {
+    let (context, signed) = (login_context(call), signed(call, &form.credential)?);
+    let console = call.app.runtime()?.console().await?;
+    match console.tenant().log_in_with_passkey(&context, &signed, &DeviceInfo::default()).await? {
+        LoginResult::LoggedIn(logged_in) => Ok(logged_in),
+        // A passkey is two factors in one.
+        LoginResult::MfaRequired(_) => Err(Error::internal()),
+    }
+}
+
+fn render(page: &Page, call: &Call, status: StatusCode, email: &str) -> Result<Raw, Error> {
+    let is_repeated = parameter(&call.query, "reauthenticate").is_some();
+    page.show(call, status, &SignIn { page, email, is_repeated })
+}

@@ -1,0 +1,22 @@
+//! The same-origin check for requests with a cookie. The browser reports the origin in `Sec-Fetch-Site`, else in `Origin`.
+
+use http::header::{HOST, ORIGIN};
+use http::{HeaderMap, HeaderName};
+
+const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
+
+/// True unless a page of another origin has sent the request. `Origin` is `null` for forms of pages with a strict
+/// referrer policy, such as the hosted pages. In that case only the attribute `SameSite` protects the cookie.
+pub fn is_same_origin(headers: &HeaderMap) -> bool {
+    let text = |name: &HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
+    if let Some(site) = text(&FETCH_SITE) {
+        return matches!(site, "same-origin" | "none");
+    }
+    match text(&ORIGIN) {
+        None | Some("null") => true,
+        Some(origin) => {
+            let authority = origin.split_once("://").map(|(_, authority)| authority);
+            authority.is_some_and(|authority| text(&HOST) == Some(authority))
+        }
+    }
+}

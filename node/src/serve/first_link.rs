@@ -1,0 +1,48 @@
+//! The link with which a newcomer creates the first operator account.
+
+use std::time::Duration;
+
+use janua_actors::runtime::Runtime;
+use tokio::time::{sleep, timeout};
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::config::Config;
+use crate::output::Output;
+
+/// Maximum time for which a later start waits for the link. A node that needs others for a quorum prints it afterwards.
+const WAIT: Duration = Duration::from_millis(250);
+
+/// Maximum time for which the start of a new cluster waits for the link.
+const WAIT_IF_FOUNDED: Duration = Duration::from_secs(5);
+
+/// Pause between attempts.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// Prints a link if there is no operator account. The attempts end when the returned task is dropped.
+///
+/// Decision: only a development server prints it at a later start. The output of other servers is collected, and more
+/// people can read it than may administer the cluster.
+pub async fn offer(
+    config: &Config,
+    runtime: Runtime,
+    founded: bool,
+    output: Output,
+) -> Option<AbortOnDropHandle<()>> {
+    if !founded && !config.http.public_url.is_loopback() {
+        return None;
+    }
+    let mut task =
+        AbortOnDropHandle::new(tokio::runtime::Handle::current().spawn(print(runtime, output)));
+    timeout(if founded { WAIT_IF_FOUNDED } else { WAIT }, &mut task).await.is_err().then_some(task)
+}
+
+async fn print(runtime: Runtime, output: Output) {
+    loop {
+        match runtime.issue_first_link().await {
+            Ok(Some(link)) => return output.print_setup_link(&link),
+            Ok(None) => return,
+            Err(error) => tracing::debug!(%error, "the setup link cannot be issued yet"),
+        }
+        sleep(PAUSE).await;
+    }
+}
