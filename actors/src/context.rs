@@ -7,6 +7,7 @@ use janua_base::secret::Secret;
 use janua_state::authorization::{Authorization, Principal};
 use janua_state::event::Origin;
 
+use crate::mail::PostLoginRedirect;
 use crate::runtime::SessionCaller;
 
 /// The party that makes a request, its origin, and its identity for retries.
@@ -33,6 +34,8 @@ pub struct Context {
 pub struct HostedLogin {
     /// The cookie of the session that the browser has had until now.
     pub cookie: Option<Secret>,
+    /// Parameters for the link of a verification mail that the login may cause.
+    pub redirect: Box<PostLoginRedirect>,
 }
 
 /// Cluster-wide id of a request: the receiving node, its current run and a sequence number.

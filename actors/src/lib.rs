@@ -30,4 +30,6 @@ pub mod settings;
 pub mod shard;
 mod supervisor;
 pub mod tenant;
+pub mod theme;
 pub mod tokens;
+pub mod unlisted;

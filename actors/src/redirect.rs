@@ -7,6 +7,7 @@ use url::Url;
 
 use crate::error::RequestError;
 use crate::settings::Settings;
+use crate::unlisted;
 
 /// A permitted redirect URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -52,13 +53,17 @@ impl ReturnUrl {
 /// Parses the URL in `field` and checks that the tenant has listed it.
 pub fn checked(settings: &Settings, field: &str, given: &str) -> Result<ReturnUrl, RequestError> {
     let listed = settings.redirect_urls.iter().map(String::as_str);
-    ReturnUrl::find(listed, given).ok_or_else(|| not_listed(field))
+    ReturnUrl::find(listed, given).ok_or_else(|| not_listed(field, given))
 }
 
-/// The error for a URL that is not in the tenant's list.
-pub fn not_listed(field: &str) -> RequestError {
-    RequestError::field(field, "must be one of the tenant's redirectUrls, spelled as it is there")
+/// Logs a URL that is not in the tenant's list, and returns its error.
+pub fn not_listed(field: &str, given: &str) -> RequestError {
+    unlisted::report("redirectUrls", given);
+    RequestError::field(field, NOT_LISTED)
 }
+
+/// Rule that a URL outside the tenant's list breaks.
+pub const NOT_LISTED: &str = "must be one of the tenant's redirectUrls, spelled as it is there";
 
 /// Rule of `is_listable`, for error messages.
 pub const RULE: &str = "must be https URLs without user, query and fragment, http only for loopback, \

@@ -9,6 +9,7 @@ use janua_state::capability::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+pub use self::branding::Branding;
 use crate::error::{Detail, RequestError};
 
 /// Maximum size of a tenant's settings as JSON. Requests search their lists, and each change copies them.
@@ -53,6 +54,8 @@ pub enum Creation {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Settings {
+    /// Home page of the application, to which the hosted pages lead back; empty for none.
+    pub application_url: String,
     /// Permitted redirect URLs of magic links and logins.
     pub redirect_urls: Vec<String>,
     /// Browser origins with access to the API (CORS).
@@ -63,6 +66,8 @@ pub struct Settings {
     pub registration: Registration,
     /// True if registration does not reveal that an address has an account.
     pub hide_existing_accounts: bool,
+    /// True if a login requires an owner-verified address.
+    pub require_verified_email: bool,
     /// Policy for organizations.
     pub organizations: Organizations,
     /// Lifetimes and signature algorithm of tokens.
@@ -77,7 +82,7 @@ pub struct Settings {
     pub oauth: BTreeMap<String, UpstreamProvider>,
     /// Appearance of mails.
     pub mail: Mail,
-    /// Appearance of hosted pages.
+    /// Appearance of hosted pages and mails.
     pub branding: Branding,
     /// Delivery of text messages.
     pub sms: Sms,
@@ -192,16 +197,6 @@ pub struct Mail {
     pub brand: String,
 }
 
-/// Appearance of hosted pages. Their name and language are those of mails.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
-pub struct Branding {
-    /// An `https` URL of the logo. If it is empty, the name is displayed instead.
-    pub logo_url: String,
-    /// Colour as `#rrggbb`; empty for the default. Pages adjust its brightness for legible text.
-    pub primary_color: String,
-}
-
 /// Delivery of text messages.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
@@ -217,11 +212,13 @@ pub struct Sms {
 impl Default for Settings {
     fn default() -> Self {
         Self {
+            application_url: String::new(),
             redirect_urls: Vec::new(),
             allowed_origins: Vec::new(),
             magic_link_signup: false,
             registration: Registration::Open,
             hide_existing_accounts: false,
+            require_verified_email: false,
             organizations: Organizations::default(),
             tokens: Tokens {
                 access_ttl: 3600,
@@ -360,6 +357,7 @@ pub fn merge(target: &mut Value, patch: &Value) {
     }
 }
 
+mod branding;
 mod checks;
 #[cfg(test)]
 mod tests;

@@ -33,6 +33,7 @@ pub mod json;
 pub mod language;
 pub mod limits;
 pub mod lines;
+pub mod loopback;
 mod observe;
 pub mod openapi;
 pub mod output;

@@ -34,8 +34,8 @@ use crate::observe::{Finished, InFlightGuard};
 use crate::output::Response;
 use crate::request_head::RequestHead;
 use crate::{
-    access, client_address, cors, event_stream, head_checks, idempotency, observe, request_id,
-    response_headers, session_stream,
+    access, client_address, cors, event_stream, head_checks, idempotency, loopback, observe,
+    request_id, response_headers, session_stream,
 };
 
 /// State of one request, kept across forwarding attempts.
@@ -213,6 +213,9 @@ async fn handle<'a, B: Stream>(
     }
     let (endpoint, parameters) = app.find(request.listener, &request.method, request.uri.path())?;
     context.endpoint = Some(endpoint);
+    if let Some(redirect) = loopback::redirect(app, endpoint, request) {
+        return Ok(redirect);
+    }
 
     let (resolved, client) = identify(app, endpoint, request, body, context).await;
     count(app, endpoint, client, &resolved, context)?;

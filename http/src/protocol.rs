@@ -41,6 +41,11 @@ pub trait Protocol: Sync {
         true
     }
 
+    /// True if people open the endpoints in a browser. They are then [redirected](crate::loopback) to `localhost`.
+    fn serves_pages(&self) -> bool {
+        false
+    }
+
     /// Rewrites the head of a request, for example to convert a parameter into a header. It runs
     /// once, on the node that receives the request from the client.
     fn prepare(&self, _app: &App, _endpoint: &Endpoint, _head: &mut Parts) {}

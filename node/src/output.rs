@@ -71,15 +71,22 @@ impl Output {
         }
     }
 
-    /// Prints the listening addresses. A write error is only logged, because the node can serve.
-    pub fn print_addresses(self, api: SocketAddr, admin: Option<SocketAddr>, tls: bool) {
+    /// Prints the public URL and the listening addresses. A write error is only logged, because the node can serve.
+    pub fn print_addresses(
+        self,
+        api: SocketAddr,
+        admin: Option<SocketAddr>,
+        tls: bool,
+        public_url: &str,
+    ) {
         let scheme = if tls { "https" } else { "http" };
         let shown = write(&match self {
             Self::Text => {
                 let admin = admin.map(|admin| format!("admin and metrics at {scheme}://{admin}\n"));
                 let admin = admin.unwrap_or_default();
                 format!(
-                    "janua listens at {scheme}://{api}\nAPI documentation at {scheme}://{api}/docs\n{admin}"
+                    "janua serves {public_url} (listening on {api})\nsign-in page at {public_url}/ui/sign-in\n\
+                     API documentation at {public_url}/docs\n{admin}"
                 )
             }
             Self::Json => line(&json!({
@@ -87,6 +94,7 @@ impl Output {
                 "address": api,
                 "adminAddress": admin,
                 "scheme": scheme,
+                "publicUrl": public_url,
             })),
         });
         if let Err(error) = shown {

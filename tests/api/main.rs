@@ -31,6 +31,7 @@ mod tenants;
 mod tls;
 mod upstream;
 mod users;
+mod verified_email;
 mod webhook_health;
 mod webhook_history;
 mod webhooks;

@@ -59,7 +59,7 @@ async fn the_pages_have_no_accessibility_violations() {
     browser.fill("email", &alice.email).await;
     browser.fill("password", PASSWORD).await;
     browser.press("Sign in").await;
-    browser.expect_heading("One more step").await;
+    browser.expect_heading("Two-step verification").await;
     has_no_barriers(&browser, "/ui/mfa").await;
     node.api.post("/auth/magic-link/send", json!({ "email": alice.email })).await.expect_ok(200);
     browser.open(&link_to(&node, "/ui/magic-link", &alice.email).await).await;

@@ -57,13 +57,13 @@ async fn a_user_changes_names_phone_number_and_address() {
     visitor.submit(PROFILE, &save("+1 415 555 0123,45")).await;
     visitor.expect_text("Enter a number with its country code");
     visitor.submit(PROFILE, &save("\u{202a}+1\u{a0}(415) 555\u{2011}0123\u{202c}")).await;
-    visitor.expect_text("The change is saved.");
+    visitor.expect_text("Profile updated.");
     let me = alice.session.me().await;
     assert_eq!(me.data()["firstName"], "Alice");
     assert_eq!(me.data()["lastName"], Value::Null);
     assert_eq!(me.data()["phoneNumber"], "+14155550123");
     let picture = "https://example.com/alice.jpg";
-    for (url, text) in [("alice.jpg", "begins with https://"), (picture, "The change is saved.")] {
+    for (url, text) in [("alice.jpg", "begins with https://"), (picture, "Profile updated.")] {
         let kept = [("firstName", "Alice"), ("phoneNumber", "+14155550123"), ("avatar", url)];
         visitor.submit(PROFILE, &[&[("action", "save")], &kept[..]].concat()).await;
         visitor.expect_text(text);
@@ -76,13 +76,13 @@ async fn a_user_changes_names_phone_number_and_address() {
     visitor.submit(PROFILE, &[("action", "verify-phone"), ("code", "0")]).await;
     visitor.expect_text("Invalid code. Enter a new one.");
     visitor.submit(PROFILE, &[("action", "verify-phone"), ("code", &code)]).await;
-    visitor.expect_text("The change is saved.");
+    visitor.expect_text("Phone number verified.");
     assert!(!visitor.page.text.contains("Confirm your phone number"));
     assert_eq!(alice.session.me().await.data()["phoneVerified"], true);
 
     visitor.expect_text("alice@example.com is not confirmed yet.");
     visitor.submit(PROFILE, &[("action", "verify-email")]).await;
-    visitor.expect_text("We have sent a message to the address.");
+    visitor.expect_text("Verification email sent to alice@example.com.");
     visitor.submit(PROFILE, &[("action", "change-email"), ("email", "new")]).await;
     visitor.expect_text("Enter an address such as");
     visitor.submit(PROFILE, &[("action", "change-email"), ("email", "new@example.com")]).await;
@@ -104,7 +104,7 @@ async fn a_user_changes_the_password() {
     visitor.expect_heading("Change your password");
     for (current, new, text) in [
         ("", NEW, "Enter a password."),
-        (NEW, NEW, "This is not your current password."),
+        (NEW, NEW, "Incorrect password."),
         (PASSWORD, "password1", "This password is too easy to guess."),
     ] {
         visitor.submit("/ui/password", &[("currentPassword", current), ("password", new)]).await;
@@ -113,7 +113,7 @@ async fn a_user_changes_the_password() {
     }
     visitor.submit("/ui/password", &[("currentPassword", PASSWORD), ("password", NEW)]).await;
     visitor.expect_heading("Your account");
-    visitor.expect_text("The change is saved.");
+    visitor.expect_text("Password changed.");
     alice.session.expect_revoked().await;
     node.api.login(&alice.email, NEW).await.expect_ok(200);
 }
@@ -124,7 +124,7 @@ async fn the_page_of_linked_accounts_explains_that_there_is_no_provider() {
     let alice = node.register("alice").await;
     let mut visitor = sign_in(&node, &alice.email).await;
     visitor.go_to(IDENTITIES).await;
-    visitor.expect_text("There is no other service that you can link.");
+    visitor.expect_text("There are no services to link.");
 }
 
 #[tokio::test]
@@ -135,7 +135,7 @@ async fn a_user_sets_up_and_removes_an_app() {
     open(&mut visitor, AUTHENTICATOR).await;
     let enroll = |password| [("action", "enroll"), ("currentPassword", password)];
     visitor.submit(AUTHENTICATOR, &enroll(NEW)).await;
-    visitor.expect_text("This is not your current password.");
+    visitor.expect_text("Incorrect password.");
     visitor.submit(AUTHENTICATOR, &enroll(PASSWORD)).await;
     visitor.expect_text("src=\"data:image/svg+xml;base64,");
     let mut app = App::with_secret(&codes(&visitor)[0]);
@@ -145,7 +145,7 @@ async fn a_user_sets_up_and_removes_an_app() {
     visitor.expect_text("Enter the code that your authenticator app shows");
     let code = app.code().await;
     visitor.submit(AUTHENTICATOR, &[("action", "enable"), ("code", &code)]).await;
-    visitor.expect_heading("Keep your backup codes");
+    visitor.expect_heading("Save your backup codes");
     let first = codes(&visitor);
     assert_eq!(first.len(), 10);
 
@@ -156,16 +156,16 @@ async fn a_user_sets_up_and_removes_an_app() {
     visitor.expect_text("Enter the code.");
     let guess = [("action", "renew"), ("currentPassword", NEW), ("code", first[0].as_str())];
     visitor.submit(AUTHENTICATOR, &guess).await;
-    visitor.expect_text("This is not your current password.");
+    visitor.expect_text("Incorrect password.");
     visitor.expect_text("Backup codes left: 10.");
     visitor.submit(AUTHENTICATOR, &change("renew", &first[0])).await;
-    visitor.expect_heading("Keep your backup codes");
+    visitor.expect_heading("Save your backup codes");
     let second = codes(&visitor);
     visitor.go_to(AUTHENTICATOR).await;
     visitor.submit(AUTHENTICATOR, &change("disable", &first[1])).await;
     visitor.expect_text("Invalid code. Enter a new one.");
     visitor.submit(AUTHENTICATOR, &change("disable", &second[0])).await;
-    visitor.expect_text("The change is saved.");
+    visitor.expect_text("Two-step verification is off.");
     visitor.expect_text("Set up an app");
     assert_eq!(alice.session.me().await.data()["mfaEnabled"], false);
 }
@@ -198,7 +198,7 @@ async fn a_user_links_and_unlinks_a_provider() {
     visitor.expect_text("other@example.com");
     assert!(!visitor.page.text.contains("Link Acme"));
     visitor.submit(IDENTITIES, &[]).await;
-    visitor.expect_text("The change is saved.");
+    visitor.expect_text("Account unlinked.");
     visitor.expect_text("Link Acme");
 
     let mut bob = Visitor::open(&node, "/ui/sign-in").await;
@@ -234,9 +234,9 @@ async fn a_user_downloads_all_data_and_deletes_the_account() {
 
     visitor.go_to(DATA).await;
     visitor.submit(DATA, &[("currentPassword", PASSWORD)]).await;
-    visitor.expect_text("Tick the box to confirm.");
+    visitor.expect_text("Check the box to confirm.");
     visitor.submit(DATA, &[("currentPassword", NEW), ("confirmation", "DELETE")]).await;
-    visitor.expect_text("This is not your current password.");
+    visitor.expect_text("Incorrect password.");
     visitor.submit(DATA, &[("currentPassword", PASSWORD), ("confirmation", "DELETE")]).await;
     visitor.expect_heading("Your account is deleted");
     assert_eq!(visitor.cookie("janua-session"), None);
@@ -262,11 +262,10 @@ async fn the_account_pages_work_in_a_browser_and_have_no_accessibility_violation
     assert!(!time.as_str().expect("a time").contains("UTC"), "{time} is not the local time");
     has_no_barriers(&browser, ACCOUNT).await;
 
-    browser.press("Name, email and phone").await;
-    browser.expect_heading("Name, email and phone").await;
+    browser.press("Profile").await;
+    browser.expect_heading("Profile").await;
     has_no_barriers(&browser, PROFILE).await;
-    browser.press("Your account").await;
-    browser.press("Change your password").await;
+    browser.press("Password").await;
     browser.fill("password", NEW).await;
     browser.press("Save the new password").await;
     browser.expect_text("Enter a password.").await;
@@ -280,13 +279,13 @@ async fn the_account_pages_work_in_a_browser_and_have_no_accessibility_violation
     browser.run_script("document.querySelector('details').open = true").await;
     has_no_barriers(&browser, PASSKEYS).await;
     browser.press("Remove").await;
-    browser.expect_text("You have no passkey yet.").await;
+    browser.expect_text("You have no passkeys yet.").await;
 
     browser.open(AUTHENTICATOR).await;
     has_no_barriers(&browser, AUTHENTICATOR).await;
     browser.fill("currentPassword", PASSWORD).await;
     browser.press("Set up an app").await;
-    browser.expect_text("Scan this picture").await;
+    browser.expect_text("Scan the QR code").await;
     let width = "return document.querySelector('img').naturalWidth";
     assert_ne!(browser.run_script(width).await, 0, "the policy blocks the picture");
     has_no_barriers(&browser, "the enrolment of an app").await;
@@ -296,7 +295,7 @@ async fn the_account_pages_work_in_a_browser_and_have_no_accessibility_violation
     let double_click =
         "const button = document.querySelector('[value=enable]'); button.click(); button.click();";
     browser.run_script(double_click).await;
-    browser.expect_heading("Keep your backup codes").await;
+    browser.expect_heading("Save your backup codes").await;
     has_no_barriers(&browser, "backup codes").await;
     browser.open(AUTHENTICATOR).await;
     has_no_barriers(&browser, "an active app").await;

@@ -77,7 +77,7 @@ async fn other_sessions_are_ended_from_the_account_page() {
     visitor.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
     // The form of the first listed session after this one.
     visitor.submit("/ui/account", &[("action", "end")]).await;
-    visitor.expect_text("Signed out there.");
+    visitor.expect_text("Session revoked.");
     let ended = [&alice.session, &phone].map(|session| session.me());
     let [one, two] = ended;
     let alive = [one.await.status, two.await.status];
@@ -133,7 +133,7 @@ async fn a_login_redirects_only_to_allowed_uris() {
         let path = format!("/ui/sign-in?redirect_uri={elsewhere}");
         let mut visitor = Visitor::open(&node, &path).await;
         assert_eq!(visitor.page.status, 400, "{elsewhere}");
-        visitor.expect_heading("That did not work");
+        visitor.expect_heading("Something went wrong");
         assert!(!visitor.page.text.contains("evil"), "{}", visitor.page.text);
         // The same if only the form contains the value.
         visitor.go_to("/ui/sign-in").await;
@@ -308,7 +308,7 @@ async fn a_page_reports_disabled_registration() {
     let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
     assert!(!visitor.page.text.contains("/ui/sign-up"));
     visitor.go_to("/ui/sign-up").await;
-    visitor.expect_heading("No new accounts");
+    visitor.expect_heading("Sign-up is closed");
     node.configure(json!({ "registration": "open" })).await;
     node.register("alice").await;
     node.configure(json!({ "hideExistingAccounts": true })).await;

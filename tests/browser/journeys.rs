@@ -69,7 +69,7 @@ async fn all_pages_work_with_a_keyboard() {
     while browser.focus().await != "Sign out" {
         browser.key(Key::Tab).await;
         passed.push(browser.focus().await);
-        assert!(passed.len() < 16, "{passed:?}");
+        assert!(passed.len() < 24, "{passed:?}");
     }
     browser.key(Key::Enter).await;
     browser.expect_heading("You are signed out").await;

@@ -2,6 +2,8 @@
 
 mod accessibility;
 mod account;
+mod appearance;
+mod developers;
 mod forms;
 mod invitations;
 mod journeys;
@@ -16,3 +18,4 @@ mod policy;
 mod providers;
 mod second_factor;
 mod setup;
+mod verified_email;

@@ -119,12 +119,12 @@ async fn a_user_selects_and_leaves_organizations() {
 
     let mut visitor = sign_in(&node, &bob.email).await;
     visitor.go_to(MEMBERS).await;
-    visitor.expect_heading("Your organizations");
+    visitor.expect_heading("Organizations");
     visitor.submit(ORGANIZATIONS, &[("organization", &acme), ("action", "switch")]).await;
-    visitor.expect_text("The organization is selected.");
+    visitor.expect_text("Active organization changed.");
     visitor.go_to(MEMBERS).await;
     visitor.expect_heading("Acme");
-    assert!(!visitor.page.text.contains("Invite somebody"), "a viewer cannot invite");
+    assert!(!visitor.page.text.contains("Invite member"), "a viewer cannot invite");
     visitor.go_to(ORGANIZATIONS).await;
     visitor.submit(ORGANIZATIONS, &[("organization", &bank), ("action", "leave")]).await;
     visitor.expect_text("The organization needs an owner.");
@@ -147,7 +147,7 @@ async fn an_owner_manages_members_and_invitations() {
     for (email, text) in [
         ("carol", "Enter an address such as"),
         (bob.email.as_str(), "Somebody with this address is a member already."),
-        ("carol@example.com", "The change is saved."),
+        ("carol@example.com", "Invitation sent to carol@example.com."),
     ] {
         visitor.submit(MEMBERS, &invite(email)).await;
         visitor.expect_text(text);
@@ -156,10 +156,10 @@ async fn an_owner_manages_members_and_invitations() {
     let id = visitor.page.text.split("name=\"invitation\" value=\"").nth(1);
     let id = id.and_then(|rest| rest.split('"').next()).expect("an invitation").to_owned();
     visitor.submit(MEMBERS, &[("action", "resend"), ("invitation", &id)]).await;
-    visitor.expect_text("The change is saved.");
+    visitor.expect_text("Invitation sent to carol@example.com.");
     assert_ne!(link_to(&node, INVITATION, "carol@example.com").await, first);
     visitor.submit(MEMBERS, &[("action", "revoke"), ("invitation", &id)]).await;
-    visitor.expect_text("The change is saved.");
+    visitor.expect_text("Invitation revoked.");
     assert!(!visitor.page.text.contains("carol@example.com"));
 }
 
@@ -184,10 +184,11 @@ async fn an_owner_changes_roles_and_permissions_of_a_member() {
     visitor.go_to(&page).await;
     let save = |permissions| [("action", "save"), ("role", "member"), ("permissions", permissions)];
     visitor.submit(MEMBER, &save("everything")).await;
-    visitor.expect_text("Use only permissions of the list");
+    visitor.expect_text("Choose only permissions from the list");
     visitor.expect_text("<option value=\"member\" selected>");
     visitor.submit(MEMBER, &save("billing:read, webhooks:read")).await;
-    visitor.expect_text("value=\"billing:read webhooks:read\"");
+    visitor.expect_text("value=\"billing:read\" checked");
+    visitor.expect_text("value=\"webhooks:read\" checked");
     visitor.submit(MEMBER, &[("action", "assign"), ("role", &role)]).await;
     visitor.expect_text("value=\"unassign\"");
     let members = alice.session.get(&format!("/organizations/{acme}/members")).await;
@@ -201,7 +202,7 @@ async fn an_owner_changes_roles_and_permissions_of_a_member() {
     visitor.submit(MEMBER, &[("action", "unassign"), ("role", &role)]).await;
     visitor.expect_text("value=\"assign\"");
     visitor.submit(MEMBER, &[("action", "remove")]).await;
-    visitor.expect_text("The change is saved.");
+    visitor.expect_text("Member removed from the organization.");
     assert!(!visitor.page.text.contains(&bob.email));
 }
 
@@ -216,21 +217,21 @@ async fn an_owner_transfers_and_deletes_an_organization() {
     let page = visitor.link(MEMBER);
     visitor.go_to(&page).await;
     visitor.submit(MEMBER, &[("action", "transfer")]).await;
-    visitor.expect_text("The change is saved.");
+    visitor.expect_text("Ownership transferred to ");
     has_role(&node, &bob.email, "owner").await;
     has_role(&node, &alice.email, "admin").await;
     visitor.go_to(SETTINGS).await;
-    assert!(!visitor.page.text.contains("Delete the organization"), "she is no owner any more");
+    assert!(!visitor.page.text.contains("Delete organization"), "she is no owner any more");
     visitor.submit(SETTINGS, &[("action", "delete"), ("confirmation", "DELETE")]).await;
-    visitor.expect_text("This is not allowed here.");
+    visitor.expect_text("You do not have permission to do this.");
 
     let mut visitor = sign_in(&node, &bob.email).await;
     visitor.go_to(SETTINGS).await;
     visitor.submit(SETTINGS, &[("action", "delete")]).await;
-    visitor.expect_text("Tick the box to confirm.");
+    visitor.expect_text("Check the box to confirm.");
     visitor.submit(SETTINGS, &[("action", "delete"), ("confirmation", "DELETE")]).await;
-    visitor.expect_text("The organization is deleted.");
-    visitor.expect_text("You are in no organization yet.");
+    visitor.expect_text("Organization deleted.");
+    visitor.expect_text("You do not belong to any organization yet.");
 }
 
 #[tokio::test]
@@ -244,9 +245,9 @@ async fn an_owner_changes_roles_and_settings() {
     let save =
         |permissions| [("action", "save"), ("name", "Auditor"), ("permissions", permissions)];
     visitor.submit(ROLES, &save("everything")).await;
-    visitor.expect_text("Use only permissions of the list");
+    visitor.expect_text("Choose only permissions from the list");
     visitor.submit(ROLES, &save("members:read, roles:read")).await;
-    visitor.expect_text("Auditor");
+    visitor.expect_text("Role Auditor created.");
     visitor.expect_text("role=role_");
 
     visitor.go_to(SETTINGS).await;
@@ -289,6 +290,15 @@ async fn the_pages_of_an_organization_have_no_accessibility_violations() {
     let role = json!({ "name": "Auditor", "permissions": ["audit:read"] });
     let created = alice.session.within(&acme, Method::POST, "/roles", Some(role)).await;
     created.expect_ok(201);
+    browser.open(&format!("{ROLES}?organization={acme}")).await;
+    browser.fill("name", "Editor").await;
+    browser
+        .run_script("for (const box of document.querySelectorAll('[value^=content]')) box.click()")
+        .await;
+    browser.press("Create role").await;
+    browser.expect_text("Role Editor created.").await;
+    let last = "return document.querySelector('tbody tr:last-child .tags').innerText.split(/\\s+/)";
+    assert_eq!(browser.run_script(last).await, json!(["content:read", "content:write"]));
     for path in [ORGANIZATIONS, MEMBERS, MEMBER, ROLES, SETTINGS] {
         browser.open(&format!("{path}?organization={acme}&user={}", bob.id)).await;
         browser

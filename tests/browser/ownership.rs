@@ -111,11 +111,11 @@ async fn an_attackers_second_factor_does_not_lock_out_the_owner() {
     mallory.enrol_app().await;
     let mut own = Visitor::open(&node, "/ui/sign-in").await;
     own.submit("/ui/sign-in", &[("email", &mallory.email), ("password", PASSWORD)]).await;
-    own.expect_heading("One more step");
+    own.expect_heading("Two-step verification");
     assert!(!own.page.text.contains("/ui/mfa/disown"), "a password alone removes nothing");
     let mut owner = Visitor::open(&node, &sign_in_link(&node, &mallory.email).await).await;
     owner.submit("/ui/magic-link", &[]).await;
-    owner.expect_heading("One more step");
+    owner.expect_heading("Two-step verification");
     owner.expect_text("Have you never set this up?");
     owner.submit("/ui/mfa/disown", &[]).await;
     owner.expect_heading("Choose a new password");

@@ -29,10 +29,10 @@ async fn a_passkey_is_added_and_signs_its_owner_in_without_an_address() {
     browser.expect_heading("Your account").await;
     let authenticator = browser.add_authenticator().await;
     browser.press("Passkeys").await;
-    browser.expect_text("You have no passkey yet.").await;
+    browser.expect_text("You have no passkeys yet.").await;
     browser.press("Add a passkey").await;
     browser.expect_text("The passkey was added.").await;
-    assert!(!browser.text().await.contains("You have no passkey yet."));
+    assert!(!browser.text().await.contains("You have no passkeys yet."));
     browser.press("Your account").await;
     browser.press("Sign out").await;
     browser.expect_heading("You are signed out").await;
@@ -56,7 +56,7 @@ async fn a_passkey_cannot_be_added_after_the_session_has_ended() {
     sign_in(&browser, &alice).await;
     browser.expect_heading("Your account").await;
     browser.press("Passkeys").await;
-    browser.expect_text("You have no passkey yet.").await;
+    browser.expect_text("You have no passkeys yet.").await;
     alice.session.delete("/sessions").await.expect_ok(200);
     browser.press("Add a passkey").await;
     browser.expect_heading("Sign in").await;
@@ -81,7 +81,7 @@ async fn a_passkey_is_a_second_factor() {
     browser.expect_heading("You are signed out").await;
 
     sign_in(&browser, &alice).await;
-    browser.expect_heading("One more step").await;
+    browser.expect_heading("Two-step verification").await;
     browser.set_user_verified(&authenticator, true).await;
     browser.press("Use a passkey").await;
     browser.expect_heading("Your account").await;
@@ -90,7 +90,7 @@ async fn a_passkey_is_a_second_factor() {
     browser.expect_heading("You are signed out").await;
 
     sign_in(&browser, &alice).await;
-    browser.expect_heading("One more step").await;
+    browser.expect_heading("Two-step verification").await;
     browser.press("Use the authenticator app").await;
     browser.fill("code", &app.code().await).await;
     browser.press("Confirm").await;

@@ -115,7 +115,7 @@ async fn a_tenant_configures_the_look_of_its_pages() {
     visitor.expect_text("/ui/assets/theme-ffcc00.css");
     let theme = node.api.get("/ui/assets/theme-ffcc00.css").await;
     assert!(theme.text.contains("--accent:#ffcc00;--on-accent:#000000;"), "{}", theme.text);
-    assert!(!theme.text.contains("--link:#ffcc00}@"), "yellow on white cannot be read");
+    assert!(!theme.text.contains("--link:light-dark(#ffcc00"), "yellow on white cannot be read");
     let refused = node.try_configure(json!({ "branding": { "primaryColor": "red" } })).await;
     refused.expect_error(400, "validation_error");
 }
@@ -146,17 +146,17 @@ async fn a_missing_page_is_reported_as_html() {
     let node = Node::start().await;
     let mut visitor = Visitor::open(&node, "/ui/sign-in?tenant=ten_other").await;
     assert_eq!(visitor.page.status, 404);
-    visitor.expect_heading("That did not work");
+    visitor.expect_heading("Something went wrong");
     visitor.go_to("/ui/done/nothing?lang=es").await;
-    visitor.expect_heading("No ha funcionado");
+    visitor.expect_heading("Algo ha salido mal");
     visitor.go_to("/ui/nothing").await;
     assert_eq!(visitor.page.status, 404);
-    visitor.expect_heading("That did not work");
+    visitor.expect_heading("Something went wrong");
     // The address bar contains this path after a failed login with a passkey.
     visitor.go_to("/ui/sign-in/passkey").await;
     assert_eq!(visitor.page.status, 405);
     assert_eq!(visitor.page.header("allow"), "POST, OPTIONS");
-    visitor.expect_heading("That did not work");
+    visitor.expect_heading("Something went wrong");
     // API clients receive the error envelope.
     node.api.get("/ui/done/nothing").await.expect_error(404, "resource_not_found");
     node.api.get("/ui/nothing").await.expect_error(404, "resource_not_found");

@@ -45,7 +45,7 @@ async fn a_provider_signs_a_user_in() {
     visitor.expect_heading("Your account");
     visitor.expect_text("You are signed in as alice@example.com.");
     visitor.go_to(&page).await;
-    visitor.expect_heading("That did not work");
+    visitor.expect_heading("Something went wrong");
 }
 
 #[tokio::test]
@@ -136,6 +136,6 @@ async fn callback_parameters_are_useless_in_another_browser() {
     let taken = node.api.post("/auth/oauth/exchange", json!({ "code": code })).await;
     taken.expect_error(401, "invalid_token");
     visitor.go_to(&page).await;
-    visitor.expect_heading("That did not work");
+    visitor.expect_heading("Something went wrong");
     assert_eq!(visitor.cookie("janua-session"), None);
 }

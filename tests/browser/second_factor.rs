@@ -8,7 +8,7 @@ use janua_tests::visitor::Visitor;
 async fn after_the_password(node: &Node, email: &str) -> Visitor {
     let mut visitor = Visitor::open(node, "/ui/sign-in").await;
     visitor.submit("/ui/sign-in", &[("email", email), ("password", PASSWORD)]).await;
-    visitor.expect_heading("One more step");
+    visitor.expect_heading("Two-step verification");
     assert_eq!(visitor.cookie("janua-session"), None, "one factor is not enough");
     visitor
 }
@@ -55,7 +55,7 @@ async fn a_backup_code_completes_a_login_and_guesses_end_it() {
     if visitor.page.text.contains("name=\"code\"") {
         visitor.submit("/ui/mfa", &[("code", &app.wrong_code())]).await;
     }
-    visitor.expect_heading("That took too long");
+    visitor.expect_heading("Your sign-in has expired");
     visitor.go_to("/ui/mfa").await;
-    visitor.expect_heading("That took too long");
+    visitor.expect_heading("Your sign-in has expired");
 }

@@ -40,6 +40,7 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
     let mut visitor = Visitor::open(&node, url.strip_prefix(HERE).expect("a page")).await;
     visitor.expect_heading("Set up single sign-on");
     visitor.expect_text("for acme");
+    visitor.expect_text(r#"data-go="domain" aria-current="step""#);
 
     visitor.submit(SETUP, &[("action", "add-domain"), ("domain", "no domain")]).await;
     visitor.expect_text("Enter a domain such as example.com.");
@@ -53,10 +54,11 @@ async fn an_administrator_sets_up_single_sign_on_by_a_link() {
     visitor.expect_text(&added.text_of("txtValue"));
     dns.publish(&added.text_of("txtName"), &added.text_of("txtValue"));
     visitor.submit(SETUP, &verify).await;
-    visitor.expect_text("Verified");
+    visitor.expect_text("Domain verified.");
+    visitor.go_to(SETUP).await;
+    visitor.expect_text(r#"data-go="provider" aria-current="step""#);
 
     visitor.submit(SETUP, &[("action", "issue-scim-token")]).await;
-    // The token is far down on the page, so the browser scrolls to it.
     visitor.expect_text("autofocus><p>Copy the token now.");
     let token = visitor.page.text.split("<code>scim_").nth(1).expect("a token");
     let token = format!("scim_{}", token.split('<').next().expect("a token"));
@@ -150,6 +152,8 @@ async fn the_page_shows_requests_of_the_directory_without_a_reload() {
     let issued = acme.send(Method::POST, "/scim/token", json!({})).await.expect_ok(201);
     let browser = Browser::visiting(&node).await;
     browser.open(created.text_of("url").strip_prefix(HERE).expect("a page")).await;
+    assert!(!browser.text().await.contains("Its requests appear here."), "one step is visible");
+    browser.press("Directory sync").await;
     browser.expect_text("Its requests appear here.").await;
     let request = node.api.request(Method::GET, "/scim/v2/Groups");
     assert_eq!(answer(request.bearer_auth(issued.text_of("token"))).await.status, 200);

@@ -102,7 +102,9 @@ async fn of_tenants() -> Vec<(u16, String)> {
     let operator = node.keys().operator;
     let default = node.api.request(Method::POST, "/admin/tenants").bearer_auth(&operator);
     let backup = node.api.request(Method::GET, "/admin/backup").bearer_auth(&operator);
+    node.configure(json!({ "requireVerifiedEmail": true })).await;
     vec![
+        met(node.api.login(&alice.email, PASSWORD).await),
         met(answer(default.json(&json!({ "slug": "default" }))).await),
         met(answer(backup).await),
         met(answer(request.header("X-Tenant-ID", "ten_other")).await),

@@ -7,10 +7,11 @@ use janua_base::ids::UserId;
 use janua_base::secret::Secret;
 use janua_services::hashing::Plaintext;
 use janua_state::capability::email_verification::{
-    Confirm, Confirmation, Request, RequestChange, Send, Verification,
+    AccountProof, Confirm, Confirmation, Request, RequestChange, Send, Verification,
 };
 use janua_state::capability::limits::{ActionLimit, Bucket};
 use janua_state::capability::users::{Profile, User};
+use janua_state::command::Rejection;
 use janua_state::one_time_token::OneTimeToken;
 use janua_state::outbox::{MailRequested, OutgoingMessage, TokenMail};
 
@@ -28,7 +29,7 @@ const TTL: Duration = Duration::from_secs(48 * 3600);
 const UNDO_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// Evidence that a client presents with the token of a mail.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub enum TokenHolder<'a> {
     /// No evidence.
     Nothing,
@@ -36,6 +37,8 @@ pub enum TokenHolder<'a> {
     Session(&'a SessionCaller),
     /// The browser in which the account was registered.
     Registration,
+    /// The password of the account.
+    Password(Plaintext),
 }
 
 impl TenantRef {
@@ -64,13 +67,39 @@ impl TenantRef {
         email: &EmailAddress,
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<MailRequested, RequestError> {
+        let name = self.first_name(email).await?;
+        self.request_link(context, email.as_str(), name.as_deref(), post_login_redirect).await
+    }
+
+    /// Sends the link that a login needs. A reached limit is no error, because the earlier links are valid.
+    pub(crate) async fn send_verification_after_login(
+        &self,
+        context: &Context,
+        profile: &Profile,
+    ) -> Result<(), RequestError> {
+        let redirect = context.hosted_login.as_ref().map(|login| login.redirect.clone());
+        let (name, redirect) = (profile.first_name.as_deref(), redirect.unwrap_or_default());
+        match self.request_link(&context.for_step(), &profile.email, name, &redirect).await {
+            Err(RequestError::Rejected(Rejection::LimitReached { .. }, _)) => Ok(()),
+            requested => requested.map(drop),
+        }
+    }
+
+    async fn request_link(
+        &self,
+        context: &Context,
+        email: &str,
+        name: Option<&str>,
+        post_login_redirect: &PostLoginRedirect,
+    ) -> Result<MailRequested, RequestError> {
         let requested = self.propose_with(context, async {
-            let name = self.first_name(email).await?;
             let bucket = Bucket::VerificationByAnybody;
-            let limit = ActionLimit { bucket, ..self.0.node.mail_limits.email_verification };
-            let mail =
-                self.verification(email.as_str(), name.as_deref(), post_login_redirect).await?;
-            PreparedCommand::new(&Request { email: email.as_str().into(), mail, limit })
+            PreparedCommand::new(&Request {
+                email: email.into(),
+                mail: self.verification(email, name, post_login_redirect).await?,
+                limit: ActionLimit { bucket, ..self.0.node.mail_limits.email_verification },
+                requires_owner: self.settings().await?.require_verified_email,
+            })
         });
         Ok(requested.await?.reply)
     }
@@ -83,13 +112,13 @@ impl TenantRef {
         token: &Secret,
         caller: &SessionCaller,
     ) -> Result<Confirmation, RequestError> {
-        self.confirm_for(&context.by(caller), token, Some(caller.user())).await
+        self.confirm_for(&context.by(caller), token, AccountProof::User(caller.user())).await
     }
 
     /// Verifies the address that a token was sent to, for any client with the token.
     ///
     /// A session of that account proves that account and mailbox have the same owner. So does the
-    /// browser in which the account was registered. A session of another account proves nothing.
+    /// browser in which the account was registered, and its password. A session of another account proves nothing.
     /// A new address needs a session of the account.
     pub async fn confirm_email(
         &self,
@@ -97,28 +126,78 @@ impl TenantRef {
         token: &Secret,
         holder: TokenHolder<'_>,
     ) -> Result<Confirmation, RequestError> {
-        let own = match holder {
+        let user = match holder {
             TokenHolder::Session(caller) if self.was_sent_to(token, caller).await? => {
                 return self.confirm_own_email(context, token, caller).await;
+            }
+            TokenHolder::Password(password) => {
+                return self.confirm_with_password(context, token, password).await;
             }
             TokenHolder::Registration => self.user_of(token).await?,
             TokenHolder::Nothing | TokenHolder::Session(_) => None,
         };
-        self.confirm_for(context, token, own).await
+        let proof = match user {
+            Some(user) => AccountProof::User(user),
+            None if self.settings().await?.require_verified_email => AccountProof::Missing,
+            None => AccountProof::None,
+        };
+        self.confirm_for(context, token, proof).await
+    }
+
+    /// Returns the account of a valid token, if the tenant requires a proof for it that `session` does not give.
+    pub async fn account_to_prove(
+        &self,
+        token: &Secret,
+        session: Option<&SessionCaller>,
+    ) -> Result<Option<User>, RequestError> {
+        if !self.settings().await?.require_verified_email {
+            return Ok(None);
+        }
+        let user = match self.account_of(token).await {
+            Err(RequestError::Rejected(..)) => return Ok(None),
+            user => user?,
+        };
+        let is_proven =
+            user.owner_verified || session.is_some_and(|caller| caller.user() == user.profile.id);
+        Ok((!is_proven).then_some(user))
+    }
+
+    /// Reads the account whose address a valid token verifies.
+    async fn account_of(&self, token: &Secret) -> Result<User, RequestError> {
+        let verification: Verification = self.unused_token(&token.hash()).await?;
+        let records = self.0.shard.read().await?;
+        let user = self.0.view(&records).get::<User>(verification.user)?;
+        Ok(user.ok_or(Rejection::InvalidToken)?)
+    }
+
+    async fn confirm_with_password(
+        &self,
+        context: &Context,
+        token: &Secret,
+        password: Plaintext,
+    ) -> Result<Confirmation, RequestError> {
+        let confirmed = self.propose_with(context, async {
+            let user = self.account_of(token).await?;
+            let verified = self.verify_password_of(context, &user, password).await?;
+            let proof = AccountProof::Password(verified.generation);
+            let confirm = Confirm { token: token.hash(), proof, undo: None };
+            Ok(PreparedCommand::new(&confirm)?.with_permit(verified.permit))
+        });
+        Ok(confirmed.await?.reply)
     }
 
     async fn confirm_for(
         &self,
         context: &Context,
         token: &Secret,
-        user: Option<UserId>,
+        proof: AccountProof,
     ) -> Result<Confirmation, RequestError> {
         let confirmed = self.propose_with(context, async {
             let undo = match self.address_to_replace(token).await? {
                 Some(profile) => Some(self.email_changed(&profile).await?),
                 None => None,
             };
-            PreparedCommand::new(&Confirm { token: token.hash(), user, undo })
+            PreparedCommand::new(&Confirm { token: token.hash(), proof, undo })
         });
         Ok(confirmed.await?.reply)
     }

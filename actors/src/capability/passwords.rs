@@ -5,6 +5,7 @@ mod policy;
 use janua_state::capability::passwords::{
     self, LogIn, RecordFailedLogin, RecordFailedReauthentication, SetPassword,
 };
+use janua_state::capability::users::User;
 pub use policy::MAX_PASSWORD_LENGTH;
 pub(crate) use policy::Rules;
 
@@ -67,6 +68,24 @@ impl TenantRef {
         });
         let (outcome, secrets) = logged_in.await?.with_secrets()?;
         self.login_result(context, outcome, &secrets).await
+    }
+
+    /// Verifies the password of a user who has no session. A failed attempt counts as a failed login.
+    pub(crate) async fn verify_password_of(
+        &self,
+        context: &Context,
+        user: &User,
+        password: Plaintext,
+    ) -> Result<VerifiedPassword, RequestError> {
+        let permit = self.acquire_attempt_permit(&user.profile.email).await?;
+        let stored = user.password.clone();
+        let verified = self.0.node.verify_password(self.party(None), password, stored).await?;
+        if let Some(generation) = user.password_generation().filter(|_| verified.matches) {
+            return Ok(VerifiedPassword { generation, permit });
+        }
+        let policy = self.settings().await?.lockout_policy();
+        let (email, user) = (user.profile.email.clone(), Some(user.profile.id));
+        Err(self.record_failure(context, &RecordFailedLogin { email, user, policy }).await)
     }
 
     /// Waits for a permit for an attempt that is counted under `name`. The number of concurrent

@@ -66,6 +66,8 @@ pub(crate) struct MailContent {
 pub(crate) struct InvitationText {
     /// Name of the organization.
     pub organization: String,
+    /// Name or address of the inviting member; `None` if it is unknown or not safe in a mail.
+    pub sender: Option<String>,
     /// Message to the invited person.
     pub message: Option<String>,
 }

@@ -14,7 +14,7 @@ mod texts;
 pub use limits::MailLimits;
 pub use message::PostLoginRedirect;
 pub(crate) use message::{InvitationText, MailContent, MailKind};
-pub(crate) use render::Rendered;
+pub(crate) use render::{Rendered, sender_text};
 pub(crate) use status::MailHealth;
 pub use status::{MailFailure, MailStatus};
 pub use stored::StoredMail;

@@ -6,7 +6,7 @@ use super::message::{MailContent, MailKind};
 use super::render::{Rendered, is_harmless, render_with_list};
 use super::texts::Language;
 use crate::error::RequestError;
-use crate::settings::Mail;
+use crate::settings::Settings;
 use crate::tenant::TenantRef;
 
 impl TenantRef {
@@ -14,7 +14,7 @@ impl TenantRef {
     pub(super) fn render_notice(
         &self,
         notice: &Notice,
-        settings: &Mail,
+        settings: &Settings,
     ) -> Result<Rendered, RequestError> {
         let (kind, page) = match notice.kind {
             NoticeKind::AttachmentsEnded => (MailKind::AttachmentsEnded, "/ui/organizations"),
@@ -24,7 +24,7 @@ impl TenantRef {
         let link = self.link(page, &[("tenant", self.id().as_str())]);
         let to = notice.to.clone();
         let message = MailContent { kind, to, name: None, link, valid_ms: None, invitation: None };
-        render_with_list(message, &lines(notice, Language::of(&settings.locale)), settings)
+        render_with_list(message, &lines(notice, Language::of(&settings.mail.locale)), settings)
     }
 }
 

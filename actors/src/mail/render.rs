@@ -3,11 +3,13 @@
 //! The templates escape text from users. A name is used only if it cannot be anything but a name.
 
 use askama::Template;
+use janua_state::capability::users::User;
 
 use super::message::MailContent;
 use super::texts::{Language, Texts};
 use crate::error::RequestError;
-use crate::settings::Mail;
+use crate::settings::Settings;
+use crate::theme::Colour;
 
 /// Sender, if neither the tenant nor the deployment configures one.
 const SENDER: &str = "Janua <no-reply@localhost>";
@@ -37,36 +39,38 @@ pub struct Rendered {
     pub link: String,
 }
 
-#[derive(Template)]
-#[template(path = "mail.html")]
-struct Html<'a> {
-    language: &'static str,
-    subject: &'a str,
-    brand: &'a str,
-    greeting: &'a str,
-    texts: &'a Texts,
+/// The parts that text and HTML have in common.
+struct Parts<'a> {
+    brand: String,
+    greeting: String,
+    lead: String,
+    texts: Texts,
     organization: Option<&'a str>,
     message: Option<&'a str>,
     list: &'a [String],
     link: &'a str,
-    validity: Option<&'a str>,
+    validity: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "mail.html")]
+struct Html<'a> {
+    mail: &'a Parts<'a>,
+    language: Language,
+    subject: &'a str,
+    /// URLs of the logo in light and in dark mode.
+    logos: Option<(&'a str, &'a str)>,
+    colour: Colour,
 }
 
 #[derive(Template)]
 #[template(path = "mail.txt")]
 struct Text<'a> {
-    brand: &'a str,
-    greeting: &'a str,
-    texts: &'a Texts,
-    organization: Option<&'a str>,
-    message: Option<&'a str>,
-    list: &'a [String],
-    link: &'a str,
-    validity: Option<&'a str>,
+    mail: &'a Parts<'a>,
 }
 
 /// Renders a message.
-pub fn render(message: MailContent, settings: &Mail) -> Result<Rendered, RequestError> {
+pub fn render(message: MailContent, settings: &Settings) -> Result<Rendered, RequestError> {
     render_with_list(message, &[], settings)
 }
 
@@ -74,46 +78,51 @@ pub fn render(message: MailContent, settings: &Mail) -> Result<Rendered, Request
 pub(super) fn render_with_list(
     message: MailContent,
     list: &[String],
-    settings: &Mail,
+    settings: &Settings,
 ) -> Result<Rendered, RequestError> {
-    let language = Language::of(&settings.locale);
+    let language = Language::of(&settings.mail.locale);
     let texts = language.texts(message.kind);
-    let brand = on_one_line(or(&settings.brand, BRAND));
-    let subject = texts.subject(&brand);
-    let name = message.name.as_deref().filter(|name| is_plainly_a_name(name));
-    let greeting = language.greeting(name);
-    let validity = message.valid_ms.map(|valid| language.validity(valid));
-    let (texts, link, validity) = (&texts, message.link.as_str(), validity.as_deref());
-    let (brand, greeting) = (brand.as_str(), greeting.as_str());
     let invitation = message.invitation.as_ref();
+    let sender = invitation.and_then(|invitation| invitation.sender.as_deref());
     let organization = invitation.map(|invitation| invitation.organization.as_str());
-    let organization = organization.filter(|name| is_harmless(name));
     let words = invitation.and_then(|invitation| invitation.message.as_deref());
-    let words = words.filter(|words| is_harmless(words));
-    let text = Text { brand, greeting, texts, organization, message: words, list, link, validity }
-        .render();
-    let html = Html {
-        language: language.tag(),
-        subject: &subject,
-        brand,
-        greeting,
+    let mail = &Parts {
+        brand: on_one_line(or(&settings.mail.brand, BRAND)),
+        greeting: language.greeting(message.name.as_deref().filter(|name| is_plainly_a_name(name))),
+        lead: sender.map_or_else(|| texts.lead.into(), |sender| language.invited_by(sender)),
         texts,
-        organization,
-        message: words,
+        organization: organization.filter(|name| is_harmless(name)),
+        message: words.filter(|words| is_harmless(words)),
         list,
-        link,
-        validity,
-    }
-    .render();
+        link: &message.link,
+        validity: message.valid_ms.map(|valid| language.validity(valid)),
+    };
+    let subject = mail.texts.subject(&mail.brand);
+    let (logos, colour) = (settings.branding.logos(), settings.branding.colour());
+    let colour = colour.unwrap_or(Colour::DEFAULT);
+    let html = Html { mail, language, subject: &subject, logos, colour }.render();
+    let text = Text { mail }.render();
     let broken = |error: askama::Error| RequestError::unavailable(format!("a template: {error}"));
     Ok(Rendered {
-        from: or(&settings.from, SENDER).into(),
+        from: or(&settings.mail.from, SENDER).into(),
         text: text.map_err(broken)?,
         html: html.map_err(broken)?,
         to: message.to,
         subject,
         link: message.link,
     })
+}
+
+/// Returns name and address of a member who invites.
+///
+/// Decision: anybody can register any address, so it appears only if the member has verified it.
+pub fn sender_text(user: &User) -> Option<String> {
+    let name = Some(user.profile.full_name()).filter(|name| is_plainly_a_name(name));
+    let email = user.owner_verified.then(|| user.profile.email.clone());
+    match (name, email) {
+        (Some(name), Some(email)) => Some(format!("{name} ({email})")),
+        (name, email) => name.or(email),
+    }
 }
 
 fn or<'a>(text: &'a str, otherwise: &'a str) -> &'a str {
@@ -152,6 +161,7 @@ pub(super) fn is_harmless(text: &str) -> bool {
 mod tests {
     use super::*;
     use crate::mail::message::{InvitationText, MailKind};
+    use crate::settings::Mail;
 
     fn message(name: &str) -> MailContent {
         MailContent {
@@ -166,10 +176,10 @@ mod tests {
 
     fn invitation(organization: &str, words: &str) -> String {
         let (organization, words) = (organization.into(), Some(words.into()));
-        let text = InvitationText { organization, message: words };
+        let text = InvitationText { organization, sender: None, message: words };
         let message =
             MailContent { kind: MailKind::Invitation, invitation: Some(text), ..message("Ann") };
-        let mail = render(message, &Mail::default()).expect("it renders");
+        let mail = render(message, &Settings::default()).expect("it renders");
         format!("{}{}", mail.text, mail.html)
     }
 
@@ -187,8 +197,9 @@ mod tests {
 
     #[test]
     fn a_mail_has_the_language_and_name_of_its_tenant() {
-        let settings =
+        let mail =
             Mail { from: "a@b.cd".into(), locale: "es-MX".into(), brand: "Ñandú & Co".into() };
+        let settings = Settings { mail, ..Settings::default() };
         let mail = render(message("José"), &settings).expect("it renders");
         assert_eq!(mail.subject, "Verifica tu correo electrónico para Ñandú & Co");
         assert!(mail.text.starts_with("Hola, José:\n\n"), "{}", mail.text);
@@ -209,18 +220,19 @@ mod tests {
             " ",
             &"A".repeat(61),
         ] {
-            let mail = render(message(name), &Mail::default()).expect("it renders");
+            let mail = render(message(name), &Settings::default()).expect("it renders");
             assert!(mail.text.starts_with("Hello,\n"), "{name:?} gave {}", mail.text);
             assert!(!mail.html.contains(name) || name == " ", "{name:?}");
         }
-        let mail = render(message("Mary-Jane O'Neill"), &Mail::default()).expect("it renders");
+        let mail = render(message("Mary-Jane O'Neill"), &Settings::default()).expect("it renders");
         assert!(mail.text.starts_with("Hello Mary-Jane O'Neill,\n"));
         assert!(mail.html.contains("O&#39;Neill"), "{}", mail.html);
     }
 
     #[test]
     fn a_brand_is_escaped_and_stays_on_one_line() {
-        let settings = Mail { brand: "<b>A</b>\r\nBcc: x@y.z".into(), ..Mail::default() };
+        let mail = Mail { brand: "<b>A</b>\r\nBcc: x@y.z".into(), ..Mail::default() };
+        let settings = Settings { mail, ..Settings::default() };
         let mail = render(message("A"), &settings).expect("it renders");
         assert!(!mail.subject.contains(['\r', '\n']), "{:?}", mail.subject);
         assert!(!mail.html.contains("<b>"), "{}", mail.html);

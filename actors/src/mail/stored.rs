@@ -172,9 +172,9 @@ impl TenantRef {
     pub(crate) async fn rendered(&self, mail: &Message) -> Result<Rendered, RequestError> {
         let cached = self.cached().await?;
         if let Content::Notice(notice) = &mail.content {
-            return self.render_notice(notice, &cached.settings.mail);
+            return self.render_notice(notice, &cached.settings);
         }
         let content: MailContent = outbox::decrypt(&cached.key, mail)?;
-        render(content, &cached.settings.mail)
+        render(content, &cached.settings)
     }
 }

@@ -55,6 +55,22 @@ impl Language {
         }
     }
 
+    /// Returns the introduction of an invitation that names its sender.
+    pub fn invited_by(self, sender: &str) -> String {
+        match self {
+            Self::English => format!("{sender} has invited you to join an organization."),
+            Self::Spanish => format!("{sender} te ha invitado a unirte a una organización."),
+        }
+    }
+
+    /// Returns the sentence before the link as text.
+    pub const fn link_hint(self) -> &'static str {
+        match self {
+            Self::English => "If the button does not work, copy this link into your browser:",
+            Self::Spanish => "Si el botón no funciona, copia este enlace en tu navegador:",
+        }
+    }
+
     /// Returns a sentence about the validity of a link.
     pub fn validity(self, milliseconds: u64) -> String {
         let minutes = (milliseconds / 60_000).max(1);
@@ -92,33 +108,33 @@ const fn english(kind: MailKind) -> Texts {
         },
         MailKind::PasswordReset => Texts {
             subject: "Reset your password for ",
-            lead: "Somebody, probably you, has asked for a new password for your account.",
+            lead: "We received a request to reset the password of your account.",
             button: "Choose a new password",
-            otherwise: "If it was not you, ignore this mail: your password stays as it is.",
+            otherwise: "If you did not request this, ignore this email. Your password will not change.",
         },
         MailKind::MagicLink => Texts {
             subject: "Sign in to ",
             lead: "Use this link to sign in.",
             button: "Sign in",
-            otherwise: "If you have not asked to sign in, ignore this mail, and give the link to nobody.",
+            otherwise: "Do not share this link. If you did not request it, ignore this email.",
         },
         MailKind::AlreadyRegistered => Texts {
             subject: "You already have an account with ",
-            lead: "Somebody, probably you, has tried to register with this address, which has an account already. You can sign in, or ask there for a new password.",
+            lead: "Someone tried to sign up with this email address, but it already has an account. You can sign in or reset your password.",
             button: "Sign in",
-            otherwise: "If it was not you, ignore this mail: nothing has changed.",
+            otherwise: "If this was not you, ignore this email. Your account has not changed.",
         },
         MailKind::AccessRemoved => Texts {
             subject: "Choose a new password for ",
-            lead: "You have signed in with this email address, and nobody had shown before that it is theirs. What had been set up in the account until then could have been somebody else's, so it was removed: the old password, passkeys and linked accounts do not work any more.",
+            lead: "You signed in with this email address before it was verified. Someone else could have set up the account, so we removed its old password, passkeys and linked accounts.",
             button: "Choose a new password",
-            otherwise: "If it was not you who signed in, somebody else reads your email: change the password of your mailbox.",
+            otherwise: "If you did not sign in, someone else can read your email. Change the password of your mailbox.",
         },
         MailKind::EmailChange => Texts {
             subject: "Confirm your new email address for ",
-            lead: "Somebody, probably you, wants to use this email address for an existing account. It replaces the current address when you confirm it.",
+            lead: "We received a request to use this email address for an existing account. Confirm it to replace the current address.",
             button: "Use this address",
-            otherwise: "If it was not you, ignore this mail: nothing changes.",
+            otherwise: "If you did not request this, ignore this email.",
         },
         MailKind::EmailChanged => Texts {
             subject: "Your email address was changed for ",
@@ -130,17 +146,17 @@ const fn english(kind: MailKind) -> Texts {
             subject: "Set up single sign-on for ",
             lead: "You were asked to connect your company's identity provider. The page shows each step. The link is valid for seven days, until you have finished. You can pass it on to a colleague who manages the identity provider or the DNS.",
             button: "Set up single sign-on",
-            otherwise: "If you do not expect this, ignore this mail, and do not pass the link on to strangers.",
+            otherwise: "Share this link only with people you trust. If you did not expect it, ignore this email.",
         },
         MailKind::Invitation => Texts {
             subject: "You are invited to an organization on ",
-            lead: "A member has invited you to join an organization.",
+            lead: "You have been invited to join an organization.",
             button: "View the invitation",
-            otherwise: "If you do not know the sender, ignore this mail: nothing happens unless you accept.",
+            otherwise: "If you did not expect this invitation, ignore this email.",
         },
         MailKind::AttachmentsEnded => Texts {
             subject: "Check your organizations on ",
-            lead: "Somebody else may have used your account before you verified this address. Access that the account gave to others has therefore ended:",
+            lead: "Someone else may have used your account before you verified this address. Access that the account gave to others has therefore ended:",
             button: "View your organizations",
             otherwise: "If you set these up yourself, create or enable them again. If you do not know an organization, delete or leave it.",
         },
@@ -217,7 +233,7 @@ const fn spanish(kind: MailKind) -> Texts {
         },
         MailKind::Invitation => Texts {
             subject: "Tienes una invitación a una organización en ",
-            lead: "Un miembro te ha invitado a unirte a una organización.",
+            lead: "Te han invitado a unirte a una organización.",
             button: "Ver la invitación",
             otherwise: "Si no conoces a quien la envía, ignora este mensaje: no pasa nada si no la aceptas.",
         },

@@ -3,7 +3,8 @@
 use janua_services::outbound::is_web_url;
 use url::Url;
 
-use super::{Branding, MAX_ACCESS_TTL, Passwords, Settings, UpstreamProvider};
+use super::branding::check_link;
+use super::{MAX_ACCESS_TTL, Passwords, Settings, UpstreamProvider};
 use crate::capability::passkeys;
 use crate::error::RequestError;
 use crate::mail;
@@ -50,6 +51,7 @@ impl Settings {
                 return Err(RequestError::field(&field, "must be an https or http URL"));
             }
         }
+        check_link("settings.applicationUrl", &self.application_url)?;
         self.branding.check()
     }
 }
@@ -66,24 +68,6 @@ impl Passwords {
             _ => 11,
         };
         for_score.max(self.min_length as usize)
-    }
-}
-
-impl Branding {
-    fn check(&self) -> Result<(), RequestError> {
-        let is_logo = |url: Url| url.scheme() == "https" && url.has_host();
-        if !self.logo_url.is_empty() && !Url::parse(&self.logo_url).is_ok_and(is_logo) {
-            return Err(RequestError::field("settings.branding.logoUrl", "must be an https URL"));
-        }
-        let is_colour = |digits: &str| {
-            digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
-        };
-        let digits = self.primary_color.strip_prefix('#');
-        if !self.primary_color.is_empty() && !digits.is_some_and(is_colour) {
-            let rule = "must be a colour such as #2f5bd8";
-            return Err(RequestError::field("settings.branding.primaryColor", rule));
-        }
-        Ok(())
     }
 }
 

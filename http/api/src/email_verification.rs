@@ -8,7 +8,7 @@ use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error};
-use janua_http::fields::{Email, FieldValue, Token};
+use janua_http::fields::{Email, FieldValue, Password, Token};
 use janua_http::input::{Empty, Json};
 use janua_http::limits::counted::Counted;
 use janua_http::output::Done;
@@ -30,10 +30,16 @@ fn endpoints() -> Vec<Endpoint> {
         post("/auth/verify-email", Access::Public, Limit::Authentication, confirm_unsigned)
             .describes(
                 "Verify an address with a mailed token, without a login; an access token of the \
-                 account proves that the same person has both, and is required for a new address",
+                 account proves that the same person has both, and is required for a new address; \
+                 with requireVerifiedEmail, the password or an access token is required",
             )
             .tenant_from_body()
-            .errors(&[Code::AuthenticationRequired, Code::TokenUsed]),
+            .errors(&[
+                Code::AuthenticationRequired,
+                Code::TokenUsed,
+                Code::InvalidCredentials,
+                Code::AccountLocked,
+            ]),
         post("/auth/verify-email/send", Access::Public, Limit::Authentication, send_link)
             .describes("Send a verification mail to an unverified address, without a login"),
     ]
@@ -59,6 +65,24 @@ pub struct VerifyEmailRequest {
     #[schema(required = true)]
     token: Token,
 }
+
+/// Request to verify an address with the token of a mail, without a login.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase")]
+#[schema(examples(json!({ "token": "evt_1_…" })))]
+pub struct VerifyEmailLinkRequest {
+    #[serde(default)]
+    #[garde(dive)]
+    #[schema(required = true)]
+    token: Token,
+    /// Password of the account. It proves that the reader of the mail uses the account.
+    #[garde(dive)]
+    password: Option<Password>,
+}
+
+/// Message if the token alone is not sufficient.
+const PROOF_REQUIRED: &str = "Send the password or an access token of the account with the token; \
+                              a new address needs the access token";
 
 const VERIFIED: Done = Done("Email verified successfully");
 
@@ -86,11 +110,19 @@ async fn send_link(
     Ok(Counted(Done("Verification email sent"), sent.level))
 }
 
-async fn confirm_unsigned(call: Call, Json(body): Json<VerifyEmailRequest>) -> Result<Done, Error> {
+async fn confirm_unsigned(
+    call: Call,
+    Json(body): Json<VerifyEmailLinkRequest>,
+) -> Result<Done, Error> {
     let token = body.token.value()?;
     let tenant = call.tenant_of(&token, Purpose::EmailToken).await?;
     let session = call.optional_session().await?;
-    let holder = session.as_ref().map_or(TokenHolder::Nothing, TokenHolder::Session);
-    tenant.confirm_email(&call.context(), &token, holder).await?;
+    let holder = match body.password.value()? {
+        Some(password) => TokenHolder::Password(password),
+        None => session.as_ref().map_or(TokenHolder::Nothing, TokenHolder::Session),
+    };
+    tenant.confirm_email(&call.context(), &token, holder).await.map_err(|error| {
+        Error::from(error).with_message_for(Code::AuthenticationRequired, PROOF_REQUIRED)
+    })?;
     Ok(VERIFIED)
 }

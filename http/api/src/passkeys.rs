@@ -53,6 +53,7 @@ fn endpoints() -> Vec<Endpoint> {
                 Code::InvalidCredentials,
                 Code::AccountSuspended,
                 Code::SsoRequired,
+                Code::EmailNotVerified,
             ]),
         get("/passkeys", Access::Session, Limit::Api, list)
             .describes("List the passkeys of the current user"),

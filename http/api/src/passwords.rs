@@ -58,6 +58,7 @@ fn endpoints() -> Vec<Endpoint> {
                 Code::AccountLocked,
                 Code::AccountSuspended,
                 Code::SsoRequired,
+                Code::EmailNotVerified,
             ]),
     ]
 }

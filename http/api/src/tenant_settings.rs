@@ -88,7 +88,7 @@ fn values(at: &str) -> Option<Vec<Value>> {
 fn example(at: &str) -> Option<&'static str> {
     Some(match at {
         "redirectUrls" => "https://app.example.com/auth/callback",
-        "allowedOrigins" | "webauthn.origins" => "https://app.example.com",
+        "applicationUrl" | "allowedOrigins" | "webauthn.origins" => "https://app.example.com",
         "tokens.audience" => "https://api.example.com",
         "webauthn.rpId" => "example.com",
         "webauthn.rpName" | "mail.brand" => "Acme",
@@ -97,6 +97,10 @@ fn example(at: &str) -> Option<&'static str> {
         "mail.from" => "no-reply@example.com",
         "mail.locale" => "en",
         "branding.logoUrl" => "https://example.com/logo.png",
+        "branding.darkLogoUrl" => "https://example.com/logo-dark.png",
+        "branding.faviconUrl" => "https://example.com/favicon.png",
+        "branding.termsUrl" => "https://example.com/terms",
+        "branding.privacyUrl" => "https://example.com/privacy",
         "branding.primaryColor" => "#1a56db",
         "sms.webhookUrl" => "https://api.example.com/sms",
         _ => return None,

@@ -135,7 +135,7 @@ impl Page {
         status: StatusCode,
         template: &impl Template,
     ) -> Result<Raw, Error> {
-        let mut response = html(status, self.frame.language, None, template)?;
+        let mut response = html(status, &self.frame, template)?;
         if !self.has_cookie
             && let Some(cookie) =
                 ConsoleCookie::Form.set(&call.app, &self.frame.form_token, FORM_TTL)
@@ -159,5 +159,5 @@ impl Page {
 /// Returns the context of a login, which continues the session of this browser.
 pub fn login_context(call: &Call) -> Context {
     let cookie = ConsoleCookie::Session.of(&call.app, &call.headers);
-    Context { hosted_login: Some(HostedLogin { cookie }), ..call.context() }
+    Context { hosted_login: Some(HostedLogin { cookie, redirect: Box::default() }), ..call.context() }
 }

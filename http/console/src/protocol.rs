@@ -79,7 +79,7 @@ fn error_page(
         _ => (t.problem_title, general.as_deref().unwrap_or(t.bad_request)),
     };
     let problem = Problem { page: &page, title, text };
-    let mut response = html(code.status(), page.frame.language, None, &problem)?;
+    let mut response = html(code.status(), &page.frame, &problem)?;
     if let Some(wait) = error.retry_after() {
         response.headers_mut().insert(RETRY_AFTER, wait.as_secs().max(1).into());
     }

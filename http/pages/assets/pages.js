@@ -1,5 +1,5 @@
-// What a page needs a script for: passkeys, showing a password, updating lists, local times, and keeping
-// mailed tokens out of the browser's history. Everything else works without.
+// What a page needs a script for: passkeys, showing a password, copy buttons, updating lists, local times,
+// and keeping mailed tokens out of the browser's history. Everything else works without.
 
 const address = new URL(location.href);
 if (address.searchParams.has("token") || address.searchParams.has("code")) {
@@ -21,11 +21,59 @@ for (const button of document.querySelectorAll("[data-reveal]")) {
   input.form.addEventListener("submit", () => { input.type = "password"; });
 }
 
-// Times in the time zone of the reader.
-for (const time of document.querySelectorAll("time[datetime]")) {
-  const options = { dateStyle: "medium", timeStyle: "short" };
-  time.textContent = new Date(time.dateTime).toLocaleString(document.documentElement.lang, options);
+// Times relative to now. Their title is the exact time in the zone of the reader.
+const UNITS = [["year", 31_536_000], ["month", 2_592_000], ["day", 86_400], ["hour", 3600], ["minute", 60]];
+
+const showTimes = (part) => {
+  const { lang } = document.documentElement;
+  const relative = new Intl.RelativeTimeFormat(lang, { numeric: "auto" });
+  for (const time of part.querySelectorAll("time[datetime]")) {
+    const date = new Date(time.dateTime);
+    const seconds = (date - Date.now()) / 1000;
+    const [unit, size] = UNITS.find(([, size]) => Math.abs(seconds) >= size) ?? ["second", Infinity];
+    time.textContent = relative.format(Math.round(seconds / size), unit);
+    time.title = date.toLocaleString(lang, { dateStyle: "medium", timeStyle: "short" });
+  }
+};
+
+showTimes(document);
+
+// The clipboard exists only on secure pages. Elsewhere, a click on the value selects it.
+for (const button of navigator.clipboard ? document.querySelectorAll("[data-copy]") : []) {
+  const label = button.querySelector("span");
+  const before = label.textContent;
+  button.hidden = false;
+  button.addEventListener("click", async () => {
+    const values = [...button.closest(".copy").querySelectorAll("code")];
+    await navigator.clipboard.writeText(values.map((value) => value.textContent).join("\n"));
+    label.textContent = button.dataset.copy;
+    setTimeout(() => { label.textContent = before; }, 2000);
+  });
 }
+
+// Another step appears without a request, so the input of the present one stays.
+for (const link of document.querySelectorAll("[data-go]")) {
+  link.addEventListener("click", (event) => {
+    event.preventDefault();
+    const { go } = link.dataset;
+    for (const step of document.querySelectorAll("[data-step]")) step.hidden = step.dataset.step !== go;
+    for (const entry of document.querySelectorAll(".steps a")) entry.ariaCurrent = entry.dataset.go === go ? "step" : null;
+    for (const message of document.querySelectorAll("main > :is(.done, .problem)")) message.remove();
+    history.replaceState(history.state, "", link.href);
+    document.getElementById(`${go}-title`).focus();
+  });
+}
+
+// A menu closes at a click outside it, and with Escape.
+const closeMenus = (target) => {
+  for (const menu of document.querySelectorAll(".menu[open]")) menu.open = menu.contains(target);
+};
+document.addEventListener("click", (event) => closeMenus(event.target));
+document.addEventListener("keydown", (event) => event.key === "Escape" && closeMenus(null));
+
+// On a narrow screen the navigation is a strip, which starts at the current page.
+const current = document.querySelector(".sidenav [aria-current]");
+if (current) current.closest(".sidenav").scrollLeft = current.offsetLeft - (innerWidth - current.offsetWidth) / 2;
 
 // A double click sends a form once. Otherwise the second response would replace the first one, which
 // may contain new backup codes.
@@ -49,6 +97,7 @@ const update = async (part) => {
       const page = new DOMParser().parseFromString(await answer.text(), "text/html");
       const present = page.getElementById(part.id);
       if (!present) return;
+      showTimes(present);
       if (present.innerHTML !== part.innerHTML) part.replaceChildren(...present.childNodes);
     }
   }
@@ -129,6 +178,10 @@ const run = async (form) => {
   say(form, "");
   try {
     const request = { publicKey: await begin(form), signal };
+    const { origins, unlisted } = form.dataset;
+    if (origins && !origins.split(" ").includes(location.origin)) {
+      return say(form, unlisted.replace("{origin}", location.origin));
+    }
     const creates = form.dataset.passkey === "create";
     const { credentials } = navigator;
     finish(form, creates ? await credentials.create(request) : await credentials.get(request));

@@ -1,35 +1,34 @@
-//! Hosted account page: the user's invitations and sessions, and links to the pages of the account.
+//! Hosted account page: the user's login methods, invitations and sessions.
 
 pub mod confirmation;
+pub mod navigation;
 
 mod authenticator;
 mod data;
 mod identities;
 mod invitations;
 mod profile;
+mod sessions;
 
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_actors::error::RequestError;
+use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
-use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Redirect};
-use janua_state::capability::sessions::Session;
-use janua_state::pagination::PageRequest;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::cookies::Cookie;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
-use super::notice::Anchor;
 use super::page::Page;
-use super::texts::{Texts, fill};
+use super::texts::{Texts, count, fill};
 
 const PATH: &str = "/ui/account";
 
@@ -73,11 +72,22 @@ struct Account<'a> {
     page: &'a Frame,
     lead: String,
     done: Option<&'static str>,
-    application: Option<Anchor>,
-    /// Links to the pages of the account.
-    links: Vec<Anchor>,
+    /// True if the address is verified.
+    is_verified: bool,
+    methods: [MethodRow; 4],
     invitations: invitations::Invitations,
-    sessions: Vec<SessionRow>,
+    sessions: Vec<sessions::SessionRow>,
+}
+
+/// A login method, with the link to its page.
+struct MethodRow {
+    path: &'static str,
+    /// Name of the icon.
+    icon: &'static str,
+    title: &'static str,
+    hint: &'static str,
+    /// State of the method; `None` if the user does not have it.
+    state: Option<String>,
 }
 
 #[derive(Template)]
@@ -86,17 +96,6 @@ struct RestrictedAccount<'a> {
     page: &'a Frame,
     /// Address of the page of the session's organization.
     organization: String,
-}
-
-/// A session on the account page.
-struct SessionRow {
-    id: String,
-    device: String,
-    address: String,
-    last_active: Timestamp,
-    is_current: bool,
-    /// True if an application has obtained the session through a browser.
-    is_application: bool,
 }
 
 /// Fields of the forms on the account page.
@@ -131,46 +130,44 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
     if let Some(organization) = caller.active.restriction {
         return show_restricted(page, organization);
     }
-    let sessions = caller.tenant.sessions(caller.user(), &PageRequest::all()).await?;
-    let t = page.frame.t;
-    let mut sessions: Vec<_> = sessions
-        .items
-        .into_iter()
-        .map(|session| SessionRow::of(&session, session.id == caller.session(), t))
-        .collect();
-    sessions.sort_by_key(|session| (!session.is_current, std::cmp::Reverse(session.last_active)));
-    let done = parameter(&call.query, "done").map(|what| match what.as_str() {
-        "linked" => t.link_done,
-        "joined" => t.invitation_done,
-        "saved" => t.saved,
-        _ => t.session_ended,
+    let (frame, t, user) = (&page.frame, page.frame.t, &caller.active.user);
+    let done = parameter(&call.query, "done").filter(|_| !frame.has_errors());
+    let done = done.and_then(|what| match what.as_str() {
+        "linked" => Some(t.link_done),
+        "joined" => Some(t.invitation_done),
+        "password" => Some(t.password_changed),
+        "ended" => Some(t.session_ended),
+        "ended-others" => Some(t.sessions_ended),
+        _ => None,
     });
-    let lead = fill(t.account_lead, "email", &caller.active.user.profile.email);
-    let application = page.frame.flow.application();
-    let application = application.map(|(address, host)| {
-        let label = fill(t.account_application, "host", &host);
-        Anchor { address, label }
-    });
-    let has_password = caller.active.user.password.is_some();
-    let links = [
-        (profile::PATH, t.profile_title),
-        ("/ui/password", if has_password { t.password_change_title } else { t.password_title }),
-        (authenticator::PATH, t.app_title),
-        ("/ui/passkeys", t.passkeys_title),
-        (identities::PATH, t.identities_title),
-        ("/ui/organizations", t.organizations_title),
-        (data::PATH, t.data_title),
-    ];
-    let registered = call.app.account_pages.iter();
-    let registered = registered.map(|other| (other.path, (other.title)(page.frame.language)));
-    let links = links.into_iter().chain(registered);
-    let links = links
-        .map(|(path, label)| Anchor { address: page.frame.flow.to(path), label: label.into() });
-    let links = links.collect();
-    let invitations = invitations::list(page, call).await?;
-    let account =
-        Account { page: &page.frame, lead, done, application, links, invitations, sessions };
+    let account = Account {
+        page: frame,
+        lead: fill(t.account_lead, "email", &user.profile.email),
+        done,
+        is_verified: user.profile.email_verified,
+        methods: methods(caller, t).await?,
+        invitations: invitations::list(page, call).await?,
+        sessions: sessions::list(caller, t).await?,
+    };
     page.show(status, &account)
+}
+
+/// Reads the state of each login method.
+async fn methods(caller: &SessionCaller, t: &Texts) -> Result<[MethodRow; 4], Error> {
+    let factors = caller.tenant.second_factors(caller).await?;
+    let identities = caller.tenant.identities(caller).await?.len();
+    let password = caller.active.user.password.as_ref().map(|_| t.state_set.to_owned());
+    let app = factors.totp.map(|_| t.state_on.to_owned());
+    let counted = |text, number: usize| (number > 0).then(|| count(text, number));
+    let row = |path, icon, title, hint, state| MethodRow { path, icon, title, hint, state };
+    let passkeys = counted(t.passkey_count, factors.passkeys);
+    let identities = counted(t.identity_count, identities);
+    Ok([
+        row("/ui/password", "lock", t.password, t.password_summary, password),
+        row(authenticator::PATH, "phone", t.app_title, t.app_summary, app),
+        row("/ui/passkeys", "key", t.passkeys_title, t.passkeys_summary, passkeys),
+        row(identities::PATH, "link", t.identities_title, t.identities_lead, identities),
+    ])
 }
 
 /// Explains that the session has no access to the account.
@@ -191,6 +188,7 @@ async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
         }
         "end-others" => {
             caller.tenant.revoke_other_sessions(&context, caller).await?;
+            return page.go_to_with(PATH, "done=ended-others").map(Raw);
         }
         _ => {
             caller.tenant.log_out_caller(&context, caller).await?;
@@ -208,71 +206,5 @@ pub fn ignore_missing(removed: Result<(), RequestError>) -> Result<(), Error> {
     match removed.map_err(Error::from) {
         Err(error) if error.code() == Code::ResourceNotFound => Ok(()),
         removed => removed,
-    }
-}
-
-impl SessionRow {
-    fn of(session: &Session, is_current: bool, t: &Texts) -> Self {
-        let device = session.origin.user_agent.as_deref().and_then(device_name);
-        Self {
-            id: session.id.to_string(),
-            device: device.unwrap_or_else(|| t.unknown_device.into()),
-            address: session.origin.ip_address.clone().unwrap_or_default(),
-            last_active: session.last_active,
-            is_current,
-            is_application: session.browser_session().is_some(),
-        }
-    }
-
-    fn last_active_text(&self) -> String {
-        time_text(self.last_active)
-    }
-}
-
-/// Returns a time in a readable form: the RFC 3339 text without its letters.
-pub fn time_text(time: Timestamp) -> String {
-    time.to_string().replace('T', " ").replace('Z', " UTC")
-}
-
-/// Returns the browser and the operating system from a `User-Agent`, if both are common.
-fn device_name(user_agent: &str) -> Option<String> {
-    const BROWSERS: [(&str, &str); 6] = [
-        ("Edg/", "Edge"),
-        ("OPR/", "Opera"),
-        ("Firefox/", "Firefox"),
-        ("Chrome/", "Chrome"),
-        ("Safari/", "Safari"),
-        ("curl/", "curl"),
-    ];
-    const SYSTEMS: [(&str, &str); 7] = [
-        ("iPhone", "iPhone"),
-        ("iPad", "iPad"),
-        ("Android", "Android"),
-        ("Windows", "Windows"),
-        ("Mac OS X", "macOS"),
-        ("CrOS", "ChromeOS"),
-        ("Linux", "Linux"),
-    ];
-    let known = |table: &[(&str, &'static str)]| {
-        table.iter().find(|(mark, _)| user_agent.contains(mark)).map(|(_, name)| *name)
-    };
-    match (known(&BROWSERS), known(&SYSTEMS)) {
-        (Some(browser), Some(system)) => Some(format!("{browser}, {system}")),
-        (Some(one), None) | (None, Some(one)) => Some(one.into()),
-        (None, None) => user_agent.split_whitespace().next().map(str::to_owned),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn devices_have_readable_names() {
-        let chrome = "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) \
-                      Chrome/140.0.0.0 Safari/537.36";
-        assert_eq!(device_name(chrome).as_deref(), Some("Chrome, Linux"));
-        assert_eq!(device_name("reqwest/0.13").as_deref(), Some("reqwest/0.13"));
-        assert_eq!(device_name(""), None);
     }
 }

@@ -2,6 +2,8 @@
 
 use http::StatusCode;
 use http::header::{ACCEPT, ALLOW, RETRY_AFTER};
+use janua_actors::redirect::NOT_LISTED;
+use janua_actors::unlisted;
 use janua_http::endpoint::{Access, Endpoint};
 use janua_http::error::{Code, Error};
 use janua_http::language::Language;
@@ -21,6 +23,8 @@ pub struct ErrorPage {
     language: Language,
     sign_in: String,
     needs_session: bool,
+    /// Query of the request.
+    query: String,
     /// True if another site may wait for the login, with this page in its popup.
     may_be_pending: bool,
 }
@@ -41,6 +45,7 @@ impl ErrorPage {
         let may_be_pending = parameter(query, "pending").is_some()
             || endpoint.is_some_and(|endpoint| endpoint.consumes_token)
             || !request.uri.path().starts_with(PREFIX);
+        let whole_query = query.to_owned();
         let chosen = parameter(query, "lang").and_then(|tag| Language::of_tag(&tag));
         // The link to the login page keeps the parameters of the flow, but no token or code.
         let keeps_flow = endpoint.is_none_or(|endpoint| !endpoint.consumes_token);
@@ -49,7 +54,7 @@ impl ErrorPage {
         let sign_in = query.map_or("/ui/sign-in".into(), |query| format!("/ui/sign-in?{query}"));
         let language = Language::of(chosen, &request.headers, "");
         let needs_session = endpoint.is_some_and(|endpoint| endpoint.access == Access::Session);
-        Some(Self { language, sign_in, needs_session, may_be_pending })
+        Some(Self { language, sign_in, needs_session, query: whole_query, may_be_pending })
     }
 
     /// Creates the error page. If the page requires a session and the browser has none of this
@@ -63,6 +68,12 @@ impl ErrorPage {
             self.page(&error)
         };
         error_response.unwrap_or_else(|_| error.into_response())
+    }
+
+    /// Returns the redirect address of the request, if the error is that the tenant does not list it.
+    fn unlisted_address(&self, error: &Error) -> Option<String> {
+        let detail = error.details().iter().find(|detail| detail.message == NOT_LISTED)?;
+        parameter(&self.query, &detail.field).map(|address| unlisted::displayed(&address))
     }
 
     fn page(&self, error: &Error) -> Result<Response, Error> {
@@ -93,8 +104,13 @@ impl ErrorPage {
             },
             _ => Anchor { address: address.into(), label: t.start_again.into() },
         };
-        let page = Notice::new(&frame, t.problem_title, [text]).with(link);
-        let mut response = html(error.code().status(), self.language, None, &page)?;
+        let page = match self.unlisted_address(error) {
+            Some(address) => Notice::new(&frame, t.unlisted_title, [t.unlisted_lead])
+                .with_value(address, t.unlisted_hint),
+            None => Notice::new(&frame, t.problem_title, [text]).with(link),
+        };
+        let page = page.with_icon("alert");
+        let mut response = html(error.code().status(), &frame, &page)?;
         if self.may_be_pending {
             response.headers_mut().remove(OPENER_POLICY);
         }

@@ -1,22 +1,38 @@
 //! Data that every page template receives: language, branding, parameters of the flow, form token
 //! and errors.
 
-use janua_actors::settings::Settings;
-use janua_http::language::Language;
+use std::collections::BTreeSet;
 
+use janua_actors::settings::{Registration, Settings};
+use janua_http::language::Language;
+use url::Url;
+
+use super::account::navigation::Entry;
 use super::assets;
 use super::form_errors::FormErrors;
 use super::hosted_flow::HostedFlow;
+use super::icons::Icon;
+use super::notice::Anchor;
+use super::person::Person;
 use super::texts::{Texts, fill};
-use super::theme::Colour;
 
 /// Branding of a tenant's pages.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct PageBranding {
     /// Name of the product.
     pub brand: String,
     /// URL of the logo.
     pub logo: Option<String>,
+    /// URL of the logo in dark mode, if it is another one.
+    pub dark_logo: Option<String>,
+    /// URL of the icon in the browser's tab.
+    pub favicon: Option<String>,
+    /// URL of the terms of service.
+    pub terms: Option<String>,
+    /// URL of the privacy policy.
+    pub privacy: Option<String>,
+    /// URL of the tenant's application.
+    pub application: Option<String>,
     /// Path of the style sheet with the tenant's colour.
     pub theme: Option<String>,
     /// Path of the common style sheet.
@@ -44,6 +60,15 @@ fn brand(settings: &Settings) -> String {
     named.into_iter().find(|name| !name.is_empty()).cloned().unwrap_or_else(|| "Janua".into())
 }
 
+/// Returns the origin of a URL, if it is safe in a content security policy. A host may contain `;` and `*`.
+fn origin_of(url: &str) -> Option<String> {
+    let origin = Url::parse(url).ok()?.origin();
+    let text = origin.ascii_serialization();
+    let is_plain =
+        text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":/.-_".contains(&byte));
+    (origin.is_tuple() && is_plain).then_some(text)
+}
+
 /// Data that every page template receives.
 pub struct Frame {
     /// Texts of the page.
@@ -64,22 +89,38 @@ pub struct Frame {
     pub registration_is_open: bool,
     /// True if the pages must not reveal which addresses have an account.
     pub hides_accounts: bool,
+    /// Origins at which passkeys work, separated by spaces.
+    pub passkey_origins: String,
+    /// The user, on a page that requires a session.
+    pub visitor: Option<Person>,
+    /// Side navigation of the account pages.
+    pub navigation: Vec<Entry>,
+    /// URLs of further images that the page may load.
+    pub images: Vec<String>,
+    /// `light` or `dark`, in place of the visitor's preference.
+    pub scheme: Option<&'static str>,
 }
 
 impl PageBranding {
     /// Creates the branding of pages without a tenant.
     pub fn plain(brand: String) -> Self {
         let (style, script) = (assets::style(), assets::script());
-        Self { brand, logo: None, theme: None, style, script }
+        Self { brand, style, script, ..Self::default() }
     }
 
     /// Creates the branding from a tenant's settings.
     pub fn of(settings: &Settings) -> Self {
         let branding = &settings.branding;
-        let colour = branding.primary_color.strip_prefix('#').and_then(Colour::of_digits);
+        let given = |url: &String| Some(url.clone()).filter(|url| !url.is_empty());
+        let logos = branding.logos();
         Self {
-            logo: Some(branding.logo_url.clone()).filter(|logo| !logo.is_empty()),
-            theme: colour.map(assets::theme),
+            logo: logos.map(|(light, _)| light.into()),
+            dark_logo: logos.filter(|(light, dark)| light != dark).map(|(_, dark)| dark.into()),
+            favicon: given(&branding.favicon_url),
+            terms: given(&branding.terms_url),
+            privacy: given(&branding.privacy_url),
+            application: given(&settings.application_url),
+            theme: branding.colour().map(assets::theme),
             ..Self::plain(brand(settings))
         }
     }
@@ -99,7 +140,58 @@ impl Frame {
             min_password_length: 0,
             registration_is_open: false,
             hides_accounts: false,
+            passkey_origins: String::new(),
+            visitor: None,
+            navigation: Vec::new(),
+            images: Vec::new(),
+            scheme: None,
         }
+    }
+
+    /// Creates the data of a tenant's page without a form.
+    pub fn of(settings: &Settings, language: Language) -> Self {
+        let origins = settings.webauthn.origins.iter().filter_map(|origin| origin_of(origin));
+        Self {
+            branding: PageBranding::of(settings),
+            min_password_length: settings.passwords.min_length(),
+            registration_is_open: settings.registration == Registration::Open,
+            hides_accounts: settings.hide_existing_accounts,
+            passkey_origins: origins.collect::<Vec<_>>().join(" "),
+            ..Self::plain(language)
+        }
+    }
+
+    /// Returns an icon.
+    pub fn icon(&self, name: &str) -> Icon {
+        Icon::named(name)
+    }
+
+    /// Returns the media query for which the dark logo applies.
+    pub fn dark_media(&self) -> &'static str {
+        match self.scheme {
+            None => "(prefers-color-scheme:dark)",
+            Some("dark") => "all",
+            Some(_) => "not all",
+        }
+    }
+
+    /// Returns the origins of the page's images.
+    pub fn image_origins(&self) -> BTreeSet<String> {
+        let PageBranding { logo, dark_logo, favicon, .. } = &self.branding;
+        let avatar = self.visitor.iter().flat_map(|visitor| &visitor.avatar);
+        let images = [logo, dark_logo, favicon].into_iter().flatten();
+        images.chain(avatar).chain(&self.images).filter_map(|url| origin_of(url)).collect()
+    }
+
+    /// Returns the link to the application from which the visitor came, else to the tenant's. `label` has the placeholder
+    /// `{host}`.
+    pub fn application(&self, label: &str) -> Option<Anchor> {
+        let (address, host) = self.flow.application().or_else(|| {
+            let address = self.branding.application.clone()?;
+            let host = Url::parse(&address).ok()?.host_str()?.to_owned();
+            Some((address, host))
+        })?;
+        Some(Anchor { address, label: fill(label, "host", &host) })
     }
 
     /// Returns the entries of the language menu.

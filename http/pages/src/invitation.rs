@@ -16,7 +16,6 @@ use janua_http::error::{Code, Error, NEW_PASSWORD};
 use janua_http::fields::{FieldValue, Name, Password};
 use janua_http::input::{self, Empty, Form};
 use janua_http::output::Raw;
-use janua_state::capability::organizations::Invitation;
 use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::command::Rejection;
 use serde::Deserialize;
@@ -65,6 +64,8 @@ struct InvitationPage<'a> {
     token: &'a str,
     title: String,
     lead: String,
+    /// Sentence that names the inviting person; `None` if that is unknown.
+    sender: Option<String>,
     /// Message of the inviting person; empty for none.
     message: &'a str,
     /// Next step for the visitor; empty if it is obvious.
@@ -241,7 +242,8 @@ async fn render(
     form: &InvitationForm,
 ) -> Result<Raw, Error> {
     let (frame, t) = (&page.frame, page.frame.t);
-    let ReceivedInvitation { invitation, organization, role, has_account, requires_sso } = received;
+    let ReceivedInvitation { invitation, organization, role, sender, has_account, requires_sso } =
+        received;
     let session = page.session(call).await?;
     let current = session.as_ref().map(|caller| &caller.active.user.profile.email);
     let accepts = current == Some(&invitation.email);
@@ -260,6 +262,7 @@ async fn render(
         token: &form.token,
         title: fill(t.invitation_title, "organization", &organization.name),
         lead: fill(&lead, "email", &invitation.email),
+        sender: sender.as_ref().map(|sender| fill(t.invitation_sender, "name", sender)),
         message: invitation.message.as_deref().unwrap_or_default(),
         hint,
         accepts,
@@ -279,10 +282,4 @@ pub fn role_title<'a>(t: &Texts, role: RoleId, name: &'a str) -> &'a str {
         RoleId::System(SystemRole::Viewer) => t.role_viewer,
         RoleId::Custom(_) => name,
     }
-}
-
-/// Returns the last day of an invitation in the visitor's language.
-pub fn expiry_text(t: &Texts, invitation: &Invitation) -> String {
-    let expires = invitation.expires.to_string();
-    fill(t.invitation_expires, "date", expires.split('T').next().unwrap_or_default())
 }

@@ -5,7 +5,7 @@ use askama::Template;
 use garde::Validate;
 use http::StatusCode;
 use janua_http::error::Error;
-use janua_http::fields::Email;
+use janua_http::fields::{Email, Password};
 use janua_http::output::Raw;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -80,6 +80,8 @@ pub struct TokenForm {
     pub registered: String,
     /// Effect of the link on the address of the account, for the texts: `new` or `undo`.
     pub change: String,
+    /// Password of the account, if the page asks for it.
+    pub password: Password,
 }
 
 /// Shows the page for a link without its token. `again` is the path of the page that sends a new

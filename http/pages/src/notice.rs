@@ -27,6 +27,10 @@ pub struct Notice<'a> {
     page: &'a Frame,
     title: String,
     lines: Vec<String>,
+    /// Name of the icon above the heading.
+    icon: Option<&'static str>,
+    /// A value that the message concerns, and the advice below it.
+    value: Option<(String, &'a str)>,
     link: Option<Anchor>,
     /// Address of the login page, for visitors who want to correct their input.
     back: Option<String>,
@@ -40,7 +44,7 @@ impl<'a> Notice<'a> {
         lines: [impl Into<String>; N],
     ) -> Self {
         let lines = lines.into_iter().map(Into::into).collect();
-        Self { page, title: title.into(), lines, link: None, back: None }
+        Self { page, title: title.into(), lines, icon: None, value: None, link: None, back: None }
     }
 
     /// Adds a link to the next step.
@@ -49,8 +53,18 @@ impl<'a> Notice<'a> {
         self
     }
 
+    /// Adds an icon above the heading.
+    pub fn with_icon(self, name: &'static str) -> Self {
+        Self { icon: Some(name), ..self }
+    }
+
+    /// Adds a value that the message concerns, such as an address, and advice about it.
+    pub fn with_value(self, value: String, advice: &'a str) -> Self {
+        Self { value: Some((value, advice)), ..self }
+    }
+
     /// Adds a link back to the login page.
-    fn with_back_link(mut self) -> Self {
+    pub fn with_back_link(mut self) -> Self {
         self.back = Some(self.page.flow.to("/ui/sign-in"));
         self
     }
@@ -98,7 +112,10 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
         Some("signed-out") => {
             Notice::new(frame, t.signed_out_title, [t.signed_out_lead]).with(sign_in())
         }
-        Some("deleted") => Notice::new(frame, t.deleted_title, [t.signed_out_lead]),
+        Some("deleted") => Notice {
+            link: frame.application(t.application_back),
+            ..Notice::new(frame, t.deleted_title, [t.signed_out_lead])
+        },
         Some("setup") => Notice::new(frame, t.setup_done_title, [t.setup_done_lead]),
         Some("setup-saved") => Notice::new(frame, t.setup_saved_title, [t.setup_saved_lead]),
         Some("expired") => {
@@ -106,5 +123,10 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
         }
         _ => return Err(Error::not_found()),
     };
-    page.show(StatusCode::OK, &notice)
+    let icon = match call.parameters.get("what") {
+        Some("mail-sent" | "check-mail") => "mail",
+        Some("expired" | "setup-saved") => "clock",
+        _ => "check",
+    };
+    page.show(StatusCode::OK, &notice.with_icon(icon))
 }

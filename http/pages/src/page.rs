@@ -12,7 +12,6 @@ use janua_actors::error::RequestError;
 use janua_actors::mail::PostLoginRedirect;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::Usage;
-use janua_actors::settings::Registration;
 use janua_actors::tenant::TenantRef;
 use janua_base::secret::{Purpose, Secret};
 use janua_http::app::App;
@@ -21,14 +20,14 @@ use janua_http::error::{Code, Error};
 use janua_http::language::Language;
 use janua_http::output::{Raw, Response};
 use janua_state::command::Rejection;
-use url::Url;
 
+use super::account::navigation;
 use super::cookies::Cookie;
 use super::form;
 use super::form_errors::FormErrors;
-use super::frame::{Frame, PageBranding};
+use super::frame::Frame;
 use super::hosted_flow::{HostedFlow, parameter};
-use super::texts::Texts;
+use super::person::Person;
 
 /// The header that separates a page from the window that opened it.
 pub const OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
@@ -124,17 +123,16 @@ impl Page {
         let cookie = Cookie::Form.of(&call.app, &call.headers);
         let has_cookie = cookie.is_some();
         let draw = || URL_SAFE_NO_PAD.encode(call.app.services.clock.random::<32>());
+        let session = call.session().ok();
+        let navigation =
+            session.map(|caller| navigation::entries(&call.app, caller, language, path));
         let frame = Frame {
-            t: Texts::of(language),
-            language,
-            branding: PageBranding::of(&settings),
             flow,
             path,
             form_token: cookie.unwrap_or_else(draw),
-            form_errors: FormErrors::default(),
-            min_password_length: settings.passwords.min_length(),
-            registration_is_open: settings.registration == Registration::Open,
-            hides_accounts: settings.hide_existing_accounts,
+            visitor: session.map(|caller| Person::visitor(&caller.active.user.profile)),
+            navigation: navigation.unwrap_or_default(),
+            ..Frame::of(&settings, language)
         };
         Ok(Self { owner, frame, app: call.app.clone(), has_cookie })
     }
@@ -156,7 +154,8 @@ impl Page {
 
     /// Returns the context of a login, whose session stays in this browser.
     pub fn login_context(&self, call: &Call) -> Context {
-        let hosted_login = Some(HostedLogin { cookie: self.session_cookie(call) });
+        let redirect = Box::new(self.redirect_after_registration());
+        let hosted_login = Some(HostedLogin { cookie: self.session_cookie(call), redirect });
         Context { hosted_login, ..call.context() }
     }
 
@@ -177,7 +176,7 @@ impl Page {
         PostLoginRedirect { browser: mark, ..flow.post_login_redirect() }
     }
 
-    /// Returns the parameters of the flow for the mail after a registration.
+    /// Returns the parameters of the flow for a verification mail to a visitor who has registered or signed in here.
     pub fn redirect_after_registration(&self) -> PostLoginRedirect {
         let mark = form::mark(REGISTERED, &self.frame.form_token);
         PostLoginRedirect { registered: Some(mark), ..self.post_login_redirect() }
@@ -217,8 +216,7 @@ impl Page {
 
     /// Renders the template into a response.
     pub fn show(&self, status: StatusCode, template: &impl Template) -> Result<Raw, Error> {
-        let logo = self.frame.branding.logo.as_deref();
-        let mut response = html(status, self.frame.language, logo, template)?;
+        let mut response = html(status, &self.frame, template)?;
         if self.frame.flow.pending.is_some() {
             // The site that waits for the login may have opened this page in a popup.
             response.headers_mut().remove(OPENER_POLICY);
@@ -251,11 +249,10 @@ pub fn see_other(address: &str) -> Result<Response, Error> {
 }
 
 /// Creates the response with a page. Its security policy allows only content from this server,
-/// except for the logo. It forbids inline content, framing and forms with other targets.
+/// except for the images of the frame. It forbids inline content, framing and forms with other targets.
 pub fn html(
     status: StatusCode,
-    language: Language,
-    logo: Option<&str>,
+    frame: &Frame,
     template: &impl Template,
 ) -> Result<Response, Error> {
     let text = template.render().map_err(|error| {
@@ -267,14 +264,13 @@ pub fn html(
     let headers = response.headers_mut();
     headers.reserve(20);
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
-    headers.insert(CONTENT_LANGUAGE, HeaderValue::from_static(language.tag()));
+    headers.insert(CONTENT_LANGUAGE, HeaderValue::from_static(frame.language.tag()));
     headers.insert(OPENER_POLICY, HeaderValue::from_static("same-origin"));
-    let logo = logo.and_then(|logo| Url::parse(logo).ok());
-    let logo = logo.map(|logo| format!(" {}", logo.origin().ascii_serialization()));
+    let images: String =
+        frame.image_origins().iter().flat_map(|origin| [" ", origin.as_str()]).collect();
     let policy = format!(
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:{}; \
-         connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
-        logo.unwrap_or_default()
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:{images}; \
+         connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
     );
     let policy = HeaderValue::try_from(policy).map_err(|_| Error::internal())?;
     headers.insert(CONTENT_SECURITY_POLICY, policy);

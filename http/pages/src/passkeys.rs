@@ -3,8 +3,10 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
+use http::header::ORIGIN;
 use janua_actors::capability::passkeys::{AssertionResponse, AttestationResponse, PasskeyOwner};
 use janua_actors::context::DeviceInfo;
+use janua_actors::unlisted;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -20,13 +22,13 @@ use serde::de::DeserializeOwned;
 use utoipa::ToSchema;
 
 use super::account::confirmation::needs_login;
-use super::account::{ignore_missing, time_text};
+use super::account::ignore_missing;
 use super::form_errors::FormErrors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::Page;
 use super::sign_in;
-use super::texts::fill;
+use super::time::Time;
 
 const PATH: &str = "/ui/passkeys";
 
@@ -40,6 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::InvalidCredentials,
                 Code::TokenUsed,
                 Code::AccountSuspended,
+                Code::EmailNotVerified,
             ]),
         // Decision: the page requests a challenge when it opens, so the request counts as no login attempt.
         post("/ui/sign-in/passkey/begin", Access::Public, Limit::Api, begin_login)
@@ -80,8 +83,9 @@ struct Passkeys<'a> {
 struct PasskeyRow {
     id: String,
     name: String,
-    /// Time of the last login; empty if there was none.
-    last_used: String,
+    created: Time,
+    /// Time of the last login.
+    last_used: Option<Time>,
 }
 
 /// Fields of the forms with a passkey.
@@ -114,7 +118,17 @@ async fn begin_login(
     Form(form): Form<CredentialForm>,
 ) -> Result<Data<RequestOptions>, Error> {
     let page = Page::posted(&call, sign_in::PATH, &form.form_token).await?;
+    report_origin(&page, &call);
     Ok(Data(page.owner.begin_passkey_login(&call.context(), PasskeyOwner::Any).await?.into()))
+}
+
+/// Logs the origin of a page at which passkeys cannot work. The script explains it to the visitor.
+fn report_origin(page: &Page, call: &Call) {
+    let origin = call.headers.get(ORIGIN).and_then(|origin| origin.to_str().ok());
+    let is_listed = |origin| page.frame.passkey_origins.split(' ').any(|listed| listed == origin);
+    if let Some(origin) = origin.filter(|origin| *origin != "null" && !is_listed(*origin)) {
+        unlisted::report("webauthn.origins", origin);
+    }
 }
 
 async fn log_in(call: Call, Form(form): Form<CredentialForm>) -> Result<Raw, Error> {
@@ -140,7 +154,11 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
     let t = page.frame.t;
     let done = parameter(&call.query, "done");
-    let done = done.map(|done| if done == "saved" { t.saved } else { t.passkey_added });
+    let done = done.map(|done| match done.as_str() {
+        "renamed" => t.passkey_renamed,
+        "removed" => t.passkey_removed,
+        _ => t.passkey_added,
+    });
     render(&page, &call, StatusCode::OK, done).await
 }
 
@@ -148,7 +166,7 @@ async fn begin(
     call: Call,
     Form(form): Form<CredentialForm>,
 ) -> Result<Data<CreationOptions>, Error> {
-    Page::posted(&call, PATH, &form.form_token).await?;
+    report_origin(&Page::posted(&call, PATH, &form.form_token).await?, &call);
     let caller = call.session()?;
     let begun =
         caller.tenant.begin_passkey_registration(&call.context(), caller, None, None).await?;
@@ -159,7 +177,8 @@ async fn act(call: Call, Form(form): Form<PasskeyForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     if !form.action.is_empty() {
         return match change(&call, &form).await {
-            Ok(()) => page.go_to_with(PATH, "done=saved").map(Raw),
+            Ok(()) if form.action == "remove" => page.go_to_with(PATH, "done=removed").map(Raw),
+            Ok(()) => page.go_to_with(PATH, "done=renamed").map(Raw),
             Err(error) if needs_login(&error) => page.sign_in_again(),
             Err(error) => {
                 let status = page.add_error(error)?;
@@ -220,7 +239,7 @@ pub fn add_passkey_error(page: &mut Page, error: Error) -> Result<StatusCode, Er
         return Err(error);
     }
     page.frame.form_errors = match error.code() {
-        Code::RateLimitExceeded | Code::AccountSuspended => {
+        Code::RateLimitExceeded | Code::AccountSuspended | Code::EmailNotVerified => {
             FormErrors::explain(error, &page.frame)?
         }
         _ => FormErrors::general(page.frame.t.passkey_failed),
@@ -238,10 +257,8 @@ async fn render(
     let row = |passkey: Passkey| PasskeyRow {
         id: passkey.id.to_string(),
         name: passkey.name,
-        last_used: passkey
-            .last_used
-            .map(|time| fill(page.frame.t.passkey_used, "time", &time_text(time)))
-            .unwrap_or_default(),
+        created: Time(passkey.created),
+        last_used: passkey.last_used.map(Time),
     };
     let known = caller.tenant.passkeys(caller).await?.into_iter().map(row).collect();
     page.show(status, &Passkeys { page: &page.frame, done, known })

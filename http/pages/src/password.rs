@@ -45,7 +45,13 @@ struct PasswordPage<'a> {
     title: &'static str,
     lead: &'static str,
     has_password: bool,
-    removed: bool,
+}
+
+/// Step of a login that has removed the old password.
+#[derive(Template)]
+#[template(path = "password_removed.html")]
+struct PasswordRemoved<'a> {
+    page: &'a Frame,
 }
 
 /// The fields of the form.
@@ -75,7 +81,7 @@ async fn set(call: Call, Form(form): Form<PasswordForm>) -> Result<Raw, Error> {
         return page.continue_flow(&call, caller).await;
     }
     match set_password(&call, caller, &form).await {
-        Ok(()) if has_password => page.go_to_with("/ui/account", "done=saved").map(Raw),
+        Ok(()) if has_password => page.go_to_with("/ui/account", "done=password").map(Raw),
         Ok(()) => page.continue_flow(&call, caller).await,
         Err(error) if needs_login(&error) => page.sign_in_again(),
         Err(error) => {
@@ -105,11 +111,10 @@ fn render(
 ) -> Result<Raw, Error> {
     let t = page.frame.t;
     let has_password = caller.active.user.password.is_some();
-    let removed = removed && !has_password;
     let (title, lead) = match (has_password, removed) {
         (true, _) => (t.password_change_title, t.password_change_lead),
-        (false, true) => (t.reset_title, t.password_removed),
+        (false, true) => return page.show(status, &PasswordRemoved { page: &page.frame }),
         (false, false) => (t.password_title, t.password_lead),
     };
-    page.show(status, &PasswordPage { page: &page.frame, title, lead, has_password, removed })
+    page.show(status, &PasswordPage { page: &page.frame, title, lead, has_password })
 }

@@ -35,6 +35,10 @@ impl Protocol for PageProtocol {
         false
     }
 
+    fn serves_pages(&self) -> bool {
+        true
+    }
+
     /// Converts the parameter `tenant` into a header, because a browser navigation cannot set headers.
     fn prepare(&self, _app: &App, endpoint: &Endpoint, head: &mut Parts) {
         let query = head.uri.query().unwrap_or_default();

@@ -4,6 +4,9 @@
 //! Every form contains the token of the link. A cookie repeats it for redirects, and for the script that updates the list
 //! of requests.
 
+mod rows;
+mod steps;
+
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
@@ -18,19 +21,19 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Detail, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
-use janua_state::capability::scim::ScimClientRequest;
-use janua_state::capability::single_sign_on::{Domain, TestLogin, TestResult};
+use janua_state::capability::single_sign_on::Domain;
 use janua_state::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::account::time_text;
+use self::rows::{DomainRow, RequestRow, TestRow};
+use self::steps::{Progress, Step};
 use super::cookies::Cookie;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::notice::Notice;
 use super::page::Page;
-use super::texts::{Texts, fill};
+use super::texts::{SetupTexts, fill};
 use super::upstream::redirect_to_provider;
 
 /// Lifetime of the cookie with the token, in seconds.
@@ -56,6 +59,10 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[template(path = "setup.html")]
 struct SetupPage<'a> {
     page: &'a Frame,
+    t: &'static SetupTexts,
+    steps: [Progress; 4],
+    /// Name of the visible step.
+    step: &'static str,
     token: &'a str,
     lead: String,
     done: Option<&'static str>,
@@ -68,6 +75,7 @@ struct SetupPage<'a> {
     groups_claim: &'a str,
     has_jit_provisioning: bool,
     has_secret: bool,
+    has_verified_domain: bool,
     is_connected: bool,
     is_ready: bool,
     tests: Vec<TestRow>,
@@ -75,35 +83,25 @@ struct SetupPage<'a> {
     requests: Vec<RequestRow>,
 }
 
+/// State of the page besides its forms.
+struct View {
+    step: Step,
+    /// Action of the form that the page follows.
+    done: Option<String>,
+    scim: Option<ScimAccess>,
+}
+
+impl View {
+    /// Shows the step of a submitted form.
+    fn of(form: &SetupForm) -> Self {
+        Self { step: Step::of_action(&form.action), done: None, scim: None }
+    }
+}
+
 /// URL and new token of the SCIM service, which the page shows once.
 struct ScimAccess {
     url: String,
     token: Secret,
-}
-
-/// A domain, with the record that verifies it.
-struct DomainRow {
-    domain: String,
-    txt_name: String,
-    txt_value: String,
-    is_verified: bool,
-    has_error: bool,
-}
-
-/// A test login.
-struct TestRow {
-    text: String,
-    reason: String,
-    time: String,
-    has_succeeded: bool,
-}
-
-/// A request of the directory.
-struct RequestRow {
-    text: String,
-    reason: String,
-    time: String,
-    has_succeeded: bool,
 }
 
 /// Fields of the forms on the page.
@@ -137,9 +135,15 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of_secret(&call, &token, Purpose::SetupLink, &flow).await?;
     match find(&page, &token).await? {
         Some(setup) => {
-            let done = parameter(&call.query, "done").is_some();
+            let tested = parameter(&call.query, "tested").map(|_| Step::Test);
+            let step = Step::select(parameter(&call.query, "step").as_deref(), &setup);
+            let view = View {
+                step: tested.unwrap_or(step),
+                done: parameter(&call.query, "done"),
+                scim: None,
+            };
             let form = values(&token, &setup);
-            let Raw(mut response) = render(&page, StatusCode::OK, &setup, done, &form, None)?;
+            let Raw(mut response) = render(&page, StatusCode::OK, &setup, &form, view)?;
             Cookie::Setup.set(&call.app, &mut response, token.expose(), COOKIE_TTL);
             Ok(Raw(response))
         }
@@ -162,9 +166,8 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
         "issue-scim-token" => {
             let (_, issued) = page.owner.issue_scim_token(&context, GRACE).await?;
             let url = format!("{}{SERVICE_PATH}", call.app.settings.public_url);
-            let access = ScimAccess { url, token: issued };
-            let form = values(&token, &setup);
-            render(&page, StatusCode::OK, &setup, false, &form, Some(access))
+            let view = View { scim: Some(ScimAccess { url, token: issued }), ..View::of(&form) };
+            render(&page, StatusCode::OK, &setup, &values(&token, &setup), view)
                 .map(|Raw(response)| response)
         }
         "finish" => {
@@ -188,7 +191,7 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
             } else {
                 SetupForm { domain: form.domain, action: form.action, ..values(&token, &setup) }
             };
-            render(&page, status, &setup, false, &form, None)
+            render(&page, status, &setup, &form, View::of(&form))
         }
     }
 }
@@ -215,7 +218,9 @@ async fn change(
         }
         _ => return Err(Error::not_found()),
     }
-    page.go_to_with(SETUP_PAGE, "done=1")
+    let next =
+        if form.action == "connect" { Step::Directory } else { Step::of_action(&form.action) };
+    page.go_to_with(SETUP_PAGE, &format!("step={}&done={}", next.name(), form.action))
 }
 
 /// Reads the connection from the form. An empty secret leaves the present one.
@@ -270,11 +275,17 @@ fn render(
     page: &Page,
     status: StatusCode,
     setup: &Setup,
-    done: bool,
     form: &SetupForm,
-    scim: Option<ScimAccess>,
+    view: View,
 ) -> Result<Raw, Error> {
-    let (frame, t) = (&page.frame, page.frame.t);
+    let (frame, t) = (&page.frame, SetupTexts::of(page.frame.language));
+    let done = view.done.and_then(|action| match action.as_str() {
+        "add-domain" => Some(t.domain_added),
+        "verify-domain" => Some(t.domain_verified),
+        "remove-domain" => Some(t.domain_removed),
+        "connect" => Some(t.connection_saved),
+        _ => None,
+    });
     let connection = setup.connection.as_ref();
     let is_new = form.action == "add-domain";
     let row = |domain: &Domain| DomainRow {
@@ -284,13 +295,15 @@ fn render(
         has_error: !is_new && domain.domain == form.domain,
         domain: domain.domain.clone(),
     };
-    let accepted = |test: &TestLogin| matches!(test.result, TestResult::Accepted(_));
     let is_enabled = connection.is_some_and(|connection| connection.is_enabled);
     let template = SetupPage {
         page: frame,
+        t,
+        steps: steps::progress(setup, t),
+        step: view.step.name(),
         token: &form.token,
-        lead: fill(&frame.branded(t.setup_lead), "organization", &setup.organization.name),
-        done: done.then_some(t.setup_changed),
+        lead: fill(&frame.branded(t.lead), "organization", &setup.organization.name),
+        done,
         domains: setup.domains.iter().map(row).collect(),
         domain: if is_new { &form.domain } else { "" },
         callback_url: page.owner.callback_url(setup.connection_id),
@@ -299,41 +312,12 @@ fn render(
         groups_claim: form.groups_claim.as_deref().unwrap_or_default(),
         has_jit_provisioning: form.jit_provisioning.as_ref().is_none_or(|value| value == "true"),
         has_secret: connection.is_some_and(|connection| connection.client_secret.is_some()),
-        is_connected: connection.is_some_and(|connection| connection.is_complete()),
-        is_ready: is_enabled || setup.tests.iter().any(accepted),
+        has_verified_domain: Step::Domain.is_complete(setup),
+        is_connected: Step::Provider.is_complete(setup),
+        is_ready: is_enabled || Step::Test.is_complete(setup),
         tests: setup.tests.iter().map(|test| TestRow::of(test, t)).collect(),
-        scim,
+        scim: view.scim,
         requests: setup.requests.iter().map(RequestRow::of).collect(),
     };
     page.show(status, &template)
-}
-
-impl RequestRow {
-    fn of(request: &ScimClientRequest) -> Self {
-        Self {
-            text: format!("{} → {}", request.request, request.status),
-            reason: request.reason.clone().unwrap_or_default(),
-            time: time_text(request.time),
-            has_succeeded: request.reason.is_none(),
-        }
-    }
-}
-
-impl TestRow {
-    fn of(test: &TestLogin, t: &Texts) -> Self {
-        let email = test.email.as_deref().unwrap_or("–");
-        let (text, reason) = match &test.result {
-            TestResult::Accepted(role) => {
-                (fill(t.setup_test_accepted, "role", &role.name()), String::new())
-            }
-            TestResult::AddressRejected => (t.setup_test_address.into(), String::new()),
-            TestResult::Failed(reason) => (t.setup_test_failed.into(), reason.clone()),
-        };
-        Self {
-            text: fill(&text, "email", email),
-            reason,
-            time: time_text(test.time),
-            has_succeeded: matches!(test.result, TestResult::Accepted(_)),
-        }
-    }
 }

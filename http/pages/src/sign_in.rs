@@ -5,7 +5,6 @@ use garde::Validate;
 use http::StatusCode;
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::passwords::Credentials;
-use janua_actors::capability::upstream::ProviderInfo;
 use janua_actors::context::DeviceInfo;
 use janua_base::ids::ConnectionId;
 use janua_http::call::Call;
@@ -20,7 +19,7 @@ use utoipa::ToSchema;
 use super::frame::Frame;
 use super::page::Page;
 use super::texts::fill;
-use super::upstream::redirect_to_connection;
+use super::upstream::{ProviderButton, provider_buttons, redirect_to_connection};
 
 /// Path of the page.
 pub const PATH: &str = "/ui/sign-in";
@@ -39,6 +38,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::InvalidCredentials,
                 Code::AccountLocked,
                 Code::AccountSuspended,
+                Code::EmailNotVerified,
             ]),
         post(CONTINUE, Access::Session, Limit::Api, go_on)
             .describes("Hosted page: go on to the application with the session of this browser")
@@ -54,13 +54,7 @@ struct SignIn<'a> {
     lead: String,
     email: &'a str,
     signed_in: Option<String>,
-    providers: Vec<Button>,
-}
-
-/// A form with only a button.
-struct Button {
-    label: String,
-    address: String,
+    providers: Vec<ProviderButton>,
 }
 
 /// Fields of the login form.
@@ -140,7 +134,7 @@ pub async fn render(
     status: StatusCode,
     email: &str,
 ) -> Result<Raw, Error> {
-    let providers = providers(page).await?;
+    let providers = provider_buttons(page).await?;
     // A change of the account requires a recent login.
     let is_repeated = page.frame.flow.return_page.is_some();
     let is_first = page.frame.flow.pending.is_some()
@@ -153,14 +147,4 @@ pub async fn render(
     let (frame, t) = (&page.frame, page.frame.t);
     let lead = if is_first { frame.branded(t.sign_in_lead) } else { t.sign_in_again.into() };
     page.show(status, &SignIn { page: frame, lead, email, signed_in, providers })
-}
-
-/// Returns a button for each provider that the tenant has enabled.
-async fn providers(page: &Page) -> Result<Vec<Button>, Error> {
-    let listed = page.owner.providers().await?.into_iter().filter(|provider| provider.enabled);
-    let button = |provider: ProviderInfo| Button {
-        label: fill(page.frame.t.provider_sign_in, "provider", &provider.name),
-        address: page.frame.flow.with_provider(&provider.id).to("/ui/provider"),
-    };
-    Ok(listed.map(button).collect())
 }

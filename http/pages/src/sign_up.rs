@@ -17,6 +17,7 @@ use super::form::optional;
 use super::frame::Frame;
 use super::notice::{Anchor, Notice};
 use super::page::Page;
+use super::upstream::{ProviderButton, provider_buttons};
 
 const PATH: &str = "/ui/sign-up";
 
@@ -35,6 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[template(path = "sign_up.html")]
 struct SignUp<'a> {
     page: &'a Frame,
+    providers: Vec<ProviderButton>,
     fields: &'a SignUpForm,
 }
 
@@ -57,20 +59,20 @@ pub struct SignUpForm {
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
     let email = Email::new(page.frame.flow.hinted_email());
-    render(&page, StatusCode::OK, &SignUpForm { email, ..SignUpForm::default() })
+    render(&page, StatusCode::OK, &SignUpForm { email, ..SignUpForm::default() }).await
 }
 
 async fn sign_up(call: Call, Form(form): Form<SignUpForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     if !page.frame.registration_is_open {
-        return render(&page, StatusCode::FORBIDDEN, &form);
+        return render(&page, StatusCode::FORBIDDEN, &form).await;
     }
     match register(&page, &call, &form).await {
         Ok(Registered { cookie: Some(cookie), .. }) => page.signed_in(&call, &cookie).await,
         Ok(_) => page.go_to("/ui/done/check-mail").map(Raw),
         Err(error) => {
             let status = page.add_error(error)?;
-            render(&page, status, &form)
+            render(&page, status, &form).await
         }
     }
 }
@@ -88,10 +90,11 @@ async fn register(page: &Page, call: &Call, form: &SignUpForm) -> Result<Registe
     Ok(page.owner.register(&page.login_context(call), registration).await?)
 }
 
-fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, Error> {
+async fn render(page: &Page, status: StatusCode, fields: &SignUpForm) -> Result<Raw, Error> {
     let (frame, t) = (&page.frame, page.frame.t);
     if frame.registration_is_open {
-        return page.show(status, &SignUp { page: frame, fields });
+        let providers = provider_buttons(page).await?;
+        return page.show(status, &SignUp { page: frame, providers, fields });
     }
     let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
     let notice = Notice::new(frame, t.closed_title, [frame.branded(t.closed_lead)]);

@@ -30,6 +30,7 @@ use utoipa::ToSchema;
 
 use super::frame::Frame;
 use super::hosted_flow::parameter;
+use super::icons::Icon;
 use super::notice::{Anchor, Notice};
 use super::page::{Page, see_other};
 use super::texts::fill;
@@ -60,6 +61,36 @@ struct Consent<'a> {
     page: &'a Frame,
     title: String,
     lead: String,
+}
+
+/// A button that leads to an identity provider.
+pub struct ProviderButton {
+    pub icon: Icon,
+    /// Display name of the provider.
+    pub name: String,
+    /// Complete label, with the name.
+    pub label: String,
+    /// Target of the form.
+    pub address: String,
+}
+
+impl ProviderButton {
+    /// Creates the button of a form at `path`. `label` has the placeholder `{provider}`.
+    pub fn new(page: &Page, provider: &ProviderInfo, label: &str, path: &str) -> Self {
+        Self {
+            icon: Icon::of_provider(&provider.id),
+            name: provider.name.clone(),
+            label: fill(label, "provider", &provider.name),
+            address: page.frame.flow.with_provider(&provider.id).to(path),
+        }
+    }
+}
+
+/// Returns a login button for each provider that the tenant has enabled.
+pub async fn provider_buttons(page: &Page) -> Result<Vec<ProviderButton>, Error> {
+    let (providers, label) = (page.owner.providers().await?, page.frame.t.provider_sign_in);
+    let enabled = providers.iter().filter(|provider| provider.enabled);
+    Ok(enabled.map(|provider| ProviderButton::new(page, provider, label, "/ui/provider")).collect())
 }
 
 /// Fields of the provider forms. The query of the form's target names the provider.
@@ -200,6 +231,7 @@ fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
     let sign_in = Anchor { address: frame.flow.to("/ui/sign-in"), label: t.sign_in.into() };
     let (title, lead) = match error {
         "account_link_required" => (t.link_required_title, t.link_required_lead),
+        "email_not_verified" => (t.check_mail_title, t.check_mail_lead),
         "identity_already_linked" => (t.problem_title, t.provider_taken),
         "account_suspended" => (t.problem_title, t.not_allowed),
         "insufficient_permissions" => (t.closed_title, t.closed_lead),

@@ -2,6 +2,7 @@
 //!
 //! A new address needs a session of the account. A cookie keeps its token while the visitor signs in.
 
+use askama::Template;
 use http::StatusCode;
 use janua_actors::capability::email_verification::TokenHolder;
 use janua_actors::error::RequestError;
@@ -9,12 +10,16 @@ use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
+use janua_http::fields::FieldValue;
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_state::capability::email_verification::Confirmation;
+use janua_state::capability::users::User;
 use janua_state::command::Rejection;
 
 use super::cookies::Cookie;
+use super::form_errors::FormErrors;
+use super::frame::Frame;
 use super::hosted_flow::{HostedFlow, parameter};
 use super::mailed::{Confirm, TokenForm, incomplete};
 use super::notice::{Anchor, Notice};
@@ -41,8 +46,20 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::AuthenticationRequired,
                 Code::InsufficientPermissions,
                 Code::TokenUsed,
+                Code::InvalidCredentials,
+                Code::AccountLocked,
             ]),
     ]
+}
+
+/// Page that asks for the password with the token.
+#[derive(Template)]
+#[template(path = "verify_password.html")]
+struct PasswordPage<'a> {
+    page: &'a Frame,
+    token: &'a str,
+    email: &'a str,
+    has_password: bool,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -56,19 +73,20 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         return ask_for_login(&page, &call, StatusCode::OK, &token, None);
     }
     let form = TokenForm { token, registered, change, ..TokenForm::default() };
-    render(&page, StatusCode::OK, &form)
+    render(&page, &call, StatusCode::OK, &form).await
 }
 
 async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     page.frame.path = None;
     let session = page.session(&call).await?;
-    let holder = match &session {
+    let holder = match (form.password.checked("password"), &session) {
         _ if page.was_registered_here(&form.registered) => TokenHolder::Registration,
-        Some(caller) => TokenHolder::Session(caller),
-        None => TokenHolder::Nothing,
+        (Ok(password), _) => TokenHolder::Password(password),
+        (_, Some(caller)) => TokenHolder::Session(caller),
+        (_, None) => TokenHolder::Nothing,
     };
-    let token = Secret::given(&form.token);
+    let (token, t) = (Secret::given(&form.token), page.frame.t);
     match page.owner.confirm_email(&call.context(), &token, holder).await {
         Ok(Confirmation::Verified) => page.go_to("/ui/done/verified").map(Raw),
         Ok(Confirmation::Changed) => {
@@ -77,13 +95,21 @@ async fn verify(call: Call, Form(form): Form<TokenForm>) -> Result<Raw, Error> {
             Ok(Raw(response))
         }
         Ok(Confirmation::Restored) => page.go_to("/ui/done/address-restored").map(Raw),
+        Err(RequestError::Rejected(Rejection::InvalidCredentials, _)) => {
+            page.frame.form_errors = FormErrors::field(t, "password", t.password_wrong);
+            render(&page, &call, StatusCode::UNAUTHORIZED, &form).await
+        }
         Err(RequestError::Rejected(Rejection::AuthenticationRequired, _)) => {
+            if account_to_prove(&page, &call, &form).await?.is_some() {
+                page.frame.form_errors = FormErrors::field(t, "password", t.password_missing);
+                return render(&page, &call, StatusCode::UNAUTHORIZED, &form).await;
+            }
             let current = session.as_ref().map(|caller| caller.active.user.profile.email.as_str());
             ask_for_login(&page, &call, StatusCode::UNAUTHORIZED, &form.token, current)
         }
         Err(error) => {
             let status = page.add_error(error.into())?;
-            render(&page, status, &form)
+            render(&page, &call, status, &form).await
         }
     }
 }
@@ -112,10 +138,32 @@ fn ask_for_login(
     Ok(Raw(response))
 }
 
-fn render(page: &Page, status: StatusCode, form: &TokenForm) -> Result<Raw, Error> {
+/// Returns the account of the link, if this browser has yet to prove that it uses the account.
+async fn account_to_prove(
+    page: &Page,
+    call: &Call,
+    form: &TokenForm,
+) -> Result<Option<User>, Error> {
+    if !form.change.is_empty() || page.was_registered_here(&form.registered) {
+        return Ok(None);
+    }
+    let (token, session) = (Secret::given(&form.token), page.session(call).await?);
+    Ok(page.owner.account_to_prove(&token, session.as_ref()).await?)
+}
+
+async fn render(
+    page: &Page,
+    call: &Call,
+    status: StatusCode,
+    form: &TokenForm,
+) -> Result<Raw, Error> {
     let TokenForm { token, registered, change, .. } = form;
     if token.is_empty() {
         return incomplete(page, "/ui/sign-in");
+    }
+    if let Some(user) = account_to_prove(page, call, form).await? {
+        let (email, has_password) = (&user.profile.email, user.password.is_some());
+        return page.show(status, &PasswordPage { page: &page.frame, token, email, has_password });
     }
     let t = page.frame.t;
     let (title, lead, submit) = match change.as_str() {

@@ -20,6 +20,7 @@ use std::sync::Arc;
 use http::header::ACCESS_CONTROL_REQUEST_METHOD;
 use http::{HeaderMap, HeaderValue, Method};
 use janua_actors::settings::Settings;
+use janua_actors::unlisted;
 
 use super::{
     allow_origin, allow_preflight, allows_an_origin, announces_tenant_header, is_preflight,
@@ -65,8 +66,22 @@ pub(crate) async fn apply(
     if let (Err(route), false) = (rules, allows_an_origin(headers)) {
         return Err(route);
     }
+    if !allows_an_origin(headers) {
+        report(app, request, origin);
+    }
     remove_preflight_headers(headers);
     Ok(())
+}
+
+/// Logs an origin whose page cannot read the response. Pages of this server and navigations need no permission.
+fn report(app: &App, request: &RequestHead, origin: &HeaderValue) {
+    let has = |name: &str, value: &str| request.headers.get(name).is_some_and(|sent| sent == value);
+    let Ok(origin) = origin.to_str() else { return };
+    let path = app.settings.public_url.strip_prefix(origin);
+    let is_own = path.is_some_and(|path| path.is_empty() || path.starts_with('/'));
+    if !is_own && !has("sec-fetch-site", "same-origin") && !has("sec-fetch-mode", "navigate") {
+        unlisted::report("allowedOrigins", origin);
+    }
 }
 
 /// Applies the rules of this node's replica to a final response, which is not retried on another

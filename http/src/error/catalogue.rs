@@ -93,6 +93,12 @@ catalogue! {
         .form(None,
             "Sign in again to continue.",
             "Vuelve a iniciar sesión para continuar.");
+    /// The tenant requires an owner-verified address for a login.
+    EmailNotVerified(EmailNotVerified) = row(S::FORBIDDEN, "email_not_verified",
+        "The email address is not verified; open the link that was sent to it, then sign in again")
+        .form(None,
+            "Verify your email address to sign in. We sent you a link.",
+            "Verifica tu correo electrónico para iniciar sesión. Te hemos enviado un enlace.");
     /// An administrator has suspended the account.
     AccountSuspended(AccountSuspended) = row(S::FORBIDDEN, "account_suspended",
         "The account is suspended; ask an administrator")

@@ -136,6 +136,7 @@ async fn serve(
         addresses.0.map_err(failed)?,
         addresses.1.transpose().map_err(failed)?,
         tls,
+        &app.settings.public_url,
     );
     let served = tokio::select! {
         served = &mut server => served.map_err(serve_failure),

@@ -283,6 +283,8 @@ pub enum Rejection {
     ServerFields,
     /// The cluster would have no operator account.
     LastOperator,
+    /// The tenant requires an owner-verified address for a login.
+    EmailNotVerified,
 }
 
 impl Rejection {

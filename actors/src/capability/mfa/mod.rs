@@ -12,6 +12,7 @@ use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::mfa::{LoginOutcome, NewLogin, SecondFactor};
 use janua_state::capability::users::Profile;
+use janua_state::command::Rejection;
 use zeroize::Zeroizing;
 
 use crate::capability::sessions::LoggedIn;
@@ -59,7 +60,8 @@ impl TenantRef {
         let secrets = format!("{} {}", seed.expose(), temp_token.expose());
         let (temp_token, temp_ttl_ms) = (temp_token.hash(), TEMP_TOKEN_TTL_MS);
         let secrets = Secret::given(&Zeroizing::new(secrets));
-        Ok((NewLogin { session, temp_token, temp_ttl_ms }, secrets))
+        let requires_verified_email = self.settings().await?.require_verified_email;
+        Ok((NewLogin { session, temp_token, temp_ttl_ms, requires_verified_email }, secrets))
     }
 
     /// Creates the response to a first factor. `secrets` are those of `new_login`.
@@ -83,6 +85,10 @@ impl TenantRef {
                 methods: required.methods,
                 expires: required.expires,
             })),
+            LoginOutcome::EmailNotVerified(profile) => {
+                self.send_verification_after_login(context, &profile).await?;
+                Err(Rejection::EmailNotVerified.into())
+            }
         }
     }
 }

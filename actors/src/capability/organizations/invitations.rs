@@ -8,6 +8,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_services::hashing::Plaintext;
+use janua_state::authorization::Principal;
 use janua_state::capability::limits::Level;
 use janua_state::capability::organizations::{
     self as storage, AcceptInvitation, AcceptListedInvitation, Invitation, InvitationId,
@@ -15,7 +16,7 @@ use janua_state::capability::organizations::{
     RevokeInvitation,
 };
 use janua_state::capability::roles::RoleId;
-use janua_state::capability::users::{NewUser, Profile};
+use janua_state::capability::users::{NewUser, Profile, User};
 use janua_state::command::Rejection;
 use janua_state::one_time_token::OneTimeToken;
 use janua_state::outbox::TokenMail;
@@ -27,7 +28,7 @@ use crate::capability::passwords::Rules;
 use crate::capability::sessions::LoggedIn;
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
-use crate::mail::InvitationText;
+use crate::mail::{InvitationText, sender_text};
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
 use crate::settings::Registration;
@@ -56,6 +57,8 @@ pub struct ReceivedInvitation {
     pub organization: Organization,
     /// Display name of the role.
     pub role: String,
+    /// Name or address of the inviting member, as in the mail.
+    pub sender: Option<String>,
     /// True if the invited address has an account.
     pub has_account: bool,
     /// True if the organization manages the address and accepts no other login than single sign-on.
@@ -97,8 +100,15 @@ impl ReceivedInvitation {
         let has_account = view.user_by_email(&invitation.email)?.is_some();
         let requires_sso = organization.settings.sso_required
             && view.manages(organization.id, &invitation.email)?;
-        Ok(Self { invitation, organization, role, has_account, requires_sso })
+        let sender = sender(view, invitation.invited_by)?;
+        Ok(Self { invitation, organization, role, sender, has_account, requires_sso })
     }
+}
+
+/// Returns the description of the member who invites.
+fn sender(view: &View<'_>, member: Option<UserId>) -> Result<Option<String>, RequestError> {
+    let Some(member) = member else { return Ok(None) };
+    Ok(view.get::<User>(member)?.as_ref().and_then(sender_text))
 }
 
 impl TenantRef {
@@ -138,7 +148,12 @@ impl TenantRef {
     ) -> Result<Invitation, RequestError> {
         let invited = self.propose_with(context, async {
             let NewInvitation { email, role, permissions, message } = new;
-            let mail = self.invitation_to(organization, email.as_str(), message.as_deref()).await?;
+            let by = match context.authorization.principal {
+                Principal::User { user, .. } => Some(user),
+                _ => None,
+            };
+            let mail =
+                self.invitation_to(organization, by, email.as_str(), message.as_deref()).await?;
             let (ms, random) = self.0.node.clock.id_bits();
             let invitation = Invitation {
                 id: InvitationId::new(ms, random),
@@ -168,8 +183,9 @@ impl TenantRef {
         let sent = self.propose_with(context, async {
             let records = self.0.shard.read().await?;
             let known = self.0.view(&records).get::<Invitation>((organization, id))?;
-            let Invitation { email, message, .. } = known.ok_or(Rejection::NotFound)?;
-            let mail = self.invitation_to(organization, &email, message.as_deref()).await?;
+            let Invitation { email, message, invited_by, .. } = known.ok_or(Rejection::NotFound)?;
+            let mail =
+                self.invitation_to(organization, invited_by, &email, message.as_deref()).await?;
             let limit = self.0.node.mail_limits.invitation;
             PreparedCommand::new(&ResendInvitation { id, mail, limit })
         });
@@ -185,6 +201,16 @@ impl TenantRef {
         let (records, organization) = (self.0.shard.follow().ok()?, authorization.organization?);
         let (view, now) = (self.0.view(&records), node.clock.now());
         node.mail_limits.invitation.level(&view, authorization.principal, organization, now).ok()?
+    }
+
+    /// Reads an invitation that was not accepted yet.
+    pub async fn invitation(
+        &self,
+        organization: OrganizationId,
+        id: InvitationId,
+    ) -> Result<Option<Invitation>, RequestError> {
+        let records = self.0.shard.read().await?;
+        Ok(self.0.view(&records).invitation(organization, id)?)
     }
 
     /// Revokes an invitation to the organization of the request.
@@ -317,6 +343,7 @@ impl TenantRef {
     async fn invitation_to(
         &self,
         organization: OrganizationId,
+        invited_by: Option<UserId>,
         email: &str,
         message: Option<&str>,
     ) -> Result<TokenMail, RequestError> {
@@ -325,7 +352,8 @@ impl TenantRef {
         let organization = view.get::<Organization>(organization)?;
         let organization = organization.ok_or(Rejection::OrganizationNotFound)?.name;
         let name = view.user_by_email(email)?.and_then(|user| user.profile.first_name);
-        let text = InvitationText { organization, message: message.map(str::to_owned) };
+        let sender = sender(&view, invited_by)?;
+        let text = InvitationText { organization, sender, message: message.map(str::to_owned) };
         self.invitation_mail(email, name, TTL, text).await
     }
 }

@@ -191,7 +191,8 @@ impl TenantRef {
         let listed = settings.redirect_urls.iter().chain(&provider.redirect_uris);
         let listed = listed.chain(&hosted);
         let given = given.ok_or_else(|| RequestError::missing("redirect_uri"))?;
-        ReturnUrl::find(listed.map(String::as_str), given).ok_or_else(|| not_listed("redirect_uri"))
+        ReturnUrl::find(listed.map(String::as_str), given)
+            .ok_or_else(|| not_listed("redirect_uri", given))
     }
 }
 

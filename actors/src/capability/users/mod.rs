@@ -104,7 +104,8 @@ impl TenantRef {
                         password: Some(password),
                         ..storage::NewUser::with_email(UserId::new(ms, random), email.into())
                     },
-                    session: (!hidden).then_some(session),
+                    session: (!hidden && !settings.require_verified_email).then_some(session),
+                    hides_accounts: hidden,
                 },
                 limit: self.0.node.mail_limits.registration,
             };

@@ -24,6 +24,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .errors(&[
                 Code::TokenUsed,
                 Code::SsoRequired,
+                Code::EmailNotVerified,
                 Code::AuthenticationRequired,
                 Code::SessionRevoked,
                 Code::IdentityAlreadyLinked,

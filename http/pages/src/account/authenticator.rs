@@ -141,7 +141,7 @@ async fn render(
         .map(|_| fill(page.frame.t.app_on, "number", &factors.backup_codes.to_string()));
     let template = Authenticator {
         page: &page.frame,
-        done: parameter(&call.query, "done").map(|_| page.frame.t.saved),
+        done: parameter(&call.query, "done").map(|_| page.frame.t.app_removed),
         has_password: caller.active.user.password.is_some(),
         active: active.unwrap_or_default(),
         is_enrolling,

@@ -17,9 +17,9 @@ use super::confirmation::needs_login;
 use super::ignore_missing;
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
-use crate::notice::Anchor;
+use crate::icons::Icon;
 use crate::page::Page;
-use crate::texts::fill;
+use crate::upstream::ProviderButton;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/identities";
@@ -41,11 +41,12 @@ struct Identities<'a> {
     done: Option<&'static str>,
     identities: Vec<IdentityRow>,
     /// Forms that link further providers, or sign in with the connection of an organization.
-    links: Vec<Anchor>,
+    links: Vec<ProviderButton>,
 }
 
 /// A linked account.
 struct IdentityRow {
+    icon: Icon,
     provider: String,
     name: String,
     email: String,
@@ -63,7 +64,7 @@ pub struct IdentityForm {
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     let page = Page::of(&call, PATH).await?;
-    let done = parameter(&call.query, "done").map(|_| page.frame.t.saved);
+    let done = parameter(&call.query, "done").map(|_| page.frame.t.identity_unlinked);
     render(&page, &call, StatusCode::OK, done).await
 }
 
@@ -92,23 +93,21 @@ async fn render(
     let identities = caller.tenant.identities(caller).await?;
     let is_linked = |id: &str| identities.iter().any(|one| one.account.provider == id);
     let links = providers.iter().filter(|provider| provider.enabled && !is_linked(&provider.id));
-    let links = links.map(|provider| Anchor {
-        label: fill(t.link_title, "provider", &provider.name),
-        address: page.frame.flow.with_provider(&provider.id).to("/ui/link"),
-    });
+    let links = links.map(|provider| ProviderButton::new(page, provider, t.link_title, "/ui/link"));
     let mut links: Vec<_> = links.collect();
     // The login page does not offer the connection of a guest, because the address does not lead to it.
     let connections = providers.iter().filter(|one| one.id.parse::<ConnectionId>().is_ok());
-    links.extend(connections.filter(|one| is_linked(&one.id)).map(|connection| Anchor {
-        label: fill(t.provider_sign_in, "provider", &connection.name),
-        address: page.frame.flow.with_provider(&connection.id).to("/ui/provider"),
-    }));
+    let linked = connections.filter(|one| is_linked(&one.id));
+    links.extend(
+        linked.map(|one| ProviderButton::new(page, one, t.provider_sign_in, "/ui/provider")),
+    );
     let row = |Identity { account, .. }: Identity| IdentityRow {
         // The connection of a former organization is not among the providers.
         name: providers
             .iter()
             .find(|provider| provider.id == account.provider)
             .map_or(t.settings_connect.into(), |provider| provider.name.clone()),
+        icon: Icon::of_provider(&account.provider),
         provider: account.provider,
         email: account.email.unwrap_or_default(),
     };

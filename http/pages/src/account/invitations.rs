@@ -9,8 +9,9 @@ use janua_state::pagination::PageRequest;
 use super::{AccountForm, PATH, render};
 use crate::form_errors::{self, FormErrors};
 use crate::hosted_flow::parameter;
-use crate::invitation::{expiry_text, role_title};
+use crate::invitation::role_title;
 use crate::page::Page;
+use crate::time::Time;
 
 /// Maximum number of invitations on a page. Anybody can send them, and they must not displace the rest of the page.
 const LIMIT: usize = 10;
@@ -29,7 +30,7 @@ pub(super) struct InvitationRow {
     /// Name of the organization.
     pub(super) name: String,
     pub(super) role_title: String,
-    pub(super) expires: String,
+    pub(super) expires: Time,
 }
 
 /// Reads the requested page.
@@ -43,7 +44,7 @@ pub(super) async fn list(page: &Page, call: &Call) -> Result<Invitations, Error>
         organization: organization.id.to_string(),
         name: organization.name,
         role_title: role_title(t, invitation.role, &role).to_owned(),
-        expires: expiry_text(t, &invitation),
+        expires: Time(invitation.expires),
     };
     let next =
         found.next.map(|cursor| page.frame.flow.with(PATH, &format!("invitations={cursor}")));

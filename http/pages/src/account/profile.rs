@@ -38,11 +38,13 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 #[template(path = "profile.html")]
 struct ProfilePage<'a> {
     page: &'a Frame,
-    done: Option<&'static str>,
+    done: Option<String>,
     /// Text about an address that is not verified; empty if there is none.
     unverified: String,
     /// True if the current address is not verified.
     verifies_email: bool,
+    /// Current address.
+    email: &'a str,
     /// True if the phone number can be verified.
     verifies_phone: bool,
     fields: &'a ProfileForm,
@@ -95,7 +97,7 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
         "change-email" => {
             let address = form.email.checked("email")?;
             if address.as_str() == caller.active.user.profile.email {
-                return Ok("saved");
+                return Ok("unchanged");
             }
             let email = Some(NewEmail { address, password: None });
             caller.tenant.update_me(&context, caller, Changes::default(), email).await?;
@@ -103,7 +105,7 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
         }
         "verify-email" => {
             caller.tenant.send_verification(&context, caller).await?;
-            Ok("email")
+            Ok("verification")
         }
         "send-code" => {
             caller.tenant.send_phone_code(&context, caller).await?;
@@ -122,7 +124,7 @@ async fn change(call: &Call, form: &ProfileForm) -> Result<&'static str, Error> 
                 Err(error) if matches!(error.code(), Code::InvalidToken | Code::TokenUsed) => {
                     Err(Code::InvalidMfaCode.into())
                 }
-                confirmed => confirmed.map(|()| "saved"),
+                confirmed => confirmed.map(|()| "phone-verified"),
             }
         }
         _ => Err(Error::not_found()),
@@ -137,12 +139,16 @@ async fn render(
 ) -> Result<Raw, Error> {
     let (t, profile) = (page.frame.t, &call.session()?.active.user.profile);
     let done = parameter(&call.query, "done").filter(|_| !page.frame.has_errors());
-    let done = done.map(|done| match done.as_str() {
-        "email" => t.email_sent,
-        "phone" => t.phone_sent,
-        _ => t.saved,
-    });
     let pending = profile.pending_email(call.app.services.clock.now());
+    let done = done.and_then(|done| match done.as_str() {
+        "saved" => Some(t.profile_saved.into()),
+        "email" => pending.map(|email| fill(t.email_sent, "email", email)),
+        "verification" => Some(fill(t.email_sent, "email", &profile.email)),
+        "unchanged" => Some(t.email_unchanged.into()),
+        "phone" => Some(t.phone_sent.into()),
+        "phone-verified" => Some(t.phone_verified.into()),
+        _ => None,
+    });
     let unverified = pending.or(Some(&*profile.email).filter(|_| !profile.email_verified));
     let has_sms = !page.owner.settings().await?.sms.relay_url.is_empty();
     let template = ProfilePage {
@@ -151,6 +157,7 @@ async fn render(
         unverified: unverified
             .map(|email| fill(t.email_pending, "email", email))
             .unwrap_or_default(),
+        email: &profile.email,
         verifies_email: !profile.email_verified,
         verifies_phone: has_sms && profile.phone_number.is_some() && !profile.phone_verified,
         fields: &form.completed(profile),
@@ -191,9 +198,6 @@ impl ProfileForm {
             form.last_name = Name::new(present(&profile.last_name));
             form.phone_number = present(&profile.phone_number);
             form.avatar = present(&profile.avatar);
-        }
-        if form.action != "change-email" {
-            form.email = Email::new(&profile.email);
         }
         form
     }

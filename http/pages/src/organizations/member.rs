@@ -15,11 +15,13 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::members::{self, Choice, WRITE, choices};
-use super::{
-    DELETE, OrganizationForm, Selected, Tab, permissions, permissions_text, show_page, submit_form,
-};
+use super::permissions::{self, Resource};
+use super::{DELETE, OrganizationForm, Selected, Tab, show_page, submit_form};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
+use crate::person::Person;
+use crate::texts::fill;
+use crate::time::Time;
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/member";
@@ -49,16 +51,15 @@ struct MemberPage<'a> {
     tabs: Vec<Tab>,
     name: &'a str,
     organization: String,
-    done: Option<&'static str>,
+    done: Option<String>,
     user: String,
-    email: String,
+    person: Person,
+    joined: Time,
     roles: Vec<Choice>,
     /// Main role in the form.
     role: String,
     /// Direct permissions in the form.
-    permissions: String,
-    /// Every permission that can be granted.
-    known: Vec<String>,
+    permissions: Vec<Resource>,
     further_roles: Vec<FurtherRole>,
     can_transfer: bool,
 }
@@ -106,7 +107,7 @@ impl OrganizationForm for MemberForm {
         let roles = selected.context(WRITE_ROLES);
         match self.action.as_str() {
             "save" => {
-                let permissions = permissions(&self.permissions)?;
+                let permissions = permissions::parse(&self.permissions)?;
                 // An unchanged role keeps its source, so that it still ends with its group.
                 let present = tenant.member(selected.organization.id, user).await?.member.role;
                 let role = Some(role()?).filter(|role| *role != present);
@@ -120,15 +121,15 @@ impl OrganizationForm for MemberForm {
             }
             "transfer" => {
                 tenant.transfer_organization(&selected.context(DELETE), user).await?;
-                return selected.go_to(members::PATH, "&done=saved");
+                return selected.go_to(members::PATH, &format!("&user={user}&done=transferred"));
             }
             "remove" => {
                 tenant.remove_member(&members, user).await?;
-                return selected.go_to(members::PATH, "&done=saved");
+                return selected.go_to(members::PATH, "&done=removed");
             }
             _ => return Err(Error::not_found()),
         }
-        selected.go_to(PATH, &format!("&user={user}&done=saved"))
+        selected.go_to(PATH, &format!("&user={user}&done={}", self.action))
     }
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
@@ -142,23 +143,30 @@ impl OrganizationForm for MemberForm {
         let further = further
             .map(|role| FurtherRole { is_held: member.further_roles.contains(&role.id), role })
             .filter(|_| selected.allows(WRITE_ROLES));
+        let further_roles: Vec<_> = further.collect();
         let is_rejected = self.action == "save";
+        let held = permissions::text(member.permissions.iter());
+        let chosen = if is_rejected { &self.permissions } else { &held };
+        let permissions = permissions::checkboxes(selected, chosen).await?;
+        let person = Person::other(&user.profile);
+        let done = selected.done().and_then(|done| match done.as_str() {
+            "save" => Some(frame.t.member_saved),
+            "assign" => Some(frame.t.member_role_assigned),
+            "unassign" => Some(frame.t.member_role_unassigned),
+            _ => None,
+        });
         let template = MemberPage {
             page: frame,
             tabs: selected.tabs(members::PATH),
             name: &selected.organization.name,
             organization: id.to_string(),
-            done: selected.saved(),
+            done: done.map(|text| fill(text, "name", person.title())),
             user: member.user.to_string(),
-            email: user.profile.email,
+            person,
+            joined: Time(member.joined),
             role: if is_rejected { self.role.as_sent().to_owned() } else { member.role.name() },
-            permissions: if is_rejected {
-                self.permissions.clone()
-            } else {
-                permissions_text(member.permissions.iter())
-            },
-            known: super::known_permissions(page).await?,
-            further_roles: further.collect(),
+            permissions,
+            further_roles,
             can_transfer: selected.allows(DELETE),
             roles: choices(&roles, frame.t),
         };

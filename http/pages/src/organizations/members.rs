@@ -21,8 +21,10 @@ use utoipa::ToSchema;
 use super::{OrganizationForm, Selected, Tab, member, show_page, submit_form};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
-use crate::invitation::{expiry_text, role_title};
-use crate::texts::Texts;
+use crate::invitation::role_title;
+use crate::person::Person;
+use crate::texts::{Texts, fill};
+use crate::time::Time;
 
 /// Path of the page.
 pub(crate) const PATH: &str = "/ui/organization/members";
@@ -63,7 +65,7 @@ struct Members<'a> {
     tabs: Vec<Tab>,
     name: &'a str,
     organization: String,
-    done: Option<&'static str>,
+    done: Option<String>,
     roles: Vec<Choice>,
     /// Parameters of the flow, for the form of the search.
     flow: Vec<(String, String)>,
@@ -89,9 +91,10 @@ pub(super) struct Choice {
 /// A member in the list.
 struct MemberRow {
     id: String,
-    name: String,
-    email: String,
+    person: Person,
     role_title: String,
+    joined: Time,
+    is_suspended: bool,
     /// Address of the page that changes the member; `None` without the permission.
     edit: Option<String>,
     is_self: bool,
@@ -102,7 +105,7 @@ struct InvitationRow {
     id: String,
     email: String,
     role_title: String,
-    expires: String,
+    expires: Time,
 }
 
 /// Fields of the forms on the page.
@@ -144,7 +147,7 @@ impl OrganizationForm for MembersForm {
     async fn apply(&self, selected: &Selected) -> Result<Response, Error> {
         let (tenant, id) = (&selected.page.owner, selected.organization.id);
         let invitations = selected.context(WRITE_INVITATIONS);
-        match self.action.as_str() {
+        let sent = match self.action.as_str() {
             "invite" => {
                 let message: String = self.message.trim().chars().take(1000).collect();
                 let new = NewInvitation {
@@ -153,17 +156,16 @@ impl OrganizationForm for MembersForm {
                     permissions: Permissions::default(),
                     message: Some(message).filter(|message| !message.is_empty()),
                 };
-                tenant.invite(&invitations, id, new).await?;
+                tenant.invite(&invitations, id, new).await?
             }
-            "resend" => {
-                tenant.resend_invitation(&invitations, id, self.invitation()?).await?;
-            }
+            "resend" => tenant.resend_invitation(&invitations, id, self.invitation()?).await?,
             "revoke" => {
                 tenant.revoke_invitation(&invitations, self.invitation()?).await?;
+                return selected.go_to(PATH, "&done=revoked");
             }
             _ => return Err(Error::not_found()),
-        }
-        selected.go_to(PATH, "&done=saved")
+        };
+        selected.go_to(PATH, &format!("&done=sent&sent={}", sent.id))
     }
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
@@ -205,12 +207,13 @@ impl OrganizationForm for MembersForm {
         };
         let next_invitations = next_invitations
             .map(|cursor| selected.address(PATH, &format!("&invitations={cursor}")));
+        let done = confirmation(selected).await?;
         let template = Members {
             page: frame,
             tabs: selected.tabs(PATH),
             name: &selected.organization.name,
             organization: id.to_string(),
-            done: selected.saved(),
+            done,
             roles: choices(&roles, t),
             invited_role: if self.action == "invite" { self.role.as_sent() } else { "member" },
             flow: form_urlencoded::parse(frame.flow.query().as_bytes()).into_owned().collect(),
@@ -224,6 +227,32 @@ impl OrganizationForm for MembersForm {
         };
         page.show(status, &template)
     }
+}
+
+/// Returns the message about the change that the page follows. The query has only ids, so a link cannot choose the text.
+async fn confirmation(selected: &Selected) -> Result<Option<String>, Error> {
+    let (tenant, t) = (&selected.page.owner, selected.page.frame.t);
+    let (organization, query) = (&selected.organization, &selected.call.query);
+    Ok(match selected.done().as_deref() {
+        Some("created") => Some(fill(t.organization_created, "name", &organization.name)),
+        Some("revoked") => Some(t.invitation_revoked.into()),
+        Some("removed") => Some(t.member_removed.into()),
+        Some("sent") if selected.allows(WRITE_INVITATIONS) => {
+            let Some(Ok(id)) = parameter(query, "sent").map(|id| id.parse()) else {
+                return Ok(None);
+            };
+            let invitation = tenant.invitation(organization.id, id).await?;
+            invitation.map(|invitation| fill(t.invitation_sent, "email", &invitation.email))
+        }
+        Some("transferred") if selected.allows(READ) => {
+            let Some(Ok(id)) = parameter(query, "user").map(|id| id.parse()) else {
+                return Ok(None);
+            };
+            let owner = Person::other(&tenant.member(organization.id, id).await?.user.profile);
+            Some(fill(t.member_transferred, "name", owner.title()))
+        }
+        _ => None,
+    })
 }
 
 /// Returns the entries of a menu with roles.
@@ -245,12 +274,11 @@ fn title(roles: &[RoleInfo], id: RoleId, t: &Texts) -> String {
 impl MemberRow {
     fn of(info: MemberInfo, roles: &[RoleInfo], t: &Texts, visitor: UserId) -> Self {
         let MemberInfo { member, user, .. } = info;
-        let names = [user.profile.first_name, user.profile.last_name];
-        let names: Vec<_> = names.into_iter().flatten().collect();
         Self {
             id: member.user.to_string(),
-            name: names.join(" "),
-            email: user.profile.email,
+            person: Person::other(&user.profile),
+            joined: Time(member.joined),
+            is_suspended: member.is_suspended,
             role_title: title(roles, member.role, t),
             edit: None,
             is_self: member.user == visitor,
@@ -264,7 +292,7 @@ impl InvitationRow {
             id: invitation.id.to_string(),
             email: invitation.email.clone(),
             role_title: title(roles, invitation.role, t),
-            expires: expiry_text(t, invitation),
+            expires: Time(invitation.expires),
         }
     }
 }

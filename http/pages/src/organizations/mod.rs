@@ -5,6 +5,7 @@
 
 mod member;
 pub(super) mod members;
+mod permissions;
 mod roles;
 mod settings;
 
@@ -21,23 +22,24 @@ use janua_base::ids::OrganizationId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
-use janua_http::fields::{self, FieldValue, RequiredName};
+use janua_http::fields::{FieldValue, RequiredName};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
 use janua_state::capability::organizations::Organization;
 use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::command::Rejection;
 use janua_state::pagination::PageRequest;
-use janua_state::permission::{Permission, Permissions};
+use janua_state::permission::Permission;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use self::permissions::FormWithPermissions;
 use super::form_errors::FormErrors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::invitation::role_title;
 use super::page::{Page, see_other};
-use super::texts::{Texts, fill};
+use super::texts::{Texts, count};
 
 /// Path of the list.
 const PATH: &str = "/ui/organizations";
@@ -120,7 +122,7 @@ async fn act(call: Call, Form(form): Form<OrganizationsForm>) -> Result<Raw, Err
     if form.action == "create" {
         return match create(&page, &call, &form).await {
             Ok(id) => {
-                let query = format!("organization={id}&done=saved");
+                let query = format!("organization={id}&done=created");
                 page.go_to_with(members::PATH, &query).map(Raw)
             }
             Err(error) => {
@@ -176,7 +178,7 @@ async fn render(
             id: id.to_string(),
             name: info.organization.name,
             role,
-            members: fill(t.organization_members, "number", &info.member_count.to_string()),
+            members: count(t.organization_members, info.member_count as usize),
             address: page.frame.flow.with(members::PATH, &format!("organization={id}")),
             is_selected: is_only || caller.active.session.organization == Some(id),
         });
@@ -250,7 +252,10 @@ async fn show_page<F: OrganizationForm>(call: Call, _: Empty) -> Result<Raw, Err
 }
 
 /// Applies a form of one organization.
-async fn submit_form<F: OrganizationForm>(call: Call, Form(form): Form<F>) -> Result<Raw, Error> {
+async fn submit_form<F: OrganizationForm>(
+    call: Call,
+    FormWithPermissions(form): FormWithPermissions<F>,
+) -> Result<Raw, Error> {
     let (token, named) = form.origin();
     let page = Page::posted(&call, F::PATH, token).await?;
     let found = find(&call, Some(named)).await?;
@@ -338,11 +343,9 @@ impl Selected {
         see_other(&self.address(path, parameters))
     }
 
-    /// Returns the message about a saved change, if the page follows one.
-    fn saved(&self) -> Option<&'static str> {
-        let frame = &self.page.frame;
-        let done = parameter(&self.call.query, "done").filter(|_| !frame.has_errors());
-        done.map(|_| frame.t.saved)
+    /// Returns the name of the change that the page follows.
+    fn done(&self) -> Option<String> {
+        parameter(&self.call.query, "done").filter(|_| !self.page.frame.has_errors())
     }
 
     /// Returns the links to the pages of the organization.
@@ -360,22 +363,6 @@ impl Selected {
         ];
         pages.map(tab).into()
     }
-}
-
-/// Returns permissions as the text of their field.
-fn permissions_text<'a>(permissions: impl Iterator<Item = &'a Permission>) -> String {
-    permissions.map(Permission::as_str).collect::<Vec<_>>().join(" ")
-}
-
-/// Parses a field with permissions.
-fn permissions(text: &str) -> Result<Permissions, Error> {
-    fields::Permissions::new(entries(text)).checked("permissions")
-}
-
-/// Returns every permission that can be granted.
-async fn known_permissions(page: &Page) -> Result<Vec<String>, Error> {
-    let known = page.owner.permissions().await?;
-    Ok(known.into_iter().map(|one| one.permission.to_string()).collect())
 }
 
 /// Returns the entries of a field that separates them by spaces or commas.

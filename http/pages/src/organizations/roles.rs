@@ -13,13 +13,12 @@ use janua_state::permission::Permission;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::{
-    OrganizationForm, Selected, Tab, permissions, permissions_text, show_page, submit_form,
-};
+use super::permissions::{self, Resource};
+use super::{OrganizationForm, Selected, Tab, show_page, submit_form};
 use crate::frame::Frame;
 use crate::hosted_flow::parameter;
 use crate::invitation::role_title;
-use crate::texts::fill;
+use crate::texts::{count, fill};
 
 /// Path of the page.
 pub(super) const PATH: &str = "/ui/organization/roles";
@@ -47,11 +46,11 @@ struct Roles<'a> {
     tabs: Vec<Tab>,
     name: &'a str,
     organization: String,
-    done: Option<&'static str>,
+    done: Option<String>,
     roles: Vec<RoleRow>,
     changes_roles: bool,
-    /// Every permission that a role can grant.
-    known: Vec<String>,
+    /// Permissions in the form.
+    permissions: Vec<Resource>,
     fields: &'a RoleForm,
 }
 
@@ -61,6 +60,8 @@ struct RoleRow {
     title: String,
     description: String,
     members: String,
+    permissions: Vec<Permission>,
+    is_system: bool,
     /// Address of the page that changes the role; `None` for a system role.
     edit: Option<String>,
 }
@@ -104,14 +105,17 @@ impl OrganizationForm for RoleForm {
         let (tenant, context) = (&selected.page.owner, selected.context(WRITE));
         if self.action == "delete" {
             tenant.delete_role(&context, fields::Role::new(&self.role).checked("role")?).await?;
-            return selected.go_to(PATH, "&done=saved");
+            return selected.go_to(PATH, "&done=deleted");
         }
         let name = RequiredName::new(self.name.trim()).checked("name")?;
         let description: String =
             self.description.trim().chars().take(MAX_DESCRIPTION_LENGTH).collect();
-        let permissions = permissions(&self.permissions)?;
-        if self.role.is_empty() {
-            tenant.create_role(&context, NewRole { name, description, permissions }).await?;
+        let permissions = permissions::parse(&self.permissions)?;
+        let (done, role) = if self.role.is_empty() {
+            (
+                "created",
+                tenant.create_role(&context, NewRole { name, description, permissions }).await?,
+            )
         } else {
             let id = fields::Role::new(&self.role).checked("role")?;
             let changes = RoleChanges {
@@ -119,9 +123,9 @@ impl OrganizationForm for RoleForm {
                 description: Some(description),
                 permissions: Some(permissions),
             };
-            tenant.update_role(&context, selected.organization.id, id, changes).await?;
-        }
-        selected.go_to(PATH, "&done=saved")
+            ("saved", tenant.update_role(&context, selected.organization.id, id, changes).await?)
+        };
+        selected.go_to(PATH, &format!("&done={done}&changed={}", role.id))
     }
 
     async fn render(&self, selected: &Selected, status: StatusCode) -> Result<Raw, Error> {
@@ -129,6 +133,15 @@ impl OrganizationForm for RoleForm {
         let id = selected.organization.id;
         let changes_roles = selected.allows(WRITE);
         let roles = if selected.allows(READ) { page.owner.roles(id).await? } else { Vec::new() };
+        let changed = parameter(&selected.call.query, "changed").and_then(|id| id.parse().ok());
+        let changed = roles.iter().find(|role| Some(role.id) == changed);
+        let done = match (selected.done().as_deref(), changed) {
+            (Some("created"), Some(role)) => Some(fill(t.role_created, "name", &role.name)),
+            (Some("saved"), Some(role)) => Some(fill(t.role_saved, "name", &role.name)),
+            (Some("deleted"), _) => Some(t.role_deleted.into()),
+            _ => None,
+        };
+        let permissions = permissions::checkboxes(selected, &self.permissions).await?;
         let row = |role: RoleInfo| {
             let is_custom = matches!(role.id, RoleId::Custom(_));
             let edit = || selected.address(PATH, &format!("&role={}", role.id));
@@ -137,7 +150,9 @@ impl OrganizationForm for RoleForm {
                 title: role_title(t, role.id, &role.name).to_owned(),
                 // Those of system roles exist only in English.
                 description: if is_custom { role.description } else { String::new() },
-                members: fill(t.organization_members, "number", &role.member_count.to_string()),
+                members: count(t.organization_members, role.member_count as usize),
+                permissions: role.permissions,
+                is_system: !is_custom,
                 edit: (is_custom && changes_roles).then(edit),
             }
         };
@@ -146,10 +161,10 @@ impl OrganizationForm for RoleForm {
             tabs: selected.tabs(PATH),
             name: &selected.organization.name,
             organization: id.to_string(),
-            done: selected.saved(),
+            done,
             roles: roles.into_iter().map(row).collect(),
             changes_roles,
-            known: super::known_permissions(page).await?,
+            permissions,
             fields: self,
         };
         page.show(status, &template)
@@ -162,7 +177,7 @@ impl RoleForm {
             role: role.id.to_string(),
             name: role.name,
             description: role.description,
-            permissions: permissions_text(role.permissions.iter()),
+            permissions: permissions::text(role.permissions.iter()),
             ..Self::default()
         }
     }

@@ -173,7 +173,7 @@ impl<'a> OrganizationSettings<'a> {
             tabs: selected.tabs(PATH),
             name: &selected.organization.name,
             organization: selected.organization.id.to_string(),
-            done: selected.saved(),
+            done: selected.done().map(|_| selected.page.frame.t.settings_saved),
             changes_settings: selected.allows(WRITE),
             connects: selected.is_owner,
             deletes: selected.allows(DELETE),

@@ -3,30 +3,29 @@
 
 mod en;
 mod es;
+mod setup_en;
+mod setup_es;
 
 use janua_http::language::Language;
 
-impl Texts {
-    /// Returns the texts in a language.
-    pub const fn of(language: Language) -> &'static Self {
-        match language {
-            Language::English => &en::TEXTS,
-            Language::Spanish => &es::TEXTS,
-        }
-    }
-}
-
-/// Declares the texts of the pages. All are plain text, and the templates escape them.
+/// Declares a table of texts, and the modules with its languages. All texts are plain, and the templates escape them.
 macro_rules! texts {
-    ($($name:ident)*) => {
-        /// The texts of one language, with the placeholders `{brand}`, `{email}`, `{provider}` and
-        /// `{number}`.
-        pub struct Texts {
+    ($(#[$doc:meta])* $table:ident($english:ident, $spanish:ident): $($name:ident)*) => {
+        $(#[$doc])*
+        pub struct $table {
             $(pub $name: &'static str,)*
         }
 
-        #[cfg(test)]
-        impl Texts {
+        impl $table {
+            /// Returns the texts in a language.
+            pub const fn of(language: Language) -> &'static Self {
+                match language {
+                    Language::English => &$english::TEXTS,
+                    Language::Spanish => &$spanish::TEXTS,
+                }
+            }
+
+            #[cfg(test)]
             fn all(&self) -> Vec<(&'static str, &'static str)> {
                 vec![$((stringify!($name), self.$name),)*]
             }
@@ -35,72 +34,88 @@ macro_rules! texts {
 }
 
 texts! {
-    language error_prefix back continue_ cancel
-    email password new_password first_name last_name optional show_password
-    sign_in sign_in_title sign_in_lead sign_in_continue no_account forgot_password other_ways
-    passkey_sign_in passkey_failed passkey_cancelled provider_sign_in
-    sign_up sign_up_title have_account password_hint closed_title closed_lead
-    magic_link_ask magic_link_title magic_link_lead magic_link_send magic_link_confirm_title
-    magic_link_confirm_lead magic_link_confirm
-    mail_sent_title mail_sent_lead mail_sent_hint
-    forgot_title forgot_lead forgot_send
-    reset_title reset_lead reset_submit reset_done_title reset_done_lead
-    password_title password_lead password_removed password_later
-    verify_title verify_lead verify_submit verified_title verified_lead
-    change_title change_lead change_submit changed_title changed_lead
-    change_sign_in change_other_account change_not_you
-    undo_title undo_lead undo_submit undone_title undone_lead
-    check_mail_title check_mail_lead
-    mfa_title mfa_totp_lead mfa_totp mfa_backup_lead mfa_backup mfa_passkey_lead mfa_passkey
-    mfa_use_totp mfa_use_backup mfa_use_passkey mfa_submit mfa_expired_title mfa_expired_lead
-    mfa_disown_title mfa_disown_lead mfa_disown
-    passkeys_title passkeys_lead passkey_add passkey_added passkey_unsupported
-    passkey_list passkey_none
-    link_title link_lead link_required_title link_required_lead link_done provider_denied
-    provider_failed provider_taken departing_title departing_lead
-    restricted_title restricted_lead restricted_open
-    account_title account_lead account_application account_sessions this_device unknown_device
-    application_session
-    last_active end_session end_others session_ended sign_out signed_out_title signed_out_lead
-    leaving_title leaving_lead
-    token_missing_title token_missing_lead
-    invitation_title invitation_lead invitation_accept invitation_register invitation_register_lead
-    invitation_has_account invitation_other_account invitation_sso invitation_done
-    invitation_ended_title invitation_ended_lead role_owner role_admin role_member role_viewer
-    organizations_title organizations_none organization_members organization_current
-    organization_select organization_selected organization_leave organization_leave_lead
-    organization_leave_now organization_left saved organization_settings members_title
-    members_search members_find members_you members_change members_remove next_page
-    invitations_title invitation_expires invitation_resend invitation_revoke invite_title
-    invite_message invite role roles_title role_new role_edit role_description role_permissions
-    role_permissions_hint role_permissions_invalid role_known role_delete name save settings_locked
-    settings_domains settings_domains_hint settings_ranges settings_ranges_hint
-    settings_range_invalid settings_timeout settings_timeout_hint settings_timeout_invalid
-    settings_mfa settings_sso settings_connect settings_connect_lead settings_connect_submit
-    settings_connect_once
-    setup_title setup_lead setup_changed setup_domains setup_domains_lead setup_domain setup_domain_add
-    setup_txt_name setup_txt_value setup_check setup_remove setup_verified
-    setup_provider setup_provider_lead setup_callback setup_issuer setup_issuer_hint setup_client_id
-    setup_client_secret setup_secret_kept setup_save
-    setup_groups_claim setup_groups_claim_hint setup_groups_claim_invalid setup_jit setup_jit_on setup_jit_off
-    setup_scim setup_scim_lead setup_scim_once setup_scim_url setup_scim_token setup_scim_issue
-    setup_scim_requests setup_scim_no_request
-    setup_test setup_test_lead setup_test_start setup_test_accepted setup_test_address setup_test_failed
-    setup_finish setup_finish_lead setup_finish_untested
-    setup_done_title setup_done_lead setup_saved_title setup_saved_lead setup_ended_title setup_ended_lead
-    setup_required setup_domain_invalid setup_issuer_invalid address_rejected
-    current_password phone sign_in_again password_change_title password_change_lead password_wrong
-    passkey_used app_title app_lead app_enroll app_scan app_qr app_secret app_open app_on app_code
-    app_renew app_remove backup_codes_title backup_codes_lead identities_title identities_lead
-    identities_none identity_unlink profile_title email_change email_pending email_sent email_send phone_hint
-    phone_invalid phone_verify phone_send phone_sent avatar avatar_invalid data_title data_lead data_download delete_title
-    delete_lead delete_confirm delete_unconfirmed deleted_title organization_new organization_delete
-    organization_delete_lead organization_deleted member_permissions member_roles member_transfer
-    member_transfer_lead role_add
-    problem_title stale_form not_found unavailable broken bad_request
-    fault_summary email_invalid email_missing password_missing password_short password_long
-    password_guessable name_invalid credentials_hidden code_missing codes_locked not_allowed
-    start_again
+    /// The texts of one language, with placeholders such as `{brand}` and `{email}`.
+    Texts(en, es):
+    language error_prefix back continue_ cancel skip or and edit remove copy copied actions
+    verified unverified terms privacy agreement agreement_terms agreement_privacy email password
+    new_password current_password first_name last_name phone optional show_password sign_in
+    sign_in_title sign_in_lead sign_in_continue sign_in_again no_account forgot_password other_ways
+    passkey_sign_in passkey_failed passkey_cancelled passkey_unlisted provider_sign_in sign_up
+    sign_up_title have_account password_hint closed_title closed_lead magic_link_ask
+    magic_link_title magic_link_lead magic_link_send magic_link_confirm_title
+    magic_link_confirm_lead magic_link_confirm mail_sent_title mail_sent_lead mail_sent_hint
+    forgot_title forgot_lead forgot_send reset_title reset_lead reset_submit reset_done_title
+    reset_done_lead password_title password_lead password_removed password_later
+    password_change_title password_change_lead password_wrong password_summary password_changed
+    verify_title verify_lead verify_password_lead verify_browser_lead verify_not_you verify_submit
+    verified_title verified_lead change_title change_lead change_sign_in change_other_account
+    change_not_you change_submit changed_title changed_lead undo_title undo_lead undo_submit
+    undone_title undone_lead check_mail_title check_mail_lead mfa_title mfa_totp_lead mfa_totp
+    mfa_backup_lead mfa_backup mfa_passkey_lead mfa_passkey mfa_use_totp mfa_use_backup
+    mfa_use_passkey mfa_submit mfa_disown_title mfa_disown_lead mfa_disown mfa_expired_title
+    mfa_expired_lead passkeys_title passkeys_lead passkeys_summary passkey_count passkey_renamed
+    passkey_removed passkey_add passkey_added passkey_unsupported passkey_list passkey_none
+    passkey_created passkey_used app_summary app_heading app_title app_lead app_enroll app_scan
+    app_qr app_secret app_open app_on app_code app_renew app_remove app_removed backup_codes_title
+    backup_codes_lead link_title link_lead link_required_title link_required_lead link_done
+    provider_denied provider_failed provider_taken identities_title identities_lead identities_none
+    identity_count identity_linked identity_unlinked identity_unlink departing_title departing_lead
+    account_overview account_security application_back state_set state_on state_off
+    restricted_title restricted_lead restricted_open account_title account_lead account_application
+    profile_title profile_lead profile_details profile_details_lead profile_edit profile_saved
+    email_lead email_new email_change email_unchanged email_pending email_sent email_send
+    phone_hint avatar avatar_invalid phone_verify_lead phone_verified phone_invalid phone_verify
+    phone_send phone_sent data_title data_summary data_export data_lead data_download delete_title
+    delete_lead delete_confirm delete_unconfirmed deleted_title account_sessions session_direct
+    session_created this_device unknown_device application_session last_active end_session
+    end_others session_ended sessions_ended sign_out signed_out_title signed_out_lead leaving_title
+    leaving_lead token_missing_title token_missing_lead invitation_sender invitation_sent
+    invitation_revoked invitation_title invitation_lead invitation_accept invitation_register
+    invitation_register_lead invitation_has_account invitation_other_account invitation_sso
+    invitation_done invitation_ended_title invitation_ended_lead role_owner role_admin role_member
+    role_viewer organizations_title organizations_lead organizations_none organization_members
+    organization_current organization_select organization_selected organization_open
+    organization_leave organization_leave_lead organization_leave_now organization_left
+    organization_new organization_new_lead organization_created organization_delete
+    organization_delete_lead organization_deleted danger_zone organization_settings members_title
+    members_search members_no_match members_hidden members_find members_you members_remove
+    member_remove_lead member_removed member_joined member_suspended member_saved
+    member_role_assigned member_role_unassigned member_permissions member_roles member_transfer
+    member_transferred member_transfer_lead role_add role_assigned next_page invitations_title
+    invitation_expires invitation_resend organization invitation_revoke invite_title invite_lead
+    invite_message invite roles_hidden role roles_title role_new role_edit role_description
+    role_permissions role_permissions_hint role_permissions_invalid permission_resources
+    permission_actions role_delete role_system role_everything role_created role_saved role_deleted
+    name save settings_lead settings_saved settings_locked settings_domains settings_domains_hint
+    settings_ranges settings_ranges_hint settings_range_invalid settings_timeout
+    settings_timeout_hint settings_timeout_invalid settings_mfa settings_sso settings_connect
+    settings_connect_lead settings_connect_submit settings_connect_link settings_connect_open
+    settings_connect_once setup_groups_claim_invalid setup_done_title setup_done_lead
+    setup_saved_title setup_saved_lead setup_ended_title setup_ended_lead setup_required
+    setup_domain_invalid setup_issuer_invalid address_rejected problem_title stale_form not_found
+    unavailable broken unlisted_title unlisted_lead unlisted_hint bad_request fault_summary
+    email_invalid email_missing password_missing password_short password_long password_guessable
+    name_invalid credentials_hidden code_missing codes_locked not_allowed start_again
+}
+
+texts! {
+    /// The texts of the setup page. Instructions have one step on each line.
+    SetupTexts(setup_en, setup_es):
+    title lead progress complete step_domain step_provider step_directory step_test instructions
+    other succeeded failed domain domain_lead domain_label domain_further domain_add domain_added
+    domain_verified domain_removed txt_lead txt_name txt_value check provider provider_lead
+    provider_entra provider_okta provider_google provider_other callback issuer client_id
+    client_secret secret_kept groups_claim groups_claim_hint jit jit_on jit_off save
+    connection_saved directory directory_lead directory_entra directory_okta directory_google
+    scim_once scim_url scim_token scim_issue scim_requests scim_no_request test test_lead
+    test_unconnected test_without_domain test_start test_accepted test_address test_failed finish
+    finish_lead finish_untested
+}
+
+/// Inserts a number into a text of the form `singular|plural`.
+pub fn count(text: &str, number: usize) -> String {
+    let (singular, plural) = text.split_once('|').unwrap_or((text, text));
+    fill(if number == 1 { singular } else { plural }, "number", &number.to_string())
 }
 
 /// Replaces a placeholder in a text.
@@ -122,7 +137,8 @@ mod tests {
 
     #[test]
     fn every_language_has_the_same_placeholders() {
-        let [english, spanish] = Language::ALL.map(|language| Texts::of(language).all());
+        let [english, spanish] = Language::ALL
+            .map(|language| [Texts::of(language).all(), SetupTexts::of(language).all()].concat());
         for ((name, english), (_, spanish)) in english.into_iter().zip(spanish) {
             assert!(!english.is_empty() && !spanish.is_empty(), "{name}");
             assert_eq!(names(english), names(spanish), "{name}");

@@ -14,6 +14,7 @@ use janua_base::secret::SecretHash;
 
 use super::{Capability, CommandType, TokenType};
 use crate::capability::limits::ActionLimit;
+use crate::capability::passwords;
 use crate::capability::users::{EmailOwner, RegisteredUser, Registration, Status, User};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
@@ -93,6 +94,8 @@ pub struct Request {
     pub mail: TokenMail,
     /// Limit of these mails for one address.
     pub limit: ActionLimit,
+    /// True if an address without a verified owner counts as unverified.
+    pub requires_owner: bool,
 }
 
 /// Verifies an address by a mailed token. The token may also complete or undo a change of the
@@ -100,10 +103,23 @@ pub struct Request {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Confirm {
     pub token: SecretHash,
-    /// The user of the client, identified by a session or by the browser of the registration.
-    pub user: Option<UserId>,
+    /// The client's proof that it uses the account.
+    pub proof: AccountProof,
     /// Mail to the old address, if the token changes the address.
     pub undo: Option<TokenMail>,
+}
+
+/// Proof that the reader of a mail uses the account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AccountProof {
+    /// No proof. The token verifies the address, but no owner.
+    None,
+    /// No proof, although the tenant requires one for an account without a verified owner.
+    Missing,
+    /// A session of this user, or the browser of the registration.
+    User(UserId),
+    /// The password of this generation.
+    Password(u32),
 }
 
 /// Effect of a mailed token.
@@ -173,7 +189,7 @@ impl Command for Request {
         outbox::require_space(context)?;
         if let Some(user) = context.view().user_by_email(&self.email)?
             && user.status == Status::Active
-            && !user.profile.email_verified
+            && (!user.profile.email_verified || self.requires_owner && !user.owner_verified)
         {
             let payload = Verification { user: user.profile.id, email: self.email.clone() };
             self.mail.send(context, &self.email, &payload)?;
@@ -207,8 +223,8 @@ impl Command for Confirm {
         }
         token.consume(context, self.token)?;
         let confirmation = if is_current {
+            user.owner_verified |= self.proof.proves_owner(context, &user)?;
             verify(context, &mut user);
-            user.owner_verified |= self.user.is_some();
             Confirmation::Verified
         } else {
             let undo = self.undo.ok_or(Rejection::Stale)?;
@@ -218,6 +234,24 @@ impl Command for Confirm {
         };
         user.save(context)?;
         Ok(confirmation)
+    }
+}
+
+impl AccountProof {
+    /// Invariant: with a required proof, the click of an address's owner admits no stranger who has registered it.
+    fn proves_owner(self, context: &ApplyContext<'_, '_>, user: &User) -> Result<bool, ApplyError> {
+        match self {
+            Self::Missing if !user.owner_verified => Err(Rejection::AuthenticationRequired.into()),
+            Self::None | Self::Missing => Ok(false),
+            Self::User(_) => Ok(true),
+            Self::Password(generation) => {
+                passwords::require_unlocked(context, &user.profile.email)?;
+                if user.password_generation() != Some(generation) {
+                    return Err(Rejection::InvalidCredentials.into());
+                }
+                Ok(true)
+            }
+        }
     }
 }
 
@@ -238,7 +272,7 @@ impl Confirm {
 
     /// The user of a token. A client that is identified as another user is rejected.
     fn user_of(&self, context: &ApplyContext<'_, '_>, id: UserId) -> Result<User, ApplyError> {
-        if self.user.is_some_and(|known| known != id) {
+        if matches!(self.proof, AccountProof::User(known) if known != id) {
             return Err(Rejection::InvalidToken.into());
         }
         Ok(context.get::<User>(id)?.ok_or(Rejection::InvalidToken)?)

@@ -66,7 +66,12 @@ pub fn new_session(number: u8) -> NewSession {
 }
 
 pub fn new_login(session: u8, temp_token: SecretHash) -> NewLogin {
-    NewLogin { session: new_session(session), temp_token, temp_ttl_ms: 300_000 }
+    NewLogin {
+        session: new_session(session),
+        temp_token,
+        temp_ttl_ms: 300_000,
+        requires_verified_email: false,
+    }
 }
 
 pub fn new_user(number: u8) -> NewUser {
@@ -75,7 +80,7 @@ pub fn new_user(number: u8) -> NewUser {
 
 pub fn registration(number: u8, session: Option<NewSession>) -> Registration {
     let user = NewUser { password: Some("$argon2id$".into()), ..new_user(number) };
-    Registration { user, session }
+    Registration { user, hides_accounts: session.is_none(), session }
 }
 
 /// The session that a login has started.

@@ -8,7 +8,7 @@
 //!
 //! Decision: a verification link verifies the address and proves no owner. Its reader may
 //! innocently confirm a stranger's registration. It proves an owner if it is opened in a session of
-//! the account, or in the registration's browser.
+//! the account, in the registration's browser, or with the password.
 //!
 //! Decision: the time at which something was set up does not count. Until the owner signs in, all
 //! sessions descend from the registration. So does everything that is set up in them.

@@ -22,7 +22,9 @@ use janua_base::timestamp::Timestamp;
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::passkeys::Passkey;
-use crate::capability::sessions::{self, LOGGED_IN, Method, NewSession, StartedSession};
+use crate::capability::sessions::{
+    self, LOGGED_IN, LOGIN_FAILED, Method, NewSession, StartedSession,
+};
 use crate::capability::users::{Profile, Status, User};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
@@ -96,6 +98,8 @@ pub struct NewLogin {
     pub temp_token: SecretHash,
     /// Lifetime of the temporary token, in milliseconds.
     pub temp_ttl_ms: u64,
+    /// True if the tenant requires an owner-verified address.
+    pub requires_verified_email: bool,
 }
 
 /// A verified first factor: the payload of a temporary token.
@@ -134,6 +138,8 @@ pub enum LoginOutcome {
     Started(Box<StartedSession>),
     /// The user must present a second factor.
     MfaRequired(Box<MfaRequired>),
+    /// The user must verify the address first. An account that the login has created remains.
+    EmailNotVerified(Box<Profile>),
 }
 
 /// Request for a second factor.
@@ -152,6 +158,7 @@ impl Reply for LoginOutcome {
         Some(match self {
             Self::Started(session) => session.profile.id,
             Self::MfaRequired(required) => required.profile.id,
+            Self::EmailNotVerified(profile) => profile.id,
         })
     }
 }
@@ -180,6 +187,8 @@ fn erase(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyErr
 
 /// Continues the login of a user whose first factor is valid: with a session, or with the request for a second
 /// factor. The caller saves the user.
+///
+/// Invariant: every first factor passes here, so none avoids the tenant's requirement of a verified address.
 pub(crate) fn log_in(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
@@ -188,6 +197,15 @@ pub(crate) fn log_in(
 ) -> Result<LoginOutcome, ApplyError> {
     if user.status == Status::Suspended {
         return Err(Rejection::AccountSuspended.into());
+    }
+    if new.requires_verified_email && !user.owner_verified {
+        context.record(
+            PendingEvent::new(LOGIN_FAILED, user.profile.id)
+                .with("method", first.name())
+                .with("success", false)
+                .with("reason", "email_not_verified"),
+        );
+        return Ok(LoginOutcome::EmailNotVerified(Box::new(user.profile.clone())));
     }
     // A passkey that has verified its user is two factors in one.
     if !user.profile.mfa_enabled || first == Method::Passkey {

@@ -134,8 +134,10 @@ impl NewUser {
 pub struct Registration {
     /// The account.
     pub user: NewUser,
-    /// First session of the user; `None` if the tenant hides which addresses have an account.
+    /// First session of the user; `None` if the address must be verified first.
     pub session: Option<NewSession>,
+    /// True if neither the reply nor a login may reveal that the address had an account.
+    pub hides_accounts: bool,
 }
 
 /// Reply to a registration.
@@ -161,15 +163,15 @@ impl Registration {
         self,
         context: &mut ApplyContext<'_, '_>,
     ) -> Result<RegisteredUser, ApplyError> {
-        if self.session.is_none()
+        if self.hides_accounts
             && let Some(EmailOwner(email_owner)) = context.get(&*self.user.email)?
         {
             let profile = self.user.profile(context.now);
             return Ok(RegisteredUser { profile, session: None, email_owner });
         }
         let mut user = self.user.create(context, Method::Password.name())?;
-        if let (None, Some(password)) = (&self.session, &mut user.password) {
-            password.awaits_verification = true;
+        if let Some(password) = &mut user.password {
+            password.awaits_verification = self.hides_accounts;
         }
         let start = |new| sessions::start(context, &mut user, new, vec![Method::Password]);
         let session = self.session.map(start).transpose()?;

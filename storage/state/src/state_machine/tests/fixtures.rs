@@ -7,6 +7,7 @@ use janua_base::rate::Rate;
 use janua_base::upstream_account::Account;
 
 use super::*;
+use crate::capability::email_verification::AccountProof;
 use crate::capability::email_verification::{Confirm, Verification};
 use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::mfa::{Enable, Enroll, FirstFactor};
@@ -135,7 +136,8 @@ pub(super) fn update_account(change: impl FnOnce(&mut UpdateAccount)) -> Request
 
 /// Opens the verification link in a client of this user, or in an anonymous one.
 pub(super) fn confirm(user: Option<UserId>) -> Request {
-    request(Principal::Anonymous, &Confirm { token: secret(1, 20), user, undo: None })
+    let proof = user.map_or(AccountProof::None, AccountProof::User);
+    request(Principal::Anonymous, &Confirm { token: secret(1, 20), proof, undo: None })
 }
 
 pub(super) fn account_of_owner() -> Account {

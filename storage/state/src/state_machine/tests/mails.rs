@@ -4,6 +4,7 @@ use janua_base::ids::MessageId;
 use janua_base::rate::Rate;
 
 use super::*;
+use crate::capability::email_verification::AccountProof;
 use crate::capability::email_verification::Confirmation;
 use crate::capability::limits::{ActionLimit, Bucket, Counter, Level};
 use crate::capability::upstream::{FlowOutcome, NextStep};
@@ -54,7 +55,8 @@ fn confirm(number: u16) -> email_verification::Confirm {
 }
 
 pub(super) fn confirm_as(user: Option<UserId>, number: u16) -> email_verification::Confirm {
-    email_verification::Confirm { token: secret(number), user, undo: None }
+    let proof = user.map_or(AccountProof::None, AccountProof::User);
+    email_verification::Confirm { token: secret(number), proof, undo: None }
 }
 
 fn request_reset(address: String, number: u16) -> password_reset::Request {

@@ -28,7 +28,15 @@ fn changes_of_accounts_have_events() {
             acting(1),
             &email_verification::Send { email: email.clone(), mail: mail(40), limit: limit() },
         ),
-        request(anonymous, &email_verification::Request { email, mail: mail(41), limit: limit() }),
+        request(
+            anonymous,
+            &email_verification::Request {
+                email,
+                mail: mail(41),
+                limit: limit(),
+                requires_owner: false,
+            },
+        ),
         request(anonymous, &Claim { state, provider: "acme".into(), claim }),
         request(anonymous, &Release { state, claim }),
         request(Principal::Operator, &users::Create { user: new_user(2) }),

@@ -185,6 +185,7 @@ fn an_account_without_a_verified_owner_passes_to_the_employee() {
             ..NewUser::with_email(user(1), "alice@acme1.example".into())
         },
         session: Some(new_session(1)),
+        hides_accounts: false,
     };
     world.propose(Register(stranger)).expect("an account");
     let session = world.enter(5, employee(1, "alice")).expect("a session");

@@ -1,6 +1,7 @@
 //! Actions of the stranger. They use any session, token, organization and address that the stranger can name.
 
 use super::*;
+use crate::capability::email_verification::AccountProof;
 use crate::capability::email_verification::{Confirm, RequestChange};
 use crate::capability::organizations::{
     AcceptInvitation, Changes, RemoveMember, SettingsChanges, Transfer, Update,
@@ -85,7 +86,8 @@ fn register(model: &mut Model) -> Option<()> {
     };
     let (address, verification) = (user.email.clone(), mail(model.step, 1, Channel::Mail));
     let token = verification.token;
-    let registration = Registration { user, session: Some(new_session(model.step)) };
+    let registration =
+        Registration { user, session: Some(new_session(model.step)), hides_accounts: false };
     let register = crate::capability::email_verification::Register {
         registration,
         verification,
@@ -161,7 +163,8 @@ impl Model {
         let before = self.world.list::<User>(());
         let undo = mail(self.step, 3, Channel::Mail);
         let undo_token = undo.token;
-        self.send(by, Confirm { token, user, undo: Some(undo) })?;
+        let proof = user.map_or(AccountProof::None, AccountProof::User);
+        self.send(by, Confirm { token, proof, undo: Some(undo) })?;
         for User { profile, .. } in before {
             let now = self.world.get::<User>(profile.id);
             if now.is_some_and(|now| now.profile.email != profile.email) {

@@ -4,6 +4,7 @@ use janua_base::ids::ConnectionId;
 use janua_base::rate::Rate;
 
 use super::*;
+use crate::capability::email_verification::AccountProof;
 use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::organizations::{FrozenAccount, select};
 use crate::capability::sessions::SelectOrganization;
@@ -168,12 +169,17 @@ fn change_address(world: &mut World) {
     };
     world.propose_as(acting(1), change).expect("a request");
     let undo = Some(mail(1, 61, Channel::Mail));
-    let confirm = email_verification::Confirm { token: secret(1, 60), user: Some(user(1)), undo };
+    let confirm = email_verification::Confirm {
+        token: secret(1, 60),
+        proof: AccountProof::User(user(1)),
+        undo,
+    };
     world.propose_as(acting(1), confirm).expect("a new address");
 }
 
 fn undo(world: &mut World) {
-    let undo = email_verification::Confirm { token: secret(1, 61), user: None, undo: None };
+    let undo =
+        email_verification::Confirm { token: secret(1, 61), proof: AccountProof::None, undo: None };
     assert_eq!(world.propose(undo), Ok(email_verification::Confirmation::Restored));
 }
 

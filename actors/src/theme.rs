@@ -6,9 +6,9 @@ use std::fmt;
 /// Minimum contrast of text.
 const ENOUGH: f64 = 4.5;
 
-/// Background colours of links in light and dark mode, as in `pages.css`.
-const PAPER: Colour = Colour(0xff, 0xff, 0xff);
-const NIGHT: Colour = Colour(0x1a, 0x1d, 0x24);
+/// Backgrounds of links with the least contrast in light and dark mode, as in `pages.css`.
+const PAPER: Colour = Colour(0xee, 0xf0, 0xf3);
+const NIGHT: Colour = Colour(0x26, 0x2a, 0x33);
 
 /// Text colours of buttons.
 const WHITE: Colour = Colour(0xff, 0xff, 0xff);
@@ -19,6 +19,9 @@ const INK: Colour = Colour(0, 0, 0);
 pub struct Colour(u8, u8, u8);
 
 impl Colour {
+    /// The colour of a tenant without one, as in `pages.css`.
+    pub const DEFAULT: Self = Self(0x2f, 0x5b, 0xd8);
+
     /// Parses a colour from six hexadecimal digits.
     pub fn of_digits(digits: &str) -> Option<Self> {
         let formed = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
@@ -57,17 +60,15 @@ impl Colour {
     }
 
     /// Returns a readable text colour for this background.
-    fn ink(self) -> Self {
+    pub fn ink(self) -> Self {
         if self.contrast(WHITE) >= ENOUGH { WHITE } else { INK }
     }
 
     /// Returns the style sheet that applies the colour to the pages.
     pub fn style_sheet(self) -> String {
-        let rules = |link: Self| {
-            format!(":root{{--accent:{self};--on-accent:{};--link:{link}}}", self.ink())
-        };
         let (day, night) = (self.readable_on(PAPER, INK), self.readable_on(NIGHT, WHITE));
-        format!("{}@media (prefers-color-scheme:dark){{{}}}\n", rules(day), rules(night))
+        let ink = self.ink();
+        format!(":root{{--accent:{self};--on-accent:{ink};--link:light-dark({day},{night})}}\n")
     }
 }
 
@@ -102,8 +103,9 @@ mod tests {
     fn a_readable_colour_remains_unchanged() {
         let blue = Colour::of_digits("2f5bd8").unwrap();
         assert!(
-            blue.style_sheet()
-                .starts_with(":root{--accent:#2f5bd8;--on-accent:#ffffff;--link:#2f5bd8}")
+            blue.style_sheet().starts_with(
+                ":root{--accent:#2f5bd8;--on-accent:#ffffff;--link:light-dark(#2f5bd8,"
+            )
         );
         assert_eq!(Colour::of_digits("2f5bd"), None);
         assert_eq!(Colour::of_digits("+f5bd8"), None);

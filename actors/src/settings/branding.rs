@@ -1,0 +1,77 @@
+//! Appearance of a tenant's hosted pages and mails.
+
+use serde::{Deserialize, Serialize};
+use url::Url;
+
+use crate::error::RequestError;
+use crate::theme::Colour;
+
+/// Maximum length of a URL, in bytes. Every page contains it.
+const MAX_URL_LENGTH: usize = 2048;
+
+/// Appearance of hosted pages and mails. An empty text stands for none. Name and language are in `Mail`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub struct Branding {
+    /// An `https` URL of the logo, which replaces the name.
+    pub logo_url: String,
+    /// An `https` URL of the logo for dark mode.
+    pub dark_logo_url: String,
+    /// An `https` URL of the icon in the browser's tab.
+    pub favicon_url: String,
+    /// Colour as `#rrggbb`. Pages adjust its brightness for legible text.
+    pub primary_color: String,
+    /// URL of the terms of service.
+    pub terms_url: String,
+    /// URL of the privacy policy.
+    pub privacy_url: String,
+}
+
+impl Branding {
+    /// Returns the colour, if the tenant has one.
+    pub fn colour(&self) -> Option<Colour> {
+        self.primary_color.strip_prefix('#').and_then(Colour::of_digits)
+    }
+
+    /// Returns the URLs of the logo in light and in dark mode. A single logo serves both.
+    pub fn logos(&self) -> Option<(&str, &str)> {
+        match (self.logo_url.as_str(), self.dark_logo_url.as_str()) {
+            ("", "") => None,
+            (only, "") | ("", only) => Some((only, only)),
+            both => Some(both),
+        }
+    }
+
+    pub(super) fn check(&self) -> Result<(), RequestError> {
+        check_image("settings.branding.logoUrl", &self.logo_url)?;
+        check_image("settings.branding.darkLogoUrl", &self.dark_logo_url)?;
+        check_image("settings.branding.faviconUrl", &self.favicon_url)?;
+        check_link("settings.branding.termsUrl", &self.terms_url)?;
+        check_link("settings.branding.privacyUrl", &self.privacy_url)?;
+        if !self.primary_color.is_empty() && self.colour().is_none() {
+            let rule = "must be a colour such as #2f5bd8";
+            return Err(RequestError::field("settings.branding.primaryColor", rule));
+        }
+        Ok(())
+    }
+}
+
+fn check_image(field: &str, text: &str) -> Result<(), RequestError> {
+    check_url(field, text, &["https"])
+}
+
+/// Rejects a target of links that is no web page.
+pub(super) fn check_link(field: &str, text: &str) -> Result<(), RequestError> {
+    check_url(field, text, &["https", "http"])
+}
+
+fn check_url(field: &str, text: &str, schemes: &[&str]) -> Result<(), RequestError> {
+    // A browser resolves `https:path` against the page, so the slashes are required.
+    let has_scheme = text.split_once("://").is_some_and(|(scheme, _)| schemes.contains(&scheme));
+    if text.is_empty() || has_scheme && text.len() <= MAX_URL_LENGTH && Url::parse(text).is_ok() {
+        return Ok(());
+    }
+    let schemes = schemes.join(" or ");
+    let rule = format!("must be an {schemes} URL of at most {MAX_URL_LENGTH} bytes");
+    Err(RequestError::field(field, rule))
+}

@@ -1,0 +1,105 @@
+//! The checkboxes with which a form grants permissions.
+
+use std::borrow::Cow;
+
+use janua_http::call::Call;
+use janua_http::error::Error;
+use janua_http::fields::{self, FieldValue};
+use janua_http::input::{Form, Input, Schemas};
+use janua_state::permission::{Permission, Permissions};
+use serde::de::DeserializeOwned;
+use url::form_urlencoded;
+use utoipa::ToSchema;
+use utoipa::openapi::request_body::RequestBody;
+
+use super::{Selected, entries};
+
+/// Name of the checkboxes.
+const FIELD: &str = "permissions";
+
+/// Maximum number of permissions that a rejected form shows again. No role or member has as many.
+const MAX_CHOSEN: usize = 1000;
+
+/// A form in which `permissions` may occur many times. Its values become one text, separated by spaces.
+pub(super) struct FormWithPermissions<T>(pub(super) T);
+
+impl<T: DeserializeOwned + ToSchema + Send + 'static> Input for FormWithPermissions<T> {
+    const TAKES_BODY: bool = true;
+    const MEDIA_TYPES: &'static [&'static str] = Form::<T>::MEDIA_TYPES;
+
+    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
+        let pairs = form_urlencoded::parse(body);
+        let checked: Vec<Cow<'_, str>> =
+            pairs.filter(|(name, _)| name == FIELD).map(|(_, value)| value).collect();
+        let joined = form_urlencoded::Serializer::new(String::new())
+            .extend_pairs(pairs.filter(|(name, _)| name != FIELD))
+            .append_pair(FIELD, &checked.join(" "))
+            .finish();
+        Form::<T>::decode(call, joined.as_bytes()).map(|Form(form)| Self(form))
+    }
+
+    fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
+        Form::<T>::describe(schemas)
+    }
+}
+
+/// The checkboxes of one resource.
+pub(super) struct Resource {
+    pub(super) title: String,
+    pub(super) actions: Vec<Checkbox>,
+}
+
+/// The checkbox of one permission.
+pub(super) struct Checkbox {
+    pub(super) permission: String,
+    pub(super) label: String,
+    pub(super) is_checked: bool,
+}
+
+/// Returns permissions as the text of their field.
+pub(super) fn text<'a>(permissions: impl Iterator<Item = &'a Permission>) -> String {
+    permissions.map(Permission::as_str).collect::<Vec<_>>().join(" ")
+}
+
+/// Parses the text of the field.
+pub(super) fn parse(text: &str) -> Result<Permissions, Error> {
+    fields::Permissions::new(entries(text)).checked(FIELD)
+}
+
+/// Returns a checkbox for each permission that the visitor can grant.
+///
+/// Invariant: each permission in `chosen` has one too, also a wildcard. Otherwise saving the form would remove it.
+pub(super) async fn checkboxes(selected: &Selected, chosen: &str) -> Result<Vec<Resource>, Error> {
+    let t = selected.page.frame.t;
+    let chosen = entries(chosen);
+    let chosen = chosen.iter().filter_map(|one| Permission::parse_any(one).ok());
+    let chosen: Vec<_> = chosen.take(MAX_CHOSEN).collect();
+    let known = selected.page.owner.permissions().await?.into_iter().map(|one| one.permission);
+    let mut offered: Vec<_> = known.filter(|one| selected.allows(one)).collect();
+    for permission in &chosen {
+        if !offered.contains(permission) {
+            offered.push(permission.clone());
+        }
+    }
+    let mut resources: Vec<Resource> = Vec::new();
+    for permission in &offered {
+        let (resource, action) = permission.as_str().split_once(':').unwrap_or(("*", "*"));
+        let title = translated(t.permission_resources, resource);
+        let checkbox = Checkbox {
+            permission: permission.to_string(),
+            label: translated(t.permission_actions, action),
+            is_checked: chosen.contains(permission),
+        };
+        match resources.iter_mut().find(|known| known.title == title) {
+            Some(known) => known.actions.push(checkbox),
+            None => resources.push(Resource { title, actions: vec![checkbox] }),
+        }
+    }
+    Ok(resources)
+}
+
+/// Finds a name in a text of the form `name=Title|other=Other title`. Names that a tenant has defined stay as they are.
+fn translated(titles: &str, name: &str) -> String {
+    let mut titles = titles.split('|');
+    titles.find_map(|entry| entry.strip_prefix(name)?.strip_prefix('=')).unwrap_or(name).into()
+}

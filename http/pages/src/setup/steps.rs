@@ -1,0 +1,83 @@
+//! Steps of the setup page.
+//!
+//! The page contains the forms of all steps and shows one. The script can then change the step without losing input.
+
+use janua_actors::capability::single_sign_on::Setup;
+use janua_state::capability::single_sign_on::TestResult;
+
+use crate::texts::SetupTexts;
+
+/// A step of the setup.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Step {
+    Domain,
+    Provider,
+    /// Provisioning by SCIM, which is optional.
+    Directory,
+    Test,
+}
+
+/// A step in the progress bar.
+pub(super) struct Progress {
+    /// Value of the parameter `step`.
+    pub(super) name: &'static str,
+    pub(super) title: &'static str,
+    pub(super) is_complete: bool,
+}
+
+impl Step {
+    const ALL: [Self; 4] = [Self::Domain, Self::Provider, Self::Directory, Self::Test];
+
+    /// Returns the value of the parameter `step`.
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Domain => "domain",
+            Self::Provider => "provider",
+            Self::Directory => "directory",
+            Self::Test => "test",
+        }
+    }
+
+    /// Returns the step with this name, else the first required step that is not complete.
+    pub(super) fn select(name: Option<&str>, setup: &Setup) -> Self {
+        let named = Self::ALL.into_iter().find(|step| Some(step.name()) == name);
+        let open = [Self::Domain, Self::Provider].into_iter().find(|step| !step.is_complete(setup));
+        named.or(open).unwrap_or(Self::Test)
+    }
+
+    /// Returns the step whose form has this action.
+    pub(super) fn of_action(action: &str) -> Self {
+        match action {
+            "add-domain" | "verify-domain" | "remove-domain" => Self::Domain,
+            "issue-scim-token" => Self::Directory,
+            "test" | "finish" => Self::Test,
+            _ => Self::Provider,
+        }
+    }
+
+    /// True if the step needs no further input.
+    pub(super) fn is_complete(self, setup: &Setup) -> bool {
+        match self {
+            Self::Domain => setup.domains.iter().any(|domain| domain.verified.is_some()),
+            Self::Provider => setup.connection.as_ref().is_some_and(|known| known.is_complete()),
+            Self::Directory => setup.requests.iter().any(|request| request.reason.is_none()),
+            Self::Test => {
+                setup.tests.iter().any(|test| matches!(test.result, TestResult::Accepted(_)))
+            }
+        }
+    }
+}
+
+/// Returns the state of each step.
+pub(super) fn progress(setup: &Setup, t: &SetupTexts) -> [Progress; 4] {
+    Step::ALL.map(|step| Progress {
+        name: step.name(),
+        title: match step {
+            Step::Domain => t.step_domain,
+            Step::Provider => t.step_provider,
+            Step::Directory => t.step_directory,
+            Step::Test => t.step_test,
+        },
+        is_complete: step.is_complete(setup),
+    })
+}
