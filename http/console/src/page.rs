@@ -159,5 +159,8 @@ impl Page {
 /// Returns the context of a login, which continues the session of this browser.
 pub fn login_context(call: &Call) -> Context {
     let cookie = ConsoleCookie::Session.of(&call.app, &call.headers);
-    Context { hosted_login: Some(HostedLogin { cookie, redirect: Box::default() }), ..call.context() }
+    Context {
+        hosted_login: Some(HostedLogin { cookie, redirect: Box::default() }),
+        ..call.context()
+    }
 }
