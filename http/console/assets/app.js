@@ -1,0 +1,66 @@
+/** Loads the administrator and the tenant, and shows the page that the address names. */
+
+import { useLayoutEffect } from 'preact/hooks';
+
+import { DialogHost } from './components/dialog.js';
+import { Page } from './components/layout.js';
+import { OutageBanner, Shell } from './components/shell.js';
+import { Empty, Pending } from './components/states.js';
+import { ToastHost } from './components/toast.js';
+import { request } from './lib/api.js';
+import { useStore } from './lib/hooks.js';
+import { html } from './lib/html.js';
+import { t } from './lib/i18n.js';
+import { useQuery } from './lib/query.js';
+import { navigate, route, tenantLink } from './lib/router.js';
+import { allows, homeTenant, requiresRole, session } from './lib/session.js';
+import { NAVIGATION } from './pages/index.js';
+
+export function App() {
+  const me = useQuery(request('GET /admin/me', {}));
+  const { tenant } = useStore(route);
+  session.administrator = me.data;
+
+  useLayoutEffect(() => {
+    if (me.data && !tenant) navigate(tenantLink(homeTenant()), { replace: true });
+  }, [me.data, tenant]);
+
+  if (!me.data || !tenant) {
+    return html`
+      <main class="centered">
+        <h1 class="unseen">Janua</h1>
+        <div class="stack start"><${OutageBanner} /><${Pending} query=${me} /></div>
+      </main>`;
+  }
+  return html`<${TenantConsole} key=${tenant} /><${DialogHost} /><${ToastHost} />`;
+}
+
+function TenantConsole() {
+  const tenant = useQuery(request('GET /tenant', {}));
+  return html`
+    <${Shell} navigation=${NAVIGATION} tenant=${tenant.data}><${CurrentPage} tenant=${tenant} /><//>`;
+}
+
+/** @param {{ tenant: Query<Tenant> }} props */
+function CurrentPage({ tenant }) {
+  const { page: name, id, tab, params } = useStore(route);
+  const page = NAVIGATION.flatMap((group) => group.pages).find((page) => page.name === name);
+  if (!page) return html`<${DeadEnd} title=${t('Page not found')} text=${t('This address leads to no page.')} />`;
+  if (!allows(page.role)) return html`<${DeadEnd} title=${page.label} text=${requiresRole(page.role)} />`;
+
+  // An operator can manage the cluster without a tenant.
+  if (tenant.error?.status === 404 && page.role !== 'operator') {
+    const text = t('The tenant does not exist, or you have no role in it. Select another one above.');
+    return html`<${DeadEnd} title=${t('Tenant not found')} text=${text} />`;
+  }
+  if (!tenant.data && page.role !== 'operator') {
+    return html`<${Page} title=${page.label}><${Pending} query=${tenant} /><//>`;
+  }
+  const component = (id && page.detail) || page.component;
+  return html`<${component} key=${`${name}/${id}`} tenant=${tenant.data} id=${id} tab=${tab} params=${params} />`;
+}
+
+/** @param {{ title: string, text: string }} props */
+function DeadEnd({ title, text }) {
+  return html`<${Page} title=${title}><div class="card"><${Empty} icon="ban" text=${text} /></div><//>`;
+}

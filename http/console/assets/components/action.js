@@ -1,0 +1,121 @@
+/** Buttons that open the form of an action in a dialog. */
+
+import { useEffect, useState } from 'preact/hooks';
+
+import { actionId, obstacleOf } from '../lib/actions.js';
+import { findDraft } from '../lib/drafts.js';
+import { outage } from '../lib/health.js';
+import { useStore } from '../lib/hooks.js';
+import { html } from '../lib/html.js';
+import { t } from '../lib/i18n.js';
+import { navigate } from '../lib/router.js';
+import { session } from '../lib/session.js';
+import { closeDialog, Dialog, showDialog } from './dialog.js';
+import { Form } from './form.js';
+import { Icon } from './icon.js';
+import { Card } from './layout.js';
+import { showToast } from './toast.js';
+
+/** @typedef {'primary' | 'plain' | 'plain small' | 'ghost small'} ButtonKind */
+
+/**
+ * A button that needs a role. Without it, the button stays focusable and names the reason.
+ * @param {{ action: Pick<Action, 'role' | 'obstacle' | 'label' | 'icon' | 'isDestructive'>, kind?: ButtonKind, onClick: () => void }} props
+ */
+export function GuardedButton({ action, kind = 'plain', onClick }) {
+  useStore(outage);
+  const obstacle = obstacleOf(action);
+  return html`
+    <button
+      type="button"
+      class="${kind} ${action.isDestructive ? 'danger' : ''}"
+      aria-disabled=${Boolean(obstacle)}
+      title=${obstacle}
+      onClick=${obstacle ? () => showToast(obstacle, 'lock') : onClick}
+    >
+      ${action.icon && html`<${Icon} name=${action.icon} />`}${action.label}
+    </button>`;
+}
+
+/**
+ * @param {Action} action
+ * @param {ButtonKind} [kind]
+ */
+export function actionButton(action, kind) {
+  return html`<${ActionButton} key=${actionId(action)} action=${action} kind=${kind} />`;
+}
+
+/** @param {{ action: Action, kind?: ButtonKind }} props */
+function ActionButton({ action, kind }) {
+  const open = () => showDialog(html`<${ActionDialog} action=${action} />`);
+  // A dialog that a new login has interrupted opens again.
+  useEffect(() => void (findDraft(actionId(action), session.administrator?.id) && open()), []);
+  return html`<${GuardedButton} action=${action} kind=${kind} onClick=${open} />`;
+}
+
+/**
+ * The buttons of a table's row.
+ * @param {(Action | false | undefined)[]} actions
+ */
+export function rowActions(...actions) {
+  return html`<div class="actions">${actions.map((action) => action && actionButton(action, 'ghost small'))}</div>`;
+}
+
+/**
+ * A card that lists actions with their effects. Destructive ones stand last.
+ * @param {string} title
+ * @param {(Action | false)[]} actions
+ */
+export function actionCard(title, actions) {
+  const offered = actions.filter((action) => action !== false);
+  return html`
+    <${Card} title=${title} kind=${offered.every((action) => action.isDestructive) ? 'danger' : ''}>
+      <ul class="list">
+        ${offered.map(
+          (action) => html`
+            <li>
+              <div class="grow">
+                <p class="name">${action.label}</p>
+                <p class="hint">${action.description} ${obstacleOf(action)}</p>
+              </div>
+              ${actionButton(action, 'plain small')}
+            </li>`,
+        )}
+      </ul>
+    <//>`;
+}
+
+/** @param {{ action: Action }} props */
+function ActionDialog({ action }) {
+  const [outcome, setOutcome] = useState(/** @type {{ result: any, content: Markup } | undefined} */ (undefined));
+
+  /** @param {any} result */
+  function finish(result) {
+    closeDialog();
+    if (action.next) navigate(action.next(result));
+  }
+
+  /** @param {any} result */
+  function onDone(result) {
+    const content = action.result?.(result);
+    if (content) setOutcome({ result, content });
+    else finish(result);
+  }
+
+  const close = outcome ? () => finish(outcome.result) : closeDialog;
+  return html`
+    <${Dialog} title=${action.title ?? action.label} description=${!outcome && action.description} onClose=${close}>
+      ${
+        outcome
+          ? html`
+            <div class="stack" role="status">${outcome.content}</div>
+            <footer><button ref=${focus} onClick=${close}>${t('Done')}</button></footer>`
+          : html`<${Form} action=${action} onDone=${onDone} onCancel=${close} />`
+      }
+    <//>`;
+}
+
+/** @param {HTMLElement | null} element */
+function focus(element) {
+  element?.focus();
+}

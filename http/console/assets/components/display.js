@@ -1,0 +1,120 @@
+/** Small parts that show one value. */
+
+import { useState } from 'preact/hooks';
+
+import { formatExact, formatRelative, fullName } from '../lib/format.js';
+import { useStore } from '../lib/hooks.js';
+import { html } from '../lib/html.js';
+import { t } from '../lib/i18n.js';
+import { Store } from '../lib/store.js';
+import { Icon } from './icon.js';
+
+/** @type {Record<Tone, { icon: IconName, notice: string }>} */
+const TONES = {
+  good: { icon: 'check', notice: 'done' },
+  warn: { icon: 'clock', notice: 'warning' },
+  bad: { icon: 'alert', notice: 'problem' },
+  neutral: { icon: 'minus', notice: 'note' },
+};
+
+const clock = new Store(0);
+setInterval(() => clock.set(Date.now()), 5000);
+
+/**
+ * A status has a text and an icon, never only a colour.
+ * @param {Tone} tone
+ * @param {string} text
+ * @param {IconName} [icon]
+ */
+export function status(tone, text, icon = TONES[tone].icon) {
+  return html`<span class="tag ${tone}"><${Icon} name=${icon} />${text}</span>`;
+}
+
+/**
+ * Shows the first texts, and the number of the others.
+ * @param {string[]} texts
+ */
+export function tags(texts, max = 3) {
+  if (texts.length === 0) return none();
+  const others = texts.slice(max);
+  return html`
+    <span class="tags">
+      ${texts.slice(0, max).map((text) => html`<span class="tag">${text}</span>`)}
+      ${others.length > 0 && html`<span class="tag" tabindex="0" title=${others.join(', ')}>+${others.length}</span>`}
+    </span>`;
+}
+
+/** The placeholder for an absent value. */
+export function none(text = '—') {
+  return html`<span class="soft">${text}</span>`;
+}
+
+/**
+ * A relative time. Focus and hover show the exact one.
+ * @param {string | number | null | undefined} value
+ */
+export function time(value, absent = t('Never')) {
+  return value ? html`<${RelativeTime} value=${value} />` : none(absent);
+}
+
+/** @param {{ value: string | number }} props */
+function RelativeTime({ value }) {
+  useStore(clock);
+  return html`
+    <time tabindex="0" datetime=${new Date(value).toISOString()} title=${formatExact(value)}>${formatRelative(value)}</time>`;
+}
+
+/** @param {{ tone: Tone, action?: Markup, children: Markup }} props */
+export function Notice({ tone, action, children }) {
+  const icon = { good: 'check', warn: 'alert', bad: 'alert', neutral: 'info' }[tone];
+  return html`
+    <div class="notice ${TONES[tone].notice}"><${Icon} name=${icon} /><div class="grow">${children}</div>${action}</div>`;
+}
+
+/** @param {{ name: string, picture?: string | null, kind?: string }} props */
+export function Avatar({ name, picture, kind = '' }) {
+  const [isBroken, setBroken] = useState(false);
+  if (picture?.startsWith('https://') && !isBroken) {
+    return html`
+      <img class="avatar ${kind}" src=${picture} alt="" referrerpolicy="no-referrer" onError=${() => setBroken(true)} />`;
+  }
+  const initials = name.split(/\s+/, 2).map((word) => word.match(/[\p{L}\p{N}]/u)?.[0] ?? '');
+  return html`<span class="avatar ${kind}" aria-hidden="true">${initials.join('').toUpperCase()}</span>`;
+}
+
+/**
+ * The first cell of a row: a picture or an icon, a name and a second line.
+ * @param {{ name: string, detail?: Markup, href?: string, icon?: IconName, picture?: string | null }} subject
+ */
+export function subject({ name, detail, href, icon, picture }) {
+  return html`
+    <div class="person">
+      ${
+        icon
+          ? html`<span class="tile"><${Icon} name=${icon} /></span>`
+          : html`<${Avatar} name=${name} picture=${picture} />`
+      }
+      <div>
+        ${href ? html`<a class="name" href=${href}>${name}</a>` : html`<span class="name">${name}</span>`}
+        ${detail && html`<div class="hint">${detail}</div>`}
+      </div>
+    </div>`;
+}
+
+/**
+ * @param {Pick<Api.ManagedUser, 'email' | 'firstName' | 'lastName' | 'avatar'>} user
+ * @param {string} href
+ */
+export function person(user, href) {
+  const name = fullName(user);
+  return subject({ name: name || user.email, detail: name && user.email, picture: user.avatar, href });
+}
+
+/**
+ * Labels with their values.
+ * @param {[string, Markup][]} entries
+ */
+export function facts(entries) {
+  return html`
+    <dl class="facts">${entries.map(([label, value]) => html`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>`;
+}

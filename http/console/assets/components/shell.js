@@ -1,0 +1,150 @@
+/** The frame of every page: navigation, tenant selector, search and the banner of an outage. */
+
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+
+import { describeOutage, outage, RECOVERY_GUIDE } from '../lib/health.js';
+import { useStore } from '../lib/hooks.js';
+import { html } from '../lib/html.js';
+import { fill, t } from '../lib/i18n.js';
+import { loadedAt } from '../lib/query.js';
+import { link, route } from '../lib/router.js';
+import { allows, ROLE_NAMES, roleOf, session, signOut } from '../lib/session.js';
+import { Avatar, Notice, time } from './display.js';
+import { filterMatches, showFinder, useOrganizationMatches, useTenantMatches, useUserMatches } from './finder.js';
+import { Icon } from './icon.js';
+import { ExternalLink } from './layout.js';
+import { showToast } from './toast.js';
+
+/** @import { PageGroup } from '../pages/index.js' */
+
+const LOGO = new URL('../icon.svg', import.meta.url).href;
+
+/** @param {{ navigation: PageGroup[], tenant?: Tenant, children: Markup }} props */
+export function Shell({ navigation, tenant, children }) {
+  const { tenant: tenantId, page, id } = useStore(route);
+  const isOutage = useStore(outage);
+  const [isMenuOpen, setMenuOpen] = useState(false);
+  const main = useRef(/** @type {HTMLElement | null} */ (null));
+  const groups = navigation
+    .map(({ label, pages }) => ({ label, pages: pages.filter(({ role }) => allows(role)) }))
+    .filter(({ pages }) => pages.length > 0);
+  const search = () => showSearch(groups);
+  useShortcut(search);
+
+  // A new page starts at its top, also for keyboards and screen readers.
+  useLayoutEffect(
+    () => () => {
+      main.current?.focus({ preventScroll: true });
+      scrollTo(0, 0);
+    },
+    [page, id],
+  );
+
+  const selectTenant = () => showFinder({ title: t('Select a tenant'), useGroups: (text) => [useTenantMatches(text)] });
+  const name = tenant?.name ?? tenantId;
+  return html`
+    <div class="shell console ${isMenuOpen ? 'menu-open' : ''}">
+      <header class="topbar">
+        <button class="skip plain" onClick=${() => main.current?.focus()}>${t('Skip to content')}</button>
+        <button class="ghost square menu" aria-label=${t('Menu')} aria-expanded=${isMenuOpen} onClick=${() => setMenuOpen(!isMenuOpen)}>
+          <${Icon} name=${isMenuOpen ? 'close' : 'menu'} />
+        </button>
+        <button class="ghost tenant" aria-haspopup="dialog" onClick=${selectTenant}>
+          <${Avatar} name=${name} kind="small square" />
+          <span class="unseen">${t('Tenant')}: </span><span class="name">${name}</span><${Icon} name="selector" />
+        </button>
+        <button class="plain find" aria-haspopup="dialog" aria-keyshortcuts="/ Control+K" onClick=${search}>
+          <${Icon} name="search" /><span>${t('Search')}</span><kbd aria-hidden="true">Ctrl K</kbd>
+        </button>
+      </header>
+      <${Sidebar} groups=${groups} current=${page} onClick=${() => setMenuOpen(false)} />
+      <main ref=${main} tabindex="-1">
+        <${OutageBanner} hasData />
+        <div class="content ${isOutage ? 'outdated' : ''}">${children}</div>
+      </main>
+    </div>`;
+}
+
+/** @param {{ groups: PageGroup[], current: string, onClick: () => void }} props */
+function Sidebar({ groups, current, onClick }) {
+  const me = session.administrator;
+  const role = roleOf(me);
+  const leave = () => signOut().catch((error) => showToast(error.message, 'alert'));
+  return html`
+    <aside class="sidebar" onClick=${onClick}>
+      <a class="brand" href=${link('overview')}><img src=${LOGO} alt="" />Janua</a>
+      <nav class="sidenav" aria-label=${t('Pages')}>
+        ${groups.map(
+          ({ label, pages }) => html`
+            ${label && html`<p class="group">${label}</p>`}
+            <ul>
+              ${pages.map(
+                ({ name, label, icon }) => html`
+                  <li>
+                    <a href=${link(name)} aria-current=${name === current ? 'page' : null}><${Icon} name=${icon} />${label}</a>
+                  </li>`,
+              )}
+            </ul>`,
+        )}
+      </nav>
+      <div class="account">
+        <a href=${link('administrators/account')}>
+          <${Avatar} name=${me?.name} />
+          <span><span class="name">${me?.name}</span><span class="hint">${role && ROLE_NAMES[role]}</span></span>
+        </a>
+        <button class="ghost square quiet" aria-label=${t('Sign out')} onClick=${leave}><${Icon} name="signOut" /></button>
+      </div>
+    </aside>`;
+}
+
+/** @param {PageGroup[]} groups */
+function showSearch(groups) {
+  const pages = groups
+    .flatMap(({ pages }) => pages)
+    .map(({ name, label }) => ({ id: name, name: label, href: link(name) }));
+  showFinder({
+    title: t('Search users, organizations, tenants and pages'),
+    useGroups: (text) => [
+      { label: t('Pages'), icon: 'chevronRight', matches: filterMatches(pages, text) },
+      useUserMatches(text || undefined),
+      useOrganizationMatches(text || undefined),
+      useTenantMatches(text || undefined),
+    ],
+  });
+}
+
+/**
+ * Calls `search` for `Ctrl-K`, and for `/` outside of fields.
+ * @param {() => void} search
+ */
+function useShortcut(search) {
+  useEffect(() => {
+    /** @param {KeyboardEvent} event */
+    function onKeyDown(event) {
+      const isTyping = event.target instanceof Element && event.target.matches('input, textarea, select');
+      const isShortcut = event.key === 'k' ? event.ctrlKey || event.metaKey : event.key === '/' && !isTyping;
+      if (!isShortcut) return;
+      event.preventDefault();
+      search();
+    }
+    addEventListener('keydown', onKeyDown);
+    return () => removeEventListener('keydown', onKeyDown);
+  });
+}
+
+/** @param {{ hasData?: boolean }} props */
+export function OutageBanner({ hasData }) {
+  const current = useStore(outage);
+  if (!current) return null;
+  const guide = html`<${ExternalLink} href=${RECOVERY_GUIDE} kind="plain small">${t('Recovery guide')}<//>`;
+  return html`
+    <div class="outage">
+      <${Notice} tone="bad" action=${guide}>
+        <p role="alert"><strong>${describeOutage(current)}</strong></p>
+        <p>
+          ${hasData && fill(t('Actions are disabled. The data below was loaded {time}.'), { time: time(loadedAt.value) })}
+          ${' '}${t('This page recovers by itself.')}
+        </p>
+      <//>
+    </div>`;
+}

@@ -1,0 +1,139 @@
+/** Lists as tables, with their empty states and pages. Below 640 px, each row becomes a card. */
+
+import { Fragment } from 'preact';
+
+import { requestOf } from '../lib/actions.js';
+import { toCurl } from '../lib/api.js';
+import { html } from '../lib/html.js';
+import { plural, t } from '../lib/i18n.js';
+import { linkWith, navigate, route } from '../lib/router.js';
+import { actionButton } from './action.js';
+import { CodeBlock } from './copy.js';
+import { Icon } from './icon.js';
+import { Empty, Pending } from './states.js';
+
+export const PAGE_SIZE = 25;
+
+/** @type {Map<string, string>} The cursor of the previous page, by the cursor of each visited page. */
+const previousCursors = new Map();
+
+/**
+ * An empty list. `example` has the values for the `curl` command of the first action.
+ * @typedef {{ icon: IconName, text: string, action?: Action, example?: Values }} EmptyState
+ */
+
+/**
+ * The content of a card: the rows of a query, or the reason for their absence.
+ * @template Row
+ * @param {object} options
+ * @param {Query<object>} options.query
+ * @param {Row[] | undefined} options.rows
+ * @param {Column<Row>[]} options.columns
+ * @param {EmptyState} options.empty
+ * @param {string[]} [options.filters] parameters of the address that restrict the list
+ * @param {{ id: (row: Row) => string, content: (row: Row) => Markup }} [options.details] content of an expanded row
+ * @param {string | false} [options.cursor] parameter of the address for the page; false for a list without pages
+ */
+export function table({ query, rows, columns, empty, filters = [], details, cursor = 'cursor' }) {
+  const isFiltered = filters.some((name) => route.value.params[name]);
+  return html`
+    <${Pending} query=${query} />
+    ${rows?.length === 0 && (isFiltered ? noMatch(filters) : emptyState(empty))}
+    ${rows && rows.length > 0 && plainTable(rows, columns, details)}
+    ${rows && cursor && pager(query.data ?? {}, cursor)}`;
+}
+
+/**
+ * @template Row
+ * @param {Row[]} rows
+ * @param {Column<Row>[]} columns
+ * @param {{ id: (row: Row) => string, content: (row: Row) => Markup }} [details]
+ */
+export function plainTable(rows, columns, details) {
+  const headings = columns.map(
+    ({ label, isActions }) => html`<th scope="col"><span class=${isActions ? 'unseen' : ''}>${label}</span></th>`,
+  );
+  const body = rows.map((row) => {
+    const id = details?.id(row);
+    const isOpen = Boolean(id) && route.value.params.row === id;
+    const cells = columns.map(({ label, cell, isActions }, index) => {
+      const shownLabel = index > 0 && !isActions ? label : null;
+      return html`<td class=${isActions ? 'end' : null} data-label=${shownLabel}>${cell(row)}</td>`;
+    });
+    return html`
+      <${Fragment} key=${id}>
+        <tr class=${isOpen ? 'open' : null} onClick=${followRow}>${cells}${id && expander(id, isOpen)}</tr>
+        ${isOpen && html`<tr class="details"><td colspan=${columns.length + 1}>${details?.content(row)}</td></tr>`}
+      <//>`;
+  });
+  return html`
+    <div class="table">
+      <table>
+        <thead>
+          <tr>${headings}${details && html`<th scope="col"><span class="unseen">${t('Details')}</span></th>`}</tr>
+        </thead>
+        <tbody>${body}</tbody>
+      </table>
+    </div>`;
+}
+
+/**
+ * A click on the free space of a row expands it, or follows its first link.
+ * @param {{ target: Element, currentTarget: Element }} event
+ */
+function followRow({ target, currentTarget }) {
+  if (target.closest('a, button, [tabindex]') || !getSelection()?.isCollapsed) return;
+  const control = currentTarget.querySelector('.expander button') ?? currentTarget.querySelector('.person a');
+  if (control instanceof HTMLElement) control.click();
+}
+
+/**
+ * @param {string} id
+ * @param {boolean} isOpen
+ */
+function expander(id, isOpen) {
+  const toggle = () => navigate(linkWith({ row: isOpen ? '' : id }), { replace: true });
+  return html`
+    <td class="expander">
+      <button class="ghost small square quiet" aria-label=${t('Details')} aria-expanded=${isOpen} onClick=${toggle}>
+        <${Icon} name=${isOpen ? 'chevronDown' : 'chevronRight'} />
+      </button>
+    </td>`;
+}
+
+/** @param {EmptyState} state */
+export function emptyState({ icon, text, action, example = {} }) {
+  return html`
+    <${Empty} icon=${icon} text=${text}>
+      ${action && html`${actionButton(action)}<${CodeBlock} code=${toCurl(requestOf(action, example))} />`}
+    <//>`;
+}
+
+/** @param {string[]} filters */
+function noMatch(filters) {
+  const cleared = linkWith(Object.fromEntries([...filters, 'cursor'].map((name) => [name, ''])));
+  return html`
+    <${Empty} icon="search" text=${t('Nothing matches your search.')}>
+      <a class="button plain" href=${cleared}>${t('Clear filters')}</a>
+    <//>`;
+}
+
+/**
+ * @param {Partial<Api.PageInfo>} page
+ * @param {string} parameter
+ */
+function pager({ totalCount = 0, nextCursor }, parameter) {
+  const cursor = route.value.params[parameter] ?? '';
+  if (!cursor && !nextCursor) return null;
+  if (nextCursor) previousCursors.set(nextCursor, cursor);
+  /** @type {(target: string, label: string) => Markup} */
+  const step = (target, label) =>
+    html`<a class="button plain small" href=${linkWith({ [parameter]: target, row: '' })}>${label}</a>`;
+  const previous = previousCursors.get(cursor);
+  return html`
+    <footer>
+      <span class="grow hint">${plural(totalCount, '{count} result', '{count} results')}</span>
+      ${cursor && step(previous ?? '', previous === undefined ? t('First page') : t('Previous'))}
+      ${nextCursor && step(nextCursor, t('Next'))}
+    </footer>`;
+}

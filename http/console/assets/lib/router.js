@@ -1,0 +1,66 @@
+/**
+ * Addresses of pages: `#/TENANT/PAGE/ID/TAB?PARAMS`.
+ *
+ * Decision: the route is in the fragment. The document's path never changes, so relative addresses work behind any
+ * proxy and base path.
+ */
+
+import { Store } from './store.js';
+
+/** @typedef {Record<string, string | undefined>} Params */
+
+export const route = new Store(readAddress());
+
+addEventListener('hashchange', () => route.set(readAddress()));
+
+function readAddress() {
+  const [path = '', query] = location.hash.slice(2).split('?');
+  // Ids need no encoding. Other characters could change the path of a request or a header.
+  const [tenant = '', page = '', id = '', tab = ''] = path.split('/').map((part) => part.replace(/[^\w-]/g, '_'));
+  /** @type {Params} */
+  const params = Object.fromEntries(new URLSearchParams(query));
+  return { path, tenant, page: page || 'overview', id, tab, params };
+}
+
+/** @param {Params} params */
+function queryOf(params) {
+  const query = new URLSearchParams();
+  for (const [name, value] of Object.entries(params)) if (value) query.set(name, value);
+  return query.size ? `?${query}` : '';
+}
+
+/**
+ * Returns the address of a page of the selected tenant.
+ * @param {string} path such as `users/usr_1/sessions`
+ * @param {Params} [params]
+ */
+export function link(path, params = {}) {
+  return `#/${route.value.tenant}/${path}${queryOf(params)}`;
+}
+
+/** @param {string} tenant */
+export function tenantLink(tenant, page = 'overview') {
+  return `#/${tenant}/${page}`;
+}
+
+/**
+ * Returns the address of this page with changed parameters. An empty value removes a parameter.
+ * @param {Params} changes
+ */
+export function linkWith(changes) {
+  return `#/${route.value.path}${queryOf({ ...route.value.params, ...changes })}`;
+}
+
+/** @param {string} address */
+export function navigate(address, { replace = false } = {}) {
+  history[replace ? 'replaceState' : 'pushState'](null, '', address);
+  route.set(readAddress());
+}
+
+/**
+ * Changes the filters of a list, and returns to its first page.
+ * @param {Params} changes
+ */
+export function setFilters(changes, { replace = false } = {}) {
+  navigate(linkWith({ ...changes, cursor: '', row: '' }), { replace });
+}

@@ -1,0 +1,164 @@
+/** Administrators: accounts and their roles. A form changes the role in the selected tenant and keeps the others. */
+
+import { actionButton, rowActions } from '../../components/action.js';
+import { Secret } from '../../components/copy.js';
+import { status, subject, tags, time } from '../../components/display.js';
+import { Card, Page, tabs } from '../../components/layout.js';
+import { Empty } from '../../components/states.js';
+import { PAGE_SIZE, table } from '../../components/table.js';
+import { action } from '../../lib/actions.js';
+import { request } from '../../lib/api.js';
+import { html } from '../../lib/html.js';
+import { fill, t } from '../../lib/i18n.js';
+import { useQuery } from '../../lib/query.js';
+import { link } from '../../lib/router.js';
+import { allows, requiresRole, ROLE_NAMES, roleOf } from '../../lib/session.js';
+import { Account } from './account.js';
+
+/** @type {Record<string, string>} */
+const METHODS = { passkey: t('Passkey'), password: t('Password'), totp: t('Authenticator app') };
+
+/** @type {(Choice & { value: AdminRole })[]} */
+const ROLES = [
+  { value: 'viewer', label: ROLE_NAMES.viewer, hint: t('Reads everything in this tenant.') },
+  { value: 'support', label: ROLE_NAMES.support, hint: t('Also helps users who cannot sign in.') },
+  { value: 'admin', label: ROLE_NAMES.admin, hint: t('Changes everything in this tenant.') },
+  { value: 'operator', label: ROLE_NAMES.operator, hint: t('Manages all tenants and the cluster.') },
+];
+
+const TABS = [
+  { name: 'team', label: t('Team'), component: Team },
+  { name: 'account', label: t('Your account'), component: Account },
+];
+
+/** @param {PageProps} props */
+export function Administrators(props) {
+  const selected = props.id || (allows('admin') ? 'team' : 'account');
+  const actions = selected === 'team' && actionButton(invite(props.tenant), 'primary');
+  return html`
+    <${Page} title=${t('Administrators')} lead=${t('The people who can use this console.')} actions=${actions}>
+      ${tabs(TABS, { selected, href: (tab) => link(`administrators/${tab}`), props })}
+    <//>`;
+}
+
+/** @param {PageProps} props */
+function Team({ tenant, params: { cursor } }) {
+  const isAllowed = allows('admin');
+  const query = useQuery(
+    isAllowed ? request('GET /admin/administrators', { query: { cursor, limit: PAGE_SIZE } }) : undefined,
+  );
+  const hasOthers = query.data?.administrators.some(({ grants }) =>
+    grants.some(({ tenantId }) => tenantId && tenantId !== tenant.id),
+  );
+  const others = useQuery(hasOthers ? request('GET /admin/tenants', { query: { limit: 100 } }) : undefined);
+  if (!isAllowed) return html`<${Card}><${Empty} icon="lock" text=${requiresRole('admin')} /><//>`;
+
+  const tenants = [tenant, ...(others.data?.tenants ?? [])];
+  /** @param {Administrator['grants'][number]} grant */
+  const describe = ({ role, tenantId }) =>
+    tenantId
+      ? `${ROLE_NAMES[role]} · ${tenants.find(({ id }) => id === tenantId)?.name ?? tenantId}`
+      : ROLE_NAMES[role];
+  return html`
+    <${Card}>
+      ${table({
+        query,
+        rows: query.data?.administrators,
+        columns: [
+          { label: t('Administrator'), cell: ({ name, email }) => subject({ name, detail: email }) },
+          { label: t('Roles'), cell: ({ grants }) => tags(grants.map(describe)) },
+          {
+            label: t('Login methods'),
+            cell: (account) =>
+              account.status === 'invited'
+                ? status('warn', t('Invited'))
+                : tags(account.methods.map((method) => METHODS[method] ?? method)),
+          },
+          { label: t('Last login'), cell: (account) => time(account.lastLoginAt) },
+          { label: t('Actions'), isActions: true, cell: (account) => administratorActions(account, tenant) },
+        ],
+        empty: { icon: 'shield', text: t('This tenant has no administrators of its own.'), action: invite(tenant) },
+      })}
+    <//>`;
+}
+
+/** @type {(tenant: Tenant) => Field<'local.role'>} */
+const roleField = ({ name }) => ({
+  name: 'local.role',
+  label: t('Role in {name}', { name }),
+  type: 'radios',
+  choices: ROLES.filter(({ value }) => allows(value)),
+});
+
+/** @type {(role: AdminRole, tenant: Tenant) => Administrator['grants'][number]} */
+const grant = (role, tenant) => ({ role, tenantId: role === 'operator' ? null : tenant.id });
+
+/** @param {{ url: string, expiresAt: string }} link */
+function showLink({ url, expiresAt }) {
+  return html`
+    <${Secret} label=${t('Setup link')} value=${url} />
+    <p class="hint">${fill(t('The link expires {time}.'), { time: time(expiresAt) })}</p>`;
+}
+
+/** @param {Tenant} tenant */
+function invite(tenant) {
+  return action({
+    operation: 'POST /admin/administrators',
+    role: 'admin',
+    label: t('Invite administrator'),
+    icon: 'plus',
+    initial: { local: { role: 'viewer' } },
+    fields: [
+      { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
+      { name: 'email', label: t('Email address'), type: 'email', isRequired: true, isHalf: true },
+      roleField(tenant),
+    ],
+    body: ({ name, email, local }) => ({ name, email, grants: [grant(local?.role ?? 'viewer', tenant)] }),
+    success: ({ email }) => t('Added {name}.', { name: email }),
+    result: ({ link }) => link && showLink(link),
+  });
+}
+
+/**
+ * @param {Administrator} account
+ * @param {Tenant} tenant
+ */
+function administratorActions(account, tenant) {
+  const { id, name } = account;
+  const elsewhere = account.grants.filter(({ tenantId }) => tenantId && tenantId !== tenant.id);
+  return rowActions(
+    action({
+      operation: 'PATCH /admin/administrators/{id}',
+      path: { id },
+      role: 'admin',
+      label: t('Change role'),
+      description: account.email,
+      current: { local: { role: roleOf(account) } },
+      fields: [roleField(tenant)],
+      body: ({ local }) => ({ grants: local ? [...elsewhere, grant(local.role, tenant)] : account.grants }),
+      success: t('Changed the role of {name}.', { name }),
+    }),
+    action({
+      operation: 'POST /admin/administrators/{id}/link',
+      path: { id },
+      role: 'operator',
+      label: t('Recovery link'),
+      submitLabel: t('Create link'),
+      description: t(
+        'Using the link replaces all login methods of {name} and ends all sessions. Earlier links stop working.',
+        { name },
+      ),
+      result: showLink,
+    }),
+    action({
+      operation: 'DELETE /admin/administrators/{id}',
+      path: { id },
+      role: 'admin',
+      label: t('Remove'),
+      title: t('Remove administrator'),
+      isDestructive: true,
+      description: t('{name} loses all listed roles at once.', { name }),
+      success: t('Removed {name}.', { name }),
+    }),
+  );
+}

@@ -1,0 +1,139 @@
+/** API keys: create, rotate and revoke. */
+
+import { actionButton, rowActions } from '../components/action.js';
+import { Id, Secret } from '../components/copy.js';
+import { facts, none, status, subject, tags, time } from '../components/display.js';
+import { Card, Page } from '../components/layout.js';
+import { PAGE_SIZE, table } from '../components/table.js';
+import { action } from '../lib/actions.js';
+import { request } from '../lib/api.js';
+import { html } from '../lib/html.js';
+import { t } from '../lib/i18n.js';
+import { useQuery } from '../lib/query.js';
+import { link } from '../lib/router.js';
+
+/** Scopes that `GET /permissions` omits, because no role of an organization can grant them. */
+const SERVER_SCOPES = ['users:support', 'tenant:read', 'tenant:write', 'clients:read', 'clients:write'];
+
+const TYPES = { secret: t('Secret'), publishable: t('Publishable') };
+
+/** @type {Column<Api.ApiKey>[]} */
+const COLUMNS = [
+  {
+    label: t('Name'),
+    cell: ({ name, prefix }) => subject({ icon: 'key', name, detail: html`<code>${prefix}…</code>` }),
+  },
+  { label: t('Type'), cell: (key) => TYPES[key.type] },
+  { label: t('Scopes'), cell: ({ scopes }) => tags(scopes.includes('*') ? [t('All scopes')] : scopes, 2) },
+  { label: t('Last use'), cell: (key) => time(key.lastUsedAt) },
+  {
+    label: t('Expires'),
+    cell: ({ expiresAt }) =>
+      expiresAt && Date.parse(expiresAt) < Date.now() ? status('bad', t('Expired'), 'clock') : time(expiresAt),
+  },
+  { label: t('Actions'), isActions: true, cell: keyActions },
+];
+
+/** @param {PageProps} props */
+export function ApiKeys({ params: { cursor } }) {
+  const query = useQuery(request('GET /api-keys', { query: { cursor, limit: PAGE_SIZE } }));
+  const catalogue = useQuery(request('GET /permissions', {}));
+  const create = createKey(catalogue.data?.permissions ?? []);
+  return html`
+    <${Page} title=${t('API keys')} lead=${t('Credentials with which your code calls the API.')} actions=${actionButton(create, 'primary')}>
+      <${Card}>
+        ${table({
+          query,
+          rows: query.data?.apiKeys,
+          columns: COLUMNS,
+          details: { id: (key) => key.id, content: keyDetails },
+          empty: {
+            icon: 'key',
+            text: t('There are no API keys.'),
+            action: create,
+            example: { name: 'Backend', type: 'secret', scopes: ['users:read'] },
+          },
+        })}
+      <//>
+    <//>`;
+}
+
+/** @param {Api.ApiKey} key */
+function keyDetails({ id, createdAt, rateLimit, scopes }) {
+  return facts([
+    [t('ID'), html`<${Id} value=${id} />`],
+    [t('Created'), time(createdAt)],
+    [t('Rate limit'), rateLimit ?? none()],
+    [t('Scopes'), tags(scopes, Infinity)],
+    [t('Audit log'), html`<a href=${link('audit', { actor: id })}>${t('View events')}</a>`],
+  ]);
+}
+
+/** @param {Api.DefinedPermission[]} permissions */
+function createKey(permissions) {
+  // Only the permissions that a tenant defines have `roles`. They are no scopes.
+  const listed = permissions.filter(({ roles }) => !roles).map(({ id }) => id);
+  const scopes = [...new Set([...listed, ...SERVER_SCOPES])].sort().map((value) => ({ value, label: value }));
+  return action({
+    operation: 'POST /api-keys',
+    role: 'admin',
+    label: t('Create API key'),
+    icon: 'plus',
+    initial: { type: 'secret' },
+    fields: [
+      { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
+      { name: 'expiresAt', label: t('Expiry (optional)'), type: 'time', isHalf: true },
+      {
+        name: 'type',
+        label: t('Type'),
+        type: 'radios',
+        choices: [
+          { value: 'secret', label: TYPES.secret, hint: t('For servers. It acts within its scopes.') },
+          {
+            value: 'publishable',
+            label: TYPES.publishable,
+            hint: t('For browsers and apps. It only names the tenant.'),
+          },
+        ],
+      },
+      {
+        name: 'scopes',
+        label: t('Scopes'),
+        type: 'checks',
+        choices: [{ value: '*', label: t('All scopes') }, ...scopes],
+        isShown: ({ type }) => type === 'secret',
+      },
+    ],
+    result: showKey,
+  });
+}
+
+/** @param {Api.NewKey} created */
+function showKey({ name, key }) {
+  return html`<${Secret} label=${name} value=${key} />`;
+}
+
+/** @param {Api.ApiKey} key */
+function keyActions({ id: keyId, name }) {
+  return rowActions(
+    action({
+      operation: 'POST /api-keys/{keyId}/rotate',
+      path: { keyId },
+      role: 'admin',
+      label: t('Rotate'),
+      title: t('Rotate {name}', { name }),
+      description: t('Creates a new secret. The current one stays valid for 24 hours.'),
+      result: showKey,
+    }),
+    action({
+      operation: 'DELETE /api-keys/{keyId}',
+      path: { keyId },
+      role: 'admin',
+      label: t('Revoke'),
+      title: t('Revoke {name}', { name }),
+      isDestructive: true,
+      description: t('All requests with this key fail at once.'),
+      success: t('Revoked {name}.', { name }),
+    }),
+  );
+}

@@ -1,0 +1,109 @@
+/** Applications: the tenant's OpenID clients, and the APIs for which they request tokens. */
+
+import { actionButton } from '../../components/action.js';
+import { CopyField, Id, Secret } from '../../components/copy.js';
+import { status, subject, time } from '../../components/display.js';
+import { Card, Page, tabs } from '../../components/layout.js';
+import { PAGE_SIZE, table } from '../../components/table.js';
+import { action } from '../../lib/actions.js';
+import { request } from '../../lib/api.js';
+import { html } from '../../lib/html.js';
+import { t } from '../../lib/i18n.js';
+import { useQuery } from '../../lib/query.js';
+import { link } from '../../lib/router.js';
+import { PRESETS, presetOf } from './presets.js';
+import { createResourceServer, ResourceServers } from './resource-servers.js';
+
+/** @typedef {Output<'GET /clients/{clientId}'>} Client */
+
+/** @type {Column<Client>[]} */
+const COLUMNS = [
+  {
+    label: t('Application'),
+    cell: (client) => {
+      const { icon, label } = presetOf(client);
+      const detail = client.source === 'api' ? label : t('Self-registered');
+      return subject({ icon, name: client.name, detail, href: link(`applications/${client.id}`) });
+    },
+  },
+  { label: t('Client ID'), cell: ({ id }) => html`<${Id} value=${id} />` },
+  { label: t('Status'), cell: clientStatus },
+  { label: t('Created'), cell: (client) => time(client.createdAt) },
+];
+
+const TABS = [
+  { name: '', label: t('Applications'), component: Clients },
+  { name: 'apis', label: t('APIs'), component: ResourceServers },
+];
+
+/** @param {PageProps} props */
+export function Applications(props) {
+  const { view } = props.params;
+  const create = actionButton(view === 'apis' ? createResourceServer : createClient(props.tenant), 'primary');
+  return html`
+    <${Page} title=${t('Applications')} lead=${t('Software that signs users in with OpenID Connect.')} actions=${create}>
+      ${tabs(TABS, { selected: view, href: (view) => link('applications', { view }), props })}
+    <//>`;
+}
+
+/** @param {PageProps} props */
+function Clients({ tenant, params: { cursor } }) {
+  const query = useQuery(request('GET /clients', { query: { cursor, limit: PAGE_SIZE } }));
+  const example = { name: 'Wiki', redirectUris: ['https://wiki.example.com/callback'] };
+  return html`
+    <${Card}>
+      ${table({
+        query,
+        rows: query.data?.clients,
+        columns: COLUMNS,
+        empty: { icon: 'apps', text: t('No application is registered yet.'), action: createClient(tenant), example },
+      })}
+    <//>`;
+}
+
+/** @param {Tenant} tenant */
+export function issuerOf({ publicUrl, id }) {
+  return `${publicUrl}/tenants/${id}`;
+}
+
+/** @param {Client} client */
+export function clientStatus({ enabled }) {
+  return enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'), 'ban');
+}
+
+/** @param {Tenant} tenant */
+function createClient(tenant) {
+  const hasUsers = (/** @type {Values} */ values) => values.local.preset !== 'service';
+  return action({
+    operation: 'POST /clients',
+    role: 'admin',
+    label: t('Create application'),
+    icon: 'plus',
+    initial: { local: { preset: 'web' }, firstParty: true },
+    fields: [
+      { name: 'name', label: t('Name'), isRequired: true },
+      { name: 'local.preset', label: t('Type'), type: 'radios', choices: PRESETS },
+      {
+        name: 'redirectUris',
+        label: t('Redirect URIs'),
+        type: 'lines',
+        placeholder: 'https://app.example.com/callback',
+        hint: t('Logins may return to these addresses. One on each line.'),
+        isRequired: true,
+        isShown: hasUsers,
+      },
+      {
+        name: 'firstParty',
+        label: t('This is your own application: skip the consent page'),
+        type: 'checkbox',
+        isShown: hasUsers,
+      },
+    ],
+    body: ({ local, ...client }) => ({ ...client, ...PRESETS.find(({ value }) => value === local?.preset)?.settings }),
+    result: ({ id, secret }) => html`
+      <${CopyField} label=${t('Issuer')} value=${issuerOf(tenant)} />
+      <${CopyField} label=${t('Client ID')} value=${id} />
+      ${secret && html`<${Secret} label=${t('Client secret')} value=${secret} />`}`,
+    next: ({ id }) => link(`applications/${id}`),
+  });
+}

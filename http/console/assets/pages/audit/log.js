@@ -1,0 +1,162 @@
+/** Audit log: filter, follow, verify and export. Operators also read the log of the console. */
+
+import { actionButton } from '../../components/action.js';
+import { CopyField } from '../../components/copy.js';
+import { Notice } from '../../components/display.js';
+import { DateFilter, SelectFilter } from '../../components/filters.js';
+import { filterMatches, showFinder, useOrganizationMatches, useUserMatches } from '../../components/finder.js';
+import { Icon } from '../../components/icon.js';
+import { Card, Page, tabs } from '../../components/layout.js';
+import { action } from '../../lib/actions.js';
+import { request } from '../../lib/api.js';
+import { today } from '../../lib/format.js';
+import { html } from '../../lib/html.js';
+import { plural, t } from '../../lib/i18n.js';
+import { useQuery } from '../../lib/query.js';
+import { link, route, setFilters } from '../../lib/router.js';
+import { allows } from '../../lib/session.js';
+import { eventTable } from './events.js';
+import { CONSOLE_EVENTS, FIXED_ACTORS, shortName, TENANT_EVENTS } from './sentences.js';
+
+/** @import { FinderProps, MatchGroup } from '../../components/finder.js' */
+
+const PAGE_SIZE = 50;
+const LIVE_MS = 2000;
+const FILTERS = ['type', 'user', 'actor', 'organization', 'from', 'to'];
+
+/** @type {{ name: string, label: string, component: (props: Pick<PageProps, 'params'>) => Markup }[]} */
+const TABS = [
+  { name: 'tenant', label: t('This tenant'), component: Events },
+  { name: 'console', label: t('Console and cluster'), component: (props) => html`<${Events} ...${props} isConsole />` },
+];
+
+const verifyChain = action({
+  operation: 'GET /audit/verify',
+  role: 'viewer',
+  label: t('Verify chain'),
+  icon: 'shield',
+  description: t('Computes the hash of every event again.'),
+  isImmediate: true,
+  result: ({ valid, checked, firstInvalid, head }) => html`
+    <${Notice} tone=${valid ? 'good' : 'bad'}>
+      ${
+        valid
+          ? plural(
+              checked,
+              'The chain is intact: {count} event verified.',
+              'The chain is intact: {count} events verified.',
+            )
+          : t('The chain is broken at event {sequence}.', { sequence: String(firstInvalid) })
+      }
+    <//>
+    <${CopyField} label=${t('Hash of the last event')} value=${head.hash} />`,
+});
+
+/** @param {PageProps} props */
+export function AuditLog({ tenant, id: tab, params }) {
+  const exportLog = action({
+    operation: 'GET /audit/export',
+    role: 'viewer',
+    label: t('Export'),
+    icon: 'download',
+    description: t('Downloads all events with a signature. "janua audit verify" checks the file offline.'),
+    download: `audit-${tenant.slug}-${today()}.ndjson`,
+    success: t('Audit log exported.'),
+  });
+  const actions = tab !== 'console' && [actionButton(verifyChain), actionButton(exportLog)];
+  return html`
+    <${Page} title=${t('Audit log')} lead=${t('Every login and every change, in a chain that reveals tampering.')} actions=${actions}>
+      ${
+        allows('operator')
+          ? tabs(TABS, { selected: tab, href: (tab) => link(`audit/${tab}`), props: { params } })
+          : html`<${Events} params=${params} />`
+      }
+    <//>`;
+}
+
+/** @param {Pick<PageProps, 'params'> & { isConsole?: boolean }} props */
+function Events({ params, isConsole }) {
+  const { type, user, actor, organization, from, to, cursor, live } = params;
+  const body = {
+    eventType: type,
+    userId: user,
+    actor,
+    organizationId: organization,
+    startDate: localTime(from, '00:00:00'),
+    endDate: localTime(to, '23:59:59'),
+    limit: PAGE_SIZE,
+    cursor,
+  };
+  const operation = isConsole ? 'POST /admin/audit/events' : 'POST /audit/events';
+  const query = useQuery(request(operation, { body }), { pollMs: live ? LIVE_MS : undefined });
+  const names = query.data?.names ?? {};
+
+  return html`
+    <div class="filters">
+      <${SelectFilter} name="type" label=${t('Type')} choices=${typeChoices(isConsole ? CONSOLE_EVENTS : TENANT_EVENTS)} />
+      ${!isConsole && pickFilter('user', t('User'), names, (text) => [useUserMatches(text)])}
+      ${pickFilter('actor', t('Actor'), names, useActorMatches)}
+      ${!isConsole && pickFilter('organization', t('Organization'), names, (text) => [useOrganizationMatches(text)])}
+      <${DateFilter} name="from" label=${t('From')} />
+      <${DateFilter} name="to" label=${t('To')} />
+      <button class="plain live" aria-pressed=${Boolean(live)} onClick=${() => setFilters({ live: live ? '' : '1' })}>
+        <${Icon} name="activity" />${t('Follow live')}
+      </button>
+    </div>
+    <${Card}>${eventTable(query, { filters: FILTERS })}<//>`;
+}
+
+/**
+ * @param {string | undefined} date
+ * @param {string} time
+ */
+function localTime(date, time) {
+  const parsed = new Date(`${date}T${time}`);
+  return date && !Number.isNaN(parsed.getTime()) ? parsed.toISOString() : undefined;
+}
+
+/** @param {Record<string, string>} sentences */
+function typeChoices(sentences) {
+  const types = Object.keys(sentences).flatMap((type) => [type.replace(/\..*/, '.*'), type]);
+  return [
+    { value: '', label: t('All types') },
+    ...[...new Set(types)].sort().map((value) => ({ value, label: value })),
+  ];
+}
+
+/**
+ * A filter whose value comes from a search.
+ * @param {string} name
+ * @param {string} label
+ * @param {Record<string, string>} names
+ * @param {FinderProps['useGroups']} useGroups
+ */
+function pickFilter(name, label, names, useGroups) {
+  const id = route.value.params[name];
+  if (!id) {
+    const pick = () => showFinder({ title: label, useGroups, onPick: ({ id }) => setFilters({ [name]: id }) });
+    return html`<button class="plain" aria-haspopup="dialog" onClick=${pick}>${label}<${Icon} name="chevronDown" /></button>`;
+  }
+  return html`
+    <button class="plain applied" title=${t('Remove filter')} onClick=${() => setFilters({ [name]: '' })}>
+      <span>${label}: ${shortName(id, names) ?? id}</span><${Icon} name="close" />
+    </button>`;
+}
+
+/**
+ * @param {string} text
+ * @returns {MatchGroup[]}
+ */
+function useActorMatches(text) {
+  const query = { limit: 100 };
+  const administrators = useQuery(allows('admin') ? request('GET /admin/administrators', { query }) : undefined);
+  const keys = useQuery(request('GET /api-keys', { query }));
+  const people = administrators.data?.administrators.map(({ id, name, email }) => ({ id, name, detail: email }));
+  const others = [...FIXED_ACTORS].map(([id, name]) => ({ id, name }));
+  return [
+    { label: t('Administrators'), icon: 'shield', query: administrators, matches: filterMatches(people, text) },
+    { label: t('API keys'), icon: 'key', query: keys, matches: filterMatches(keys.data?.apiKeys, text) },
+    { label: t('Others'), icon: 'terminal', matches: filterMatches(others, text) },
+    useUserMatches(text || undefined),
+  ];
+}

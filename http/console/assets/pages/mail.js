@@ -1,0 +1,94 @@
+/** Mail: the state of the mail server, and the outbox that replaces a missing one. */
+
+import { actionButton } from '../components/action.js';
+import { CodeBlock } from '../components/copy.js';
+import { facts, none, Notice, status, subject, time } from '../components/display.js';
+import { Card, ExternalLink, Page } from '../components/layout.js';
+import { loaded } from '../components/states.js';
+import { PAGE_SIZE, table } from '../components/table.js';
+import { action } from '../lib/actions.js';
+import { request } from '../lib/api.js';
+import { formatNumber } from '../lib/format.js';
+import { html } from '../lib/html.js';
+import { fill, t } from '../lib/i18n.js';
+import { useQuery } from '../lib/query.js';
+import { session } from '../lib/session.js';
+
+/** @type {Column<Api.OutboxMail>[]} */
+const COLUMNS = [
+  { label: t('Mail'), cell: (mail) => subject({ icon: 'mail', name: mail.subject, detail: mail.to }) },
+  { label: t('Tenant'), cell: (mail) => html`<code>${mail.tenantId}</code>` },
+  { label: t('Created'), cell: (mail) => time(mail.createdAt) },
+  { label: t('Actions'), isActions: true, cell: ({ links: [first] }) => first && openLink(first, t('Open link')) },
+];
+
+/** @param {PageProps} props */
+export function Mail({ params: { cursor } }) {
+  const server = useQuery(request('GET /admin/mail', {}));
+  const outbox = useQuery(request('GET /admin/outbox', { query: { cursor, limit: PAGE_SIZE } }));
+  const sendTest = action({
+    operation: 'POST /admin/mail/test',
+    role: 'operator',
+    label: t('Send test mail'),
+    icon: 'send',
+    initial: { to: session.administrator?.email },
+    fields: [{ name: 'to', label: t('Email address'), type: 'email', isRequired: true }],
+    result: ({ delivered, reply }) => html`
+      <${Notice} tone=${delivered ? 'good' : 'bad'}>
+        ${delivered ? t('The mail server has accepted the mail.') : t('The mail was not delivered.')}
+      <//>
+      <${CodeBlock} code=${reply} />`,
+  });
+  return html`
+    <${Page} title=${t('Mail')} lead=${t('Verification, password resets and invitations depend on it.')} actions=${actionButton(sendTest, 'primary')}>
+      ${loaded(server, serverState)}
+      <${Card} title=${t('Outbox')} description=${t('Mails stay here while no mail server is configured.')}>
+        ${table({
+          query: outbox,
+          rows: outbox.data?.mails,
+          columns: COLUMNS,
+          details: { id: (mail) => mail.id, content: renderedMail },
+          empty: {
+            icon: 'mail',
+            text: t('The outbox is empty.'),
+            action: sendTest,
+            example: { to: 'ada@example.com' },
+          },
+        })}
+      <//>
+    <//>`;
+}
+
+/** @param {Output<'GET /admin/mail'>} server */
+function serverState({ host, from, waiting, failingSince, lastError }) {
+  const state = failingSince ? status('bad', t('Failing')) : status('good', t('Healthy'));
+  const setting = html`<code>mail.smtp_url</code>`;
+  return html`
+    ${!host && html`<${Notice} tone="warn"><p>${fill(t('Users receive no mail until you set {setting} in the configuration.'), { setting })}</p><//>`}
+    ${failingSince && html`<${Notice} tone="bad"><p>${fill(t('Deliveries began to fail {time}. Janua retries them.'), { time: time(failingSince) })}</p><//>`}
+    <${Card}>
+      ${facts([
+        [t('Status'), host ? state : status('neutral', t('Not set'))],
+        [t('Mail server'), host ?? none()],
+        [t('Sender of mails'), from],
+        [t('Waiting'), formatNumber(waiting)],
+        [t('Last error'), lastError ?? none()],
+      ])}
+    <//>`;
+}
+
+/**
+ * @param {string} url
+ * @param {string} label
+ */
+function openLink(url, label) {
+  return /^https?:\/\//.test(url) && html`<${ExternalLink} href=${url} kind="ghost small">${label}<//>`;
+}
+
+/** @param {Api.OutboxMail} mail */
+function renderedMail({ id, tenantId, subject, links }) {
+  const address = `preview?${new URLSearchParams({ page: 'outbox', id, tenant: tenantId })}`;
+  return html`
+    <iframe title=${subject} src=${address} sandbox="allow-same-origin" />
+    <div class="actions">${links.length > 1 && links.map((url, index) => openLink(url, `${t('Open link')} ${index + 1}`))}</div>`;
+}

@@ -1,0 +1,156 @@
+/** The roles of an organization, as a matrix of their permissions. */
+
+import { actionButton, rowActions } from '../../components/action.js';
+import { none, subject } from '../../components/display.js';
+import { Icon } from '../../components/icon.js';
+import { Card } from '../../components/layout.js';
+import { loaded } from '../../components/states.js';
+import { table } from '../../components/table.js';
+import { action } from '../../lib/actions.js';
+import { request } from '../../lib/api.js';
+import { html } from '../../lib/html.js';
+import { t } from '../../lib/i18n.js';
+import { useQuery } from '../../lib/query.js';
+
+const SYSTEM_ROLES = new Map([
+  ['owner', t('Owner')],
+  ['admin', t('Admin')],
+  ['member', t('Member')],
+  ['viewer', t('Viewer')],
+]);
+
+/** @param {string} organization */
+export function useRoles(organization) {
+  return useQuery(request('GET /roles', { organization }));
+}
+
+/**
+ * @param {string} role the name of a system role, or an id
+ * @param {Api.Role[]} [roles]
+ */
+export function roleName(role, roles) {
+  return SYSTEM_ROLES.get(role.replace(/^role_/, '')) ?? roles?.find(({ id }) => id === role)?.name ?? role;
+}
+
+/**
+ * @param {Api.Role[]} [roles]
+ * @returns {Choice[]}
+ */
+export function roleChoices(roles = []) {
+  const custom = roles.filter((role) => !role.isSystem).map(({ id, name }) => ({ value: id, label: name }));
+  return [...[...SYSTEM_ROLES].map(([value, label]) => ({ value, label })), ...custom];
+}
+
+/** @param {import('./organization.js').TabProps} props */
+export function Roles({ organization: { id: organization } }) {
+  const query = useRoles(organization);
+  const catalogue = useQuery(request('GET /permissions', {}));
+  const choices = catalogue.data?.permissions.map(({ id, description }) => ({
+    value: id,
+    label: id,
+    hint: description,
+  }));
+
+  /** @type {FieldOf<'POST /roles'>[]} */
+  const fields = [
+    { name: 'name', label: t('Name'), isRequired: true },
+    { name: 'description', label: t('Description') },
+    { name: 'permissions', label: t('Permissions'), type: 'checks', choices },
+  ];
+  const createRole = action({
+    operation: 'POST /roles',
+    organization,
+    role: 'admin',
+    label: t('Create role'),
+    icon: 'plus',
+    fields,
+    success: ({ name }) => t('Created {name}.', { name }),
+  });
+  const description = t('Every organization has four system roles. They cannot be changed.');
+  return html`
+    <${Card} title=${t('Permissions')} description=${description} actions=${actionButton(createRole, 'primary')}>
+      ${loaded(catalogue, ({ permissions }) => query.data && matrix(query.data.roles, permissions))}
+    <//>
+    <${Card} title=${t('Custom roles')}>
+      ${table({
+        query,
+        rows: query.data?.roles.filter((role) => !role.isSystem),
+        columns: [
+          { label: t('Role'), cell: ({ name, description }) => subject({ name, detail: description, icon: 'shield' }) },
+          { label: t('Members'), cell: (role) => role.memberCount ?? none() },
+          { label: t('Actions'), isActions: true, cell: (role) => roleActions(organization, role, fields) },
+        ],
+        empty: {
+          icon: 'shield',
+          text: t('The organization has no custom roles.'),
+          action: createRole,
+          example: { name: 'Billing', permissions: ['billing:read'] },
+        },
+      })}
+    <//>`;
+}
+
+/**
+ * @param {Api.Role[]} roles
+ * @param {Api.DefinedPermission[]} permissions
+ */
+function matrix(roles, permissions) {
+  /** @type {(role: Api.Role, permission: string) => Markup} */
+  const cell = (role, permission) => {
+    const covering = ['*', permission, permission.replace(/:.*/, ':*')];
+    return role.permissions.some((granted) => covering.includes(granted))
+      ? html`<td class="granted"><${Icon} name="check" /><span class="unseen">${t('Granted')}</span></td>`
+      : html`<td><${Icon} name="minus" /><span class="unseen">${t('Not granted')}</span></td>`;
+  };
+  return html`
+    <div class="matrix" tabindex="0" role="group" aria-label=${t('Permissions')}>
+      <table>
+        <thead>
+          <tr><th scope="col">${t('Permission')}</th>${roles.map(({ id }) => html`<th scope="col">${roleName(id, roles)}</th>`)}</tr>
+        </thead>
+        <tbody>
+          ${permissions.map(
+            ({ id, description }) => html`
+              <tr>
+                <th scope="row"><code>${id}</code> <span class="hint">${description}</span></th>
+                ${roles.map((role) => cell(role, id))}
+              </tr>`,
+          )}
+        </tbody>
+      </table>
+    </div>`;
+}
+
+/**
+ * @param {string} organization
+ * @param {Api.Role} role
+ * @param {FieldOf<'POST /roles'>[]} fields
+ */
+function roleActions(organization, role, fields) {
+  const path = { roleId: role.id };
+  return rowActions(
+    action({
+      operation: 'PATCH /roles/{roleId}',
+      path,
+      organization,
+      role: 'admin',
+      label: t('Edit'),
+      submitLabel: t('Save'),
+      title: t('Edit role'),
+      current: role,
+      fields,
+      success: t('Saved {name}.', { name: role.name }),
+    }),
+    action({
+      operation: 'DELETE /roles/{roleId}',
+      path,
+      organization,
+      role: 'admin',
+      label: t('Delete'),
+      title: t('Delete role'),
+      isDestructive: true,
+      description: t('Members with the role {name} lose its permissions at once.', { name: role.name }),
+      success: t('Deleted {name}.', { name: role.name }),
+    }),
+  );
+}

@@ -1,0 +1,181 @@
+/** Domains and connections of an organization, and the link with which its IT administrator sets them up. */
+
+import { actionButton, rowActions } from '../../components/action.js';
+import { CopyField, Id, Secret } from '../../components/copy.js';
+import { status, subject, time } from '../../components/display.js';
+import { Card } from '../../components/layout.js';
+import { table } from '../../components/table.js';
+import { action } from '../../lib/actions.js';
+import { request } from '../../lib/api.js';
+import { html } from '../../lib/html.js';
+import { fill, t } from '../../lib/i18n.js';
+import { useQuery } from '../../lib/query.js';
+import { roleName } from './roles.js';
+
+/** @param {import('./organization.js').TabProps} props */
+export function SingleSignOn({ organization: { id: orgId }, params }) {
+  const path = { orgId };
+  const domains = useQuery(request('GET /organizations/{orgId}/domains', { path, query: { cursor: params.domains } }));
+  const connections = useQuery(
+    request('GET /organizations/{orgId}/connections', { path, query: { cursor: params.cursor } }),
+  );
+  const setupLink = createSetupLink(orgId);
+  const add = addDomain(orgId);
+
+  const description = t('A setup link lets the IT administrator of the organization connect its identity provider.');
+  return html`
+    <${Card} title=${t('Connections')} description=${description} actions=${actionButton(setupLink, 'primary')}>
+      ${table({
+        query: connections,
+        rows: connections.data?.connections,
+        columns: [
+          {
+            label: t('Identity provider'),
+            cell: ({ issuer, type }) =>
+              subject({ icon: 'link', name: issuer ?? t('Not set'), detail: type.toUpperCase() }),
+          },
+          {
+            label: t('Status'),
+            cell: ({ enabled }) => (enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'))),
+          },
+          { label: t('Default role'), cell: (connection) => roleName(connection.defaultRole) },
+          { label: t('Actions'), isActions: true, cell: (connection) => connectionActions(orgId, connection) },
+        ],
+        details: {
+          id: (connection) => connection.id,
+          content: ({ id, redirectUri }) => html`
+            <div class="stack"><${Id} value=${id} /><${CopyField} label=${t('Redirect URI')} value=${redirectUri} /></div>`,
+        },
+        empty: { icon: 'link', text: t('No identity provider is connected.'), action: setupLink },
+      })}
+    <//>
+    <${Card} title=${t('Domains')} description=${t('The organization manages the accounts in its verified domains.')} actions=${actionButton(add)}>
+      ${table({
+        query: domains,
+        rows: domains.data?.domains,
+        cursor: 'domains',
+        columns: [
+          { label: t('Domain'), cell: ({ domain }) => subject({ icon: 'globe', name: domain }) },
+          {
+            label: t('Status'),
+            cell: ({ verified }) => (verified ? status('good', t('Verified')) : status('warn', t('Unverified'))),
+          },
+          { label: t('Actions'), isActions: true, cell: (domain) => domainActions(orgId, domain) },
+        ],
+        details: { id: ({ domain }) => domain, content: dnsRecord },
+        empty: {
+          icon: 'globe',
+          text: t('The organization has no domain.'),
+          action: add,
+          example: { domain: 'example.com' },
+        },
+      })}
+    <//>`;
+}
+
+/** @param {Api.Domain} domain */
+function dnsRecord({ txtName, txtValue }) {
+  return html`
+    <div class="stack">
+      <p>${t('Publish this TXT record, and then verify the domain.')}</p>
+      <${CopyField} label=${t('Name')} value=${txtName} /><${CopyField} label=${t('Value')} value=${txtValue} />
+    </div>`;
+}
+
+/** @param {string} orgId */
+function createSetupLink(orgId) {
+  return action({
+    operation: 'POST /organizations/{orgId}/setup-links',
+    path: { orgId },
+    role: 'admin',
+    label: t('Create setup link'),
+    description: t('Whoever has the link can set up single sign-on and directory sync for this organization.'),
+    fields: [
+      { name: 'email', label: t('Email address'), type: 'email', hint: t('Optional. The link is also mailed to it.') },
+    ],
+    result: ({ url, expiresAt }) => html`
+      <${Secret} label=${t('Setup link')} value=${url} />
+      <p class="hint">${fill(t('The link expires {time}.'), { time: time(expiresAt) })}</p>`,
+  });
+}
+
+/** @param {string} orgId */
+function addDomain(orgId) {
+  return action({
+    operation: 'POST /organizations/{orgId}/domains',
+    path: { orgId },
+    role: 'admin',
+    label: t('Add domain'),
+    icon: 'plus',
+    fields: [
+      { name: 'domain', label: t('Domain'), placeholder: 'example.com', isRequired: true },
+      {
+        name: 'verified',
+        label: t('Verify without a DNS record'),
+        type: 'checkbox',
+        hint: t('The organization can then sign in as every member with an address in this domain.'),
+      },
+    ],
+    success: ({ domain }) => t('Added {name}.', { name: domain }),
+    result: (domain) => !domain.verified && dnsRecord(domain),
+  });
+}
+
+/**
+ * @param {string} orgId
+ * @param {Api.Domain} domain
+ */
+function domainActions(orgId, { domain, verified }) {
+  return rowActions(
+    !verified &&
+      action({
+        operation: 'POST /organizations/{orgId}/domains/{domain}/verify',
+        path: { orgId, domain },
+        role: 'admin',
+        label: t('Verify'),
+        description: t('Looks up the TXT record of {name}.', { name: domain }),
+        isImmediate: true,
+        success: t('Verified {name}.', { name: domain }),
+      }),
+    action({
+      operation: 'DELETE /organizations/{orgId}/domains/{domain}',
+      path: { orgId, domain },
+      role: 'admin',
+      label: t('Remove'),
+      title: t('Remove domain'),
+      isDestructive: true,
+      description: t('Members with an address at {name} become guests and lose single sign-on.', { name: domain }),
+      success: t('Removed {name}.', { name: domain }),
+    }),
+  );
+}
+
+/**
+ * @param {string} orgId
+ * @param {Api.Connection} connection
+ */
+function connectionActions(orgId, { id: connectionId, enabled }) {
+  return rowActions(
+    action({
+      operation: 'PATCH /organizations/{orgId}/connections/{connectionId}',
+      path: { orgId, connectionId },
+      role: 'admin',
+      label: enabled ? t('Disable') : t('Enable'),
+      description: enabled
+        ? t('Members can no longer sign in with this connection.')
+        : t('Members can sign in with this connection.'),
+      body: () => ({ enabled: !enabled }),
+      success: t('Connection saved.'),
+    }),
+    action({
+      operation: 'DELETE /organizations/{orgId}/connections/{connectionId}',
+      path: { orgId, connectionId },
+      role: 'admin',
+      label: t('Delete'),
+      title: t('Delete connection'),
+      isDestructive: true,
+      description: t('Members can no longer sign in with this connection.'),
+      success: t('Connection deleted.'),
+    }),
+  );
+}

@@ -1,0 +1,103 @@
+/** Branding: the tenant's look, beside a preview of the sign-in page and of a mail. */
+
+import { useState } from 'preact/hooks';
+
+import { actionCard } from '../../components/action.js';
+import { FormCard } from '../../components/form.js';
+import { Card, Page } from '../../components/layout.js';
+import { action } from '../../lib/actions.js';
+import { useDebounced } from '../../lib/hooks.js';
+import { html } from '../../lib/html.js';
+import { language, t } from '../../lib/i18n.js';
+import { linkWith } from '../../lib/router.js';
+import { saveSection } from './section.js';
+
+/** @type {FieldOf<'PATCH /tenant'>[]} */
+const FIELDS = [
+  { name: 'settings.mail.brand', label: t('Name'), placeholder: 'Janua' },
+  { name: 'settings.branding.primaryColor', label: t('Colour'), type: 'color', placeholder: '#2f5bd8' },
+  { name: 'settings.branding.logoUrl', label: t('Logo URL'), type: 'url', placeholder: 'https://' },
+  { name: 'settings.branding.darkLogoUrl', label: t('Logo URL for dark mode'), type: 'url', placeholder: 'https://' },
+  { name: 'settings.branding.faviconUrl', label: t('Favicon URL'), type: 'url', placeholder: 'https://' },
+  {
+    name: 'settings.mail.locale',
+    label: t('Language of mails'),
+    type: 'select',
+    choices: [
+      { value: '', label: t('Automatic') },
+      { value: 'en', label: 'English' },
+      { value: 'es', label: 'Español' },
+    ],
+  },
+  { name: 'settings.branding.termsUrl', label: t('Terms URL'), type: 'url', placeholder: 'https://' },
+  { name: 'settings.branding.privacyUrl', label: t('Privacy policy URL'), type: 'url', placeholder: 'https://' },
+  { name: 'settings.mail.from', label: t('Sender of mails'), isHalf: false },
+];
+
+const restoreDefaults = action({
+  operation: 'PATCH /tenant',
+  role: 'admin',
+  label: t('Restore defaults'),
+  isDestructive: true,
+  description: t('Removes name, logos, colour, links and sender.'),
+  body: () => ({ settings: { branding: null, mail: null } }),
+  success: t('Defaults restored.'),
+});
+
+/** @param {PageProps} props */
+export function Branding({ tenant, params }) {
+  const [{ settings }, setValues] = useState(/** @type {Values} */ (tenant));
+  const page = params.preview === 'mail' ? 'mail' : 'sign-in';
+  const scheme = params.scheme === 'dark' ? 'dark' : 'light';
+  const address = useDebounced(previewUrl(settings, { tenant: tenant.id, page, scheme }));
+
+  const switches = html`
+    ${segments('preview', page, { 'sign-in': t('Page'), mail: t('Mail') })}
+    ${segments('scheme', scheme, { light: t('Light'), dark: t('Dark') })}`;
+  // A new frame for each address keeps the previews out of the browser's history.
+  return html`
+    <${Page} title=${t('Branding')} lead=${t('The look of the hosted pages and of mails.')}>
+      <div class="columns">
+        <div class="stack">
+          <${FormCard} action=${saveSection(tenant, { title: t('Brand'), fields: FIELDS })} onChange=${setValues} />
+        </div>
+        <${Card} title=${t('Preview')} actions=${switches} kind="preview">
+          <iframe key=${address} title=${t('Preview')} src=${address} sandbox="allow-same-origin" />
+        <//>
+      </div>
+      ${actionCard(t('Danger zone'), [restoreDefaults])}
+    <//>`;
+}
+
+/**
+ * Returns the address of the preview. An incomplete value shows the default until it is valid.
+ * @param {Values} settings
+ * @param {{ tenant: string, page: string, scheme: string }} view
+ */
+function previewUrl({ mail, branding }, view) {
+  const logo = (view.scheme === 'dark' && branding.darkLogoUrl) || branding.logoUrl;
+  const query = new URLSearchParams({
+    ...view,
+    lang: language,
+    brand: mail.brand ?? '',
+    logoUrl: /^https:\/\/./.test(logo) && URL.canParse(logo) ? logo : '',
+    primaryColor: /^#[\da-f]{6}$/i.test(branding.primaryColor) ? branding.primaryColor : '',
+  });
+  return `preview?${query}`;
+}
+
+/**
+ * Links that set a parameter of the address.
+ * @param {string} name
+ * @param {string} selected
+ * @param {Record<string, string>} labels
+ */
+function segments(name, selected, labels) {
+  return html`
+    <div class="segments">
+      ${Object.entries(labels).map(
+        ([value, label]) =>
+          html`<a href=${linkWith({ [name]: value })} aria-current=${value === selected || null}>${label}</a>`,
+      )}
+    </div>`;
+}

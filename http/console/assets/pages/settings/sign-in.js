@@ -1,0 +1,156 @@
+/** Sign-in: the rules of registration and login. */
+
+import { actionCard } from '../../components/action.js';
+import { CopyField } from '../../components/copy.js';
+import { FormCard } from '../../components/form.js';
+import { ExternalLink, Page, tabs } from '../../components/layout.js';
+import { action } from '../../lib/actions.js';
+import { html } from '../../lib/html.js';
+import { t } from '../../lib/i18n.js';
+import { link } from '../../lib/router.js';
+import { signInUrl } from '../overview/checklist.js';
+import { Providers } from './providers.js';
+import { saveSection } from './section.js';
+
+/** @import { Section } from './section.js' */
+
+/** @type {Section} */
+const REGISTRATION = {
+  title: t('Registration'),
+  fields: [
+    {
+      name: 'settings.registration',
+      label: t('Who can sign up'),
+      type: 'select',
+      choices: [
+        { value: 'open', label: t('Everybody') },
+        { value: 'invite', label: t('Invited people') },
+        { value: 'closed', label: t('Nobody') },
+      ],
+    },
+    {
+      name: 'settings.organizations.creation',
+      label: t('Who can create organizations'),
+      type: 'select',
+      choices: [
+        { value: 'anyone', label: t('Every user') },
+        { value: 'servers', label: t('Only your servers') },
+      ],
+    },
+    { name: 'settings.requireVerifiedEmail', label: t('Require a verified email address'), type: 'checkbox' },
+    { name: 'settings.magicLinkSignup', label: t('Allow sign-up by magic link'), type: 'checkbox' },
+    { name: 'settings.hideExistingAccounts', label: t('Hide whether an address has an account'), type: 'checkbox' },
+  ],
+};
+
+/** @type {Section} */
+const PASSWORDS = {
+  title: t('Passwords'),
+  fields: [
+    { name: 'settings.passwords.minLength', label: t('Minimum length'), type: 'number' },
+    { name: 'settings.passwords.minScore', label: t('Minimum strength (0 to 4)'), type: 'number' },
+    { name: 'settings.passwords.breachCheck', label: t('Reject breached passwords'), type: 'checkbox' },
+  ],
+};
+
+/** @type {Section} */
+const LOCKOUT = {
+  title: t('Lockout'),
+  description: t('Failed logins lock an account for a while. 0 attempts turn this off.'),
+  fields: [
+    { name: 'settings.lockout.attempts', label: t('Failed attempts'), type: 'number' },
+    { name: 'settings.lockout.window', label: t('Counted within'), type: 'seconds' },
+    { name: 'settings.lockout.duration', label: t('Duration of the lock'), type: 'seconds' },
+  ],
+};
+
+/** @type {Section} */
+const PASSKEYS = {
+  title: t('Passkeys'),
+  description: t('Passkeys belong to a domain. Existing ones stop working if it changes.'),
+  fields: [
+    { name: 'settings.webauthn.rpId', label: t('Domain') },
+    { name: 'settings.webauthn.rpName', label: t('Name in authenticators') },
+    { name: 'settings.webauthn.origins', label: t('Origins with passkeys'), type: 'lines', isHalf: false },
+  ],
+};
+
+/** @type {Section} */
+const ADDRESSES = {
+  title: t('Addresses of your application'),
+  description: t('OpenID Connect clients have their own addresses under Applications.'),
+  fields: [
+    {
+      name: 'settings.redirectUrls',
+      label: t('Redirect URLs'),
+      type: 'lines',
+      hint: t('Logins may return to these addresses. One on each line.'),
+    },
+    {
+      name: 'settings.allowedOrigins',
+      label: t('Allowed origins'),
+      type: 'lines',
+      hint: t('Pages at these origins may call the API. One on each line.'),
+    },
+    {
+      name: 'settings.applicationUrl',
+      label: t('Application URL'),
+      type: 'url',
+      hint: t('The account pages lead back to it.'),
+    },
+  ],
+};
+
+/** @type {Section} */
+const TOKENS = {
+  title: t('Tokens and sessions'),
+  fields: [
+    { name: 'settings.tokens.accessTtl', label: t('Lifetime of access tokens'), type: 'seconds' },
+    { name: 'settings.tokens.sessionTtl', label: t('Lifetime of sessions'), type: 'seconds' },
+    {
+      name: 'settings.tokens.signingAlgorithm',
+      label: t('Signing algorithm'),
+      type: 'select',
+      choices: ['ES256', 'EdDSA', 'RS256', 'HS256'].map((value) => ({ value, label: value })),
+    },
+    { name: 'settings.tokens.audience', label: t('Audience') },
+    { name: 'settings.tokens.slidingSession', label: t('Extend a session with each use'), type: 'checkbox' },
+  ],
+};
+
+const rotateKey = action({
+  operation: 'POST /tenant/signing-keys/rotate',
+  role: 'admin',
+  label: t('Rotate signing key'),
+  description: t('A new key signs all further tokens. Existing tokens stay valid until they expire.'),
+  result: ({ kid }) => html`<${CopyField} label=${t('ID of the new key')} value=${kid} />`,
+});
+
+/** @type {(tenant: Tenant, ...sections: Section[]) => Markup} */
+const forms = (tenant, ...sections) =>
+  sections.map((section) => html`<${FormCard} action=${saveSection(tenant, section)} />`);
+
+/** @type {{ name: string, label: string, component: (props: { tenant: Tenant }) => Markup }[]} */
+const TABS = [
+  {
+    name: 'methods',
+    label: t('Methods'),
+    component: ({ tenant }) => forms(tenant, REGISTRATION, PASSWORDS, LOCKOUT, PASSKEYS),
+  },
+  { name: 'providers', label: t('Providers'), component: Providers },
+  { name: 'addresses', label: t('Addresses'), component: ({ tenant }) => forms(tenant, ADDRESSES) },
+  {
+    name: 'tokens',
+    label: t('Tokens'),
+    component: ({ tenant }) => [forms(tenant, TOKENS), actionCard(t('Signing key'), [rotateKey])],
+  },
+];
+
+/** @param {PageProps} props */
+export function SignIn({ tenant, id: tab }) {
+  const open = html`<${ExternalLink} href=${signInUrl(tenant)}>${t('Open sign-in page')}<//>`;
+  return html`
+    <${Page} title=${t('Sign-in')} lead=${t('The rules for signing up and signing in.')} actions=${open}>
+      ${tabs(TABS, { selected: tab, href: (tab) => link(`sign-in/${tab}`), props: { tenant } })}
+    <//>`;
+}

@@ -1,0 +1,94 @@
+/** Tenants: search, create, open and delete. */
+
+import { actionButton, rowActions } from '../components/action.js';
+import { CopyField, Id, Secret } from '../components/copy.js';
+import { subject, time } from '../components/display.js';
+import { SearchFilter } from '../components/filters.js';
+import { Card, Page } from '../components/layout.js';
+import { PAGE_SIZE, table } from '../components/table.js';
+import { action } from '../lib/actions.js';
+import { request } from '../lib/api.js';
+import { formatNumber } from '../lib/format.js';
+import { html } from '../lib/html.js';
+import { plural, t } from '../lib/i18n.js';
+import { useQuery } from '../lib/query.js';
+import { route, tenantLink } from '../lib/router.js';
+
+/** @typedef {Output<'GET /admin/tenants'>['tenants'][number]} ListedTenant */
+
+/** @type {Column<ListedTenant>[]} */
+const COLUMNS = [
+  { label: t('Tenant'), cell: ({ id, name, slug }) => subject({ name, detail: slug, href: tenantLink(id) }) },
+  { label: t('ID'), cell: ({ id }) => html`<${Id} value=${id} />` },
+  { label: t('Users'), cell: (tenant) => formatNumber(tenant.users) },
+  { label: t('Shard'), cell: (tenant) => tenant.shard },
+  { label: t('Created'), cell: (tenant) => time(tenant.createdAt) },
+  { label: t('Actions'), isActions: true, cell: tenantActions },
+];
+
+const createTenant = action({
+  operation: 'POST /admin/tenants',
+  role: 'operator',
+  label: t('Create tenant'),
+  icon: 'plus',
+  fields: [
+    { name: 'name', label: t('Name'), isRequired: true },
+    { name: 'slug', label: t('Slug'), hint: t('Lowercase letters, digits and hyphens.'), isRequired: true },
+  ],
+  result: ({ publishableKey, secretKey }) => html`
+    <${CopyField} label=${t('Publishable key')} value=${publishableKey} />
+    <${Secret} label=${t('Secret key')} value=${secretKey} />`,
+  next: ({ id }) => tenantLink(id),
+});
+
+/** @param {PageProps} props */
+export function Tenants({ params: { search, cursor } }) {
+  const query = useQuery(request('GET /admin/tenants', { query: { search, cursor, limit: PAGE_SIZE } }));
+  const lead = t('Each tenant has its own users, keys and settings.');
+  return html`
+    <${Page} title=${t('Tenants')} lead=${lead} actions=${actionButton(createTenant, 'primary')}>
+      <div class="filters"><${SearchFilter} label=${t('Search tenants')} /></div>
+      <${Card}>
+        ${table({
+          query,
+          rows: query.data?.tenants,
+          columns: COLUMNS,
+          filters: ['search'],
+          empty: { icon: 'layers', text: t('There are no tenants.'), action: createTenant, example: { slug: 'acme' } },
+        })}
+      <//>
+    <//>`;
+}
+
+/** @param {ListedTenant} tenant */
+function tenantActions(tenant) {
+  const { id: tenantId, name, users } = tenant;
+  return rowActions(
+    action({
+      operation: 'PATCH /admin/tenants/{tenantId}',
+      path: { tenantId },
+      role: 'operator',
+      label: t('Rename'),
+      current: tenant,
+      fields: [{ name: 'name', label: t('Name'), isRequired: true }],
+      success: (renamed) => t('Saved {name}.', { name: renamed.name }),
+    }),
+    action({
+      operation: 'DELETE /admin/tenants/{tenantId}',
+      path: { tenantId },
+      role: 'operator',
+      label: t('Delete'),
+      title: t('Delete tenant'),
+      isDestructive: true,
+      obstacle: tenantId === 'default' ? t('The default tenant cannot be deleted.') : undefined,
+      description: plural(
+        users,
+        'Erases {count} user, and all organizations, keys and events for good.',
+        'Erases {count} users, and all organizations, keys and events for good.',
+      ),
+      confirmation: name,
+      success: t('Deleted {name}.', { name }),
+      next: tenantId === route.value.tenant ? () => tenantLink('default', 'tenants') : undefined,
+    }),
+  );
+}

@@ -1,0 +1,169 @@
+/** One user. The top of the page answers "why can this person not sign in?". */
+
+import { actionButton, actionCard } from '../../components/action.js';
+import { Id } from '../../components/copy.js';
+import { Avatar, facts, Notice, subject, time } from '../../components/display.js';
+import { FormCard } from '../../components/form.js';
+import { Card, Page } from '../../components/layout.js';
+import { sessionColumns } from '../../components/sessions.js';
+import { Pending } from '../../components/states.js';
+import { table } from '../../components/table.js';
+import { request } from '../../lib/api.js';
+import { fullName, providerName } from '../../lib/format.js';
+import { html } from '../../lib/html.js';
+import { fill, plural, t } from '../../lib/i18n.js';
+import { useQuery } from '../../lib/query.js';
+import { link } from '../../lib/router.js';
+import { eventTable } from '../audit/events.js';
+import { methodName } from '../audit/sentences.js';
+import { roleName } from '../organizations/roles.js';
+import { userActions } from './actions.js';
+import { userStatus } from './list.js';
+
+/**
+ * @typedef {Output<'GET /users/{userId}/overview'>} Account
+ * @typedef {ReturnType<typeof userActions>} UserActions
+ */
+
+/** @type {Column<Account['organizations'][number]>[]} */
+const ORGANIZATION_COLUMNS = [
+  {
+    label: t('Organization'),
+    cell: ({ id, name, slug }) => subject({ name, detail: slug, icon: 'building', href: link(`organizations/${id}`) }),
+  },
+  { label: t('Role'), cell: ({ userRole }) => roleName(userRole ?? '') },
+];
+
+/** @param {PageProps} props */
+export function User({ tenant, id }) {
+  const query = useQuery(request('GET /users/{userId}/overview', { path: { userId: id } }));
+  const events = useQuery(request('POST /audit/events', { body: { userId: id, limit: 8 } }));
+  const parent = { href: link('users'), label: t('Users') };
+  if (!query.data) return html`<${Page} title=${t('User')} parent=${parent}><${Pending} query=${query} /><//>`;
+
+  const { user, sessions, organizations } = query.data;
+  const actions = userActions(user);
+  const name = fullName(user) || user.email;
+  const picture = html`<${Avatar} name=${name} picture=${user.avatar} kind="large" />`;
+  const lead = html`<div class="actions">${name !== user.email && user.email}${userStatus(user)}</div>`;
+  const endSessions = sessions.length > 0 && actionButton(actions.endSessions, 'plain small');
+  const allEvents = html`<a class="button plain small" href=${link('audit', { user: id })}>${t('View all')}</a>`;
+  return html`
+    <${Page} title=${name} lead=${lead} picture=${picture} parent=${parent} actions=${actionButton(actions.sendMail)}>
+      <${Pending} query=${query} />
+      ${diagnosis(query.data, tenant, actions)}
+      <${Card}>
+        ${facts([
+          [t('User ID'), html`<${Id} value=${user.id} />`],
+          [t('Signed up'), time(user.createdAt)],
+          [t('Last activity'), time(user.lastActiveAt)],
+        ])}
+      <//>
+      <${FormCard} action=${actions.edit} />
+      <${FormCard} action=${actions.editMetadata} />
+      <${Card} title=${t('Login methods')}><ul class="list">${loginMethods(query.data, actions)}</ul><//>
+      <${Card} title=${t('Sessions')} actions=${endSessions}>
+        ${table({
+          query: { data: query.data },
+          rows: sessions,
+          columns: sessionColumns(actions.endSession),
+          empty: { icon: 'monitor', text: t('The user is not signed in anywhere.') },
+        })}
+      <//>
+      <${Card} title=${t('Organizations')}>
+        ${table({
+          query: { data: query.data },
+          rows: organizations,
+          columns: ORGANIZATION_COLUMNS,
+          empty: { icon: 'building', text: t('The user belongs to no organization.') },
+        })}
+      <//>
+      <${Card} title=${t('Latest events')} actions=${allEvents}>${eventTable(events, { cursor: false })}<//>
+      ${actionCard(t('Danger zone'), [user.status === 'active' && actions.suspend, actions.remove])}
+    <//>`;
+}
+
+/**
+ * Everything that keeps the user from signing in, each with its remedy.
+ * @param {Account} account
+ * @param {Tenant} tenant
+ * @param {UserActions} actions
+ */
+function diagnosis({ user, codesLockedUntil, lastFailedLogin }, tenant, actions) {
+  /** @type {(tone: Tone, text: Markup, remedy?: Action) => Markup} */
+  const finding = (tone, text, remedy) =>
+    html`<${Notice} tone=${tone} action=${remedy && actionButton(remedy, 'plain small')}><p>${text}</p><//>`;
+  const { requireVerifiedEmail } = tenant.settings;
+
+  const obstacles = [
+    user.status === 'suspended' && finding('bad', t('The user is suspended and cannot sign in.'), actions.reactivate),
+    user.lockedUntil &&
+      finding(
+        'bad',
+        fill(t('Wrong passwords have locked the account. The lock ends {time}.'), { time: time(user.lockedUntil) }),
+        actions.unlock,
+      ),
+    codesLockedUntil &&
+      finding(
+        'bad',
+        fill(t('Wrong codes have locked the second factor. The lock ends {time}.'), { time: time(codesLockedUntil) }),
+        actions.unlock,
+      ),
+    !user.emailVerified &&
+      (requireVerifiedEmail
+        ? finding(
+            'bad',
+            t('The email address is unverified. This tenant requires a verified one to sign in.'),
+            actions.sendMail,
+          )
+        : finding(
+            'warn',
+            t('The email address is unverified. Applications that require a verified one ask for it first.'),
+          )),
+  ].filter(Boolean);
+
+  const failure =
+    lastFailedLogin &&
+    fill(t('Last failed login: {time}, with {method}.'), {
+      time: time(lastFailedLogin.at),
+      method: `${methodName(lastFailedLogin.method)}${lastFailedLogin.reason ? ` (${lastFailedLogin.reason.replaceAll('_', ' ')})` : ''}`,
+    });
+  return html`
+    <div class="ways">
+      ${obstacles.length > 0 ? obstacles : finding('good', t('Nothing keeps this user from signing in.'))}
+      ${failure && finding('neutral', failure)}
+    </div>`;
+}
+
+/**
+ * @param {Account} account
+ * @param {UserActions} actions
+ */
+function loginMethods({ user, mfa, passkeys, identities }, actions) {
+  /** @type {(icon: IconName, name: string, detail: Markup, action: Action | false) => Markup} */
+  const method = (icon, name, detail, action) =>
+    html`<li><div class="grow">${subject({ icon, name, detail })}</div>${action && actionButton(action, 'plain small')}</li>`;
+  const lastUse = (/** @type {string | null} */ at) =>
+    at ? fill(t('Last used {time}'), { time: time(at) }) : t('Never used');
+  const codes = plural(mfa.backupCodesRemaining, '{count} backup code left', '{count} backup codes left');
+  return [
+    method('lock', t('Password'), user.hasPassword ? t('Set') : t('Not set'), actions.setPassword),
+    method(
+      'phone',
+      t('Authenticator app'),
+      mfa.totp.enabled ? codes : t('Not set'),
+      mfa.totp.enabled && actions.resetSecondFactor,
+    ),
+    passkeys.map((passkey) =>
+      method('key', `${t('Passkey')}: ${passkey.name}`, lastUse(passkey.lastUsedAt), actions.removePasskey(passkey)),
+    ),
+    identities.map((identity) =>
+      method(
+        'globe',
+        providerName(identity.provider),
+        [identity.email ?? identity.subject, ' · ', lastUse(identity.lastUsedAt)],
+        actions.removeIdentity(identity),
+      ),
+    ),
+  ];
+}
