@@ -1,8 +1,10 @@
 //! Backups through the API. `tests/safety/backup.rs` tests their content.
 
+use janua_tests::command::{Backup, Janua};
 use janua_tests::node::answer;
 use janua_tests::response::has_exactly;
-use janua_tests::{Node, Response};
+use janua_tests::smtp::{self, MailServer};
+use janua_tests::{Node, Response, WebhookReceiver, wait};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -66,4 +68,111 @@ async fn a_backup_is_a_stream_for_the_operator_alone() {
         let response = request.bearer_auth(node.keys().operator).send().await.unwrap();
         assert_eq!(response.status(), 200);
     }
+    let listed = wait::until("no backup runs any more", async || {
+        let listed =
+            operator(&node, Method::GET, "/admin/backups", Value::Null).await.expect_ok(200);
+        (!listed.text.contains("running")).then_some(listed)
+    })
+    .await;
+    assert_eq!(listed.data()["totalCount"], 21);
+    let page = operator(&node, Method::GET, "/admin/backups?limit=20", Value::Null).await;
+    let rest = format!("/admin/backups?cursor={}", page.text_of("nextCursor"));
+    let oldest =
+        operator(&node, Method::GET, &rest, Value::Null).await.data()["backups"][0].clone();
+    assert_eq!((&oldest["status"], &oldest["actor"]), (&json!("complete"), &json!("operator")));
+}
+
+#[tokio::test]
+async fn a_piped_backup_starts_the_schedule_which_survives_a_failure() {
+    let directory = tempfile::tempdir().unwrap();
+    let (backups, piped) = (directory.path().join("backups"), directory.path().join("piped"));
+    std::fs::write(&backups, "a file in place of the directory").unwrap();
+    let node = Node::with("backup.directory", backups.display())
+        .with("backup.interval", "1s")
+        .start()
+        .await;
+    let done =
+        Janua::command(["backup", "-", "--json"]).against(&node).writing_to(&piped).run().await;
+    let done = done.expect_success();
+    let events: Vec<Value> =
+        done.stderr.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+    let restore = |source: &[&str]| {
+        let command = Janua::command(["restore", "--check"].iter().chain(source));
+        let key = events[0]["recoveryKey"].as_str().unwrap();
+        command.with("JANUA_RECOVERY_KEY", key).with("JANUA_BACKUP__DIRECTORY", &backups)
+    };
+    restore(&[piped.to_str().unwrap()]).run().await.expect_success();
+    let newest = async |actor: &str, status: &str| {
+        wait::until(&format!("a backup of {actor} is {status}"), async || {
+            let listed = operator(&node, Method::GET, "/admin/backups", Value::Null).await;
+            let mut all = listed.data()["backups"].as_array()?.iter();
+            all.find(|one| one["actor"] == actor && one["status"] == status).cloned()
+        })
+        .await
+    };
+    let download = newest("operator", "complete").await;
+    assert_eq!(
+        (&download["sha256"], &download["bytes"]),
+        (&events[1]["sha256"], &events[1]["bytes"])
+    );
+    assert_eq!(download["keyFingerprint"], events[0]["fingerprint"]);
+    assert!(newest("schedule", "failed").await["error"].as_str().unwrap().contains("backups"));
+    assert!(node.api.get("/health/ready").await.text.contains("backup has failed"));
+    std::fs::remove_file(&backups).unwrap();
+    newest("schedule", "complete").await;
+    restore(&["--scheduled", "latest"]).run().await.expect_success();
+    restore(&["--scheduled", "other"]).run().await.expect_failure(1, "has no backup other");
+}
+
+#[tokio::test]
+async fn a_restored_copy_sends_nothing_until_it_is_resumed_and_has_a_new_epoch() {
+    let (receiver, server) =
+        (WebhookReceiver::start().await, MailServer::start(&smtp::Setup::default()).await);
+    let setup = || {
+        Node::with("webhooks.allow_private_addresses", true).with("mail.smtp_url", server.url(""))
+    };
+    let original = setup().start().await;
+    let keys = original.keys();
+    let webhook = json!({ "url": receiver.url(), "events": ["user.created"] });
+    let webhook =
+        answer(original.server(Method::POST, "/webhooks").json(&webhook)).await.text_of("id");
+    let before = answer(original.server(Method::GET, "/events")).await;
+    assert_eq!(before.data()["epoch"], 1);
+    let backup = Backup::of(&original, original.directory()).await;
+    let data_dir = original.directory().join("copy");
+    let report = backup.restore(&data_dir).run().await.expect_success().event("restored");
+    assert!(report["returns"].to_string().contains("SCIM tokens"), "{report}");
+
+    let copy = setup()
+        .with_data_in(data_dir)
+        .with("bootstrap.operator_token", &keys.operator)
+        .start()
+        .await;
+    let alice = copy.register("alice").await;
+    copy.restart().await;
+    let as_server = |method: Method, path: &str| {
+        answer(copy.api.request(method, path).header("X-API-Key", &keys.secret))
+    };
+    as_server(Method::POST, &format!("/webhooks/{webhook}/test"))
+        .await
+        .expect_error(503, "service_unavailable");
+    // This reader has passed `tenant.restored`, because the original had continued.
+    let position = before.data()["next"].as_u64().unwrap() + 1;
+    let page = as_server(Method::GET, &format!("/events?after={position}")).await;
+    assert_eq!((&page.data()["epoch"], &page.data()["events"][0]["epoch"]), (&json!(2), &json!(2)));
+    assert_eq!(as_server(Method::GET, "/events").await.data()["events"][0]["epoch"], 1);
+    // The original sends later than the copy would have.
+    let bob = original.register("bob").await;
+    server.mail_to(&bob.email).await;
+    assert_eq!(receiver.call(0).await.body["data"]["object"]["id"], bob.id);
+    assert_eq!(operator(&copy, Method::GET, "/admin/mail", Value::Null).await.data()["waiting"], 1);
+    assert_eq!(
+        (server.mails().len(), copy.metric("janua_deliveries_paused").await),
+        (1, Some(1.0))
+    );
+
+    Janua::command(["cluster", "resume"]).against(&copy).run().await.expect_success();
+    server.mail_to(&alice.email).await;
+    assert_eq!(receiver.call(1).await.body["data"]["object"]["id"], alice.id);
+    assert_eq!(copy.metric("janua_deliveries_paused").await, Some(0.0));
 }

@@ -30,6 +30,19 @@ async fn a_lone_node_leads_and_holds_everything() {
     assert_eq!((&shard["leader"], &shard["tenants"]), (&1.into(), &1.into()));
     assert_eq!(shard["replicas"][0]["role"], "leader");
     assert_eq!(shard["replicas"][0]["lagEntries"], 0);
+    assert_eq!((&cluster["health"], &cluster["toleratedFailures"]), (&"healthy".into(), &0.into()));
+    assert_eq!(
+        (&only["reachable"], &cluster["elections"][0]["cause"]),
+        (&true.into(), &"start".into())
+    );
+    assert!(node.metric("janua_disk_free_bytes").await > Some(0.0));
+    let alice = node.register("alice").await;
+    node.api.login(&alice.email, "another-password").await.expect_error(401, "invalid_credentials");
+    assert_eq!(node.metric("janua_logins_total{outcome=\"failure\"}").await, Some(1.0));
+    let successes = async || node.metric("janua_logins_total{outcome=\"success\"}").await.unwrap();
+    let before = successes().await;
+    node.api.login(&alice.email, PASSWORD).await.expect_ok(200);
+    assert_eq!(successes().await, before + 1.0);
 }
 
 #[tokio::test]

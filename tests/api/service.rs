@@ -67,6 +67,8 @@ async fn an_admin_listener_takes_the_metrics_with_it() {
     assert_eq!(node.api.get("/metrics").await.status, 404);
     let metrics = answer(client().get(format!("http://{admin}/metrics"))).await;
     assert_eq!(metrics.status, 200);
+    assert_eq!(node.api.get("/health/cluster").await.status, 404);
+    answer(client().get(format!("http://{admin}/health/cluster"))).await.expect_ok(200);
     let users = answer(client().get(format!("http://{admin}/users/me"))).await;
     assert_eq!(users.status, 404);
 }

@@ -73,7 +73,8 @@ async fn an_event_arrives_with_signatures_that_all_libraries_accept() {
     let alice = node.register("alice").await;
 
     let call = receiver.call(0).await;
-    let fields = ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence"];
+    let fields =
+        ["id", "type", "data", "organizationId", "timestamp", "apiVersion", "sequence", "epoch"];
     has_exactly(&call.body, &fields);
     assert_eq!(call.body["type"], "user.created");
     assert_eq!(call.body["data"]["object"]["id"], alice.id);

@@ -48,6 +48,12 @@ impl Janua {
         self
     }
 
+    /// Redirects standard output into a new file.
+    pub fn writing_to(mut self, file: &Path) -> Self {
+        self.0.stdout(std::fs::File::create(file).expect("a file"));
+        self
+    }
+
     /// Adds URL and operator token of a running node.
     pub fn against(self, node: &Node) -> Self {
         self.with("JANUA_URL", node.api.base()).with("JANUA_OPERATOR_TOKEN", node.keys().operator)

@@ -47,6 +47,7 @@ pub mod random;
 pub mod reference;
 pub mod requirements;
 pub mod response;
+pub mod seaweedfs;
 pub mod second_factors;
 pub mod server;
 pub mod setup;

@@ -199,6 +199,12 @@ impl Node {
         self.try_configure(settings).await.expect_ok(200);
     }
 
+    /// Returns the value of a series of `/metrics`, such as `janua_ready`.
+    pub async fn metric(&self, series: &str) -> Option<f64> {
+        let metrics = self.api.get("/metrics").await.text;
+        metrics.lines().find_map(|line| line.strip_prefix(series)?.strip_prefix(' ')?.parse().ok())
+    }
+
     /// Registers a user.
     pub async fn register(&self, name: &str) -> User {
         User::register(self.api.clone(), name).await

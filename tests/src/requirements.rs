@@ -21,6 +21,8 @@ pub enum Requirement {
     Npm,
     /// Python, with the packages of the peers and the Python SDK.
     Pip,
+    /// The S3-compatible server SeaweedFS.
+    SeaweedFs,
     /// The privilege and the tools to create network namespaces and filter their packets.
     Namespaces,
     /// The privilege to mount a file system.

@@ -333,3 +333,27 @@ fn start_up_warns_about_an_open_tenant_and_an_unencrypted_key() {
                   [mail]\nsmtp_url = \"smtps://mail.example.com\"\n";
     assert!(super::warnings(&load_text(closed, &[], &[]).unwrap()).is_empty());
 }
+
+#[test]
+fn an_advertised_address_is_one_to_which_others_can_connect() {
+    let text = |address: &str| format!("[cluster]\nadvertise = \"{address}\"");
+    for wrong in ["0.0.0.0:7000", "[::]:7000", "http://janua:7000", "janua", "janua:0", "::1:7000"]
+    {
+        assert!(problem(&text(wrong)).contains("cluster.advertise"), "{wrong}");
+    }
+    for right in ["janua-0.janua.svc:7000", "10.0.0.1:7000", "[2001:db8::1]:7000"] {
+        assert!(load_text(&text(right), &[], &[]).is_ok(), "{right}");
+    }
+}
+
+#[test]
+fn a_schedule_of_backups_has_one_usable_place() {
+    for (keys, wrong) in [
+        ("interval = '1h'", "backup.interval"),
+        ("interval = '500ms'\ndirectory = 'backups'", "at least 1s"),
+        ("directory = 'data/backups'", "outside node.data_dir"),
+        ("bucket = 'backups'\naccess_key_id = 'id'", "backup.secret_access_key"),
+    ] {
+        assert!(problem(&format!("[backup]\n{keys}")).contains(wrong), "{keys}");
+    }
+}

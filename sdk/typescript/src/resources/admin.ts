@@ -17,6 +17,21 @@ export class Admin extends Resource {
     return this.client.open('GET /admin/backup', {}, options);
   }
 
+  /** The last 50 backups, newest first. */
+  backups(query: Query<'GET /admin/backups'> = {}, options?: CallOptions) {
+    return this.items('GET /admin/backups', 'backups', { query }, options);
+  }
+
+  /** Returns the state of the mail server. */
+  mailStatus(options?: CallOptions) {
+    return this.request('GET /admin/mail', {}, options);
+  }
+
+  /** Sends a test mail, and returns the reply of the mail server. */
+  sendTestMail(mail: Body<'POST /admin/mail/test'>, options?: CallOptions) {
+    return this.request('POST /admin/mail/test', { body: mail }, options);
+  }
+
   recoveryKey(options?: CallOptions) {
     return this.request('GET /admin/backup/recovery-key', {}, options);
   }
@@ -62,6 +77,21 @@ export class Tenants extends Resource {
 export class Cluster extends Resource {
   get(options?: CallOptions) {
     return this.request('GET /admin/cluster', {}, options);
+  }
+
+  /** Returns the view of one node, which needs no quorum and no token. */
+  localView(options?: CallOptions) {
+    return this.request('GET /health/cluster', {}, options);
+  }
+
+  /** Returns requests and latencies of each node in the last hour. */
+  metrics(options?: CallOptions) {
+    return this.request('GET /admin/cluster/metrics', {}, options);
+  }
+
+  /** Resumes webhooks, mail and other deliveries after a restore. */
+  resume(options?: CallOptions) {
+    return this.request('POST /admin/cluster/resume', {}, options);
   }
 
   /** Changes the number of replicas. */

@@ -23,6 +23,20 @@ class AsyncAdmin(AsyncResource):
         """Create a backup, encrypted to the recovery key."""
         return self._transport.stream(Request("GET", "/admin/backup", is_stream=True))
 
+    def backups(self, **query: Unpack[params.BackupsQuery]) -> AsyncList[models.Backups, models.Backup]:
+        """List the last 50 backups, newest first."""
+        return self._list(models.Backups, "backups", "/admin/backups", encode(params.BackupsQuery, query))
+
+    async def mail_status(self) -> models.MailDelivery:
+        """Get the state of the mail server."""
+        return await self._call(models.MailDelivery, "GET", "/admin/mail")
+
+    async def send_test_mail(self, **fields: Unpack[params.TestMailRequest]) -> models.TestMailResult:
+        """Send a test mail, and return the reply of the mail server."""
+        return await self._call(
+            models.TestMailResult, "POST", "/admin/mail/test", encode(params.TestMailRequest, fields)
+        )
+
     async def recovery_key(self) -> models.RecoveryKey:
         """Get the recovery key of backups."""
         return await self._call(models.RecoveryKey, "GET", "/admin/backup/recovery-key")
@@ -80,6 +94,18 @@ class AsyncCluster(AsyncResource):
     async def get(self) -> models.Cluster:
         """Get the nodes of the cluster, and the leader and replicas of each shard."""
         return await self._call(models.Cluster, "GET", "/admin/cluster")
+
+    async def local_view(self) -> models.ClusterView:
+        """Get the view of one node, which needs no quorum and no token."""
+        return await self._call(models.ClusterView, "GET", "/health/cluster")
+
+    async def metrics(self) -> models.ClusterMetrics:
+        """Get the requests and latencies of each node in the last hour."""
+        return await self._call(models.ClusterMetrics, "GET", "/admin/cluster/metrics")
+
+    async def resume(self) -> None:
+        """Resume webhooks, mail and other deliveries after a restore."""
+        await self._run("POST", "/admin/cluster/resume")
 
     async def update(self, **fields: Unpack[params.ChangeClusterRequest]) -> models.Cluster:
         """Set the number of replicas per shard; they are moved in the background."""

@@ -1,0 +1,97 @@
+//! The cluster reports its failures: in its status, on the command line, in metrics, and to clients.
+
+use std::time::{Duration, Instant};
+
+use janua_tests::cluster::Cluster;
+use janua_tests::command::Janua;
+use janua_tests::users::PASSWORD;
+use janua_tests::{Node, wait};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+/// Waits until the cluster status at a node meets a condition.
+async fn status_when(node: &Node, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
+    wait::until(what, async || {
+        let status = node.operator(Method::GET, "/admin/cluster", None).await;
+        Some(status.data().clone()).filter(|data| status.status == 200 && holds(data))
+    })
+    .await
+}
+
+fn has_election(status: &Value, cause: &str, from: u64) -> bool {
+    let mut elections = status["elections"].as_array().into_iter().flatten();
+    elections.any(|election| election["cause"] == cause && election["from"] == from)
+}
+
+#[tokio::test]
+async fn each_failed_node_and_the_lost_quorum_are_reported() {
+    let cluster = Cluster::of(3).await;
+    let first = cluster.node(1);
+    let print_status = async || Janua::command(["cluster", "status"]).against(first).run().await;
+    let alice = first.register("alice").await;
+    let is_complete =
+        |status: &Value| (0..3).all(|at| status["nodes"][at]["diskFreeBytes"].as_u64() > Some(0));
+    let status = status_when(first, "every node reports", is_complete).await;
+    assert_eq!((&status["health"], &status["toleratedFailures"]), (&json!("healthy"), &json!(1)));
+    assert!(has_election(&status, "transfer", 1), "{status}");
+    assert!(
+        print_status().await.expect_success().stdout.starts_with("healthy: tolerates 1 failure\n")
+    );
+    wait::until("each node has a point, and the first one has requests", async || {
+        let metrics = cluster.node(2).operator(Method::GET, "/admin/cluster/metrics", None).await;
+        let points = |at: usize| metrics.data()["nodes"][at]["points"].as_array().cloned();
+        let is_busy = |point: &Value| {
+            point["requests"].as_u64() > Some(0) && point["p99Ms"].as_f64() > Some(0.0)
+        };
+        (points(0)?.iter().any(is_busy) && !points(2)?.is_empty()).then_some(())
+    })
+    .await;
+
+    cluster.node(3).kill_9();
+    let killed = Instant::now();
+    let status =
+        status_when(first, "the node is missed", |status| status["health"] == "degraded").await;
+    assert!(killed.elapsed() < Duration::from_secs(5));
+    let lost = &status["nodes"][2];
+    assert_eq!((&lost["reachable"], &lost["diskBytes"]), (&json!(false), &Value::Null));
+    assert!(
+        lost["lastSeenAt"].is_string() && lost["programVersion"] == env!("CARGO_PKG_VERSION"),
+        "{lost}"
+    );
+    status_when(first, "its shard has another leader", |status| has_election(status, "failure", 3))
+        .await;
+    let printed = print_status().await;
+    let verdict = printed.stdout.lines().next().unwrap_or_default();
+    assert!(verdict.starts_with("degraded: node-3 unreachable for "), "{verdict}");
+    assert_eq!((printed.code, verdict.ends_with(" s; tolerates 0 failures")), (Some(3), true));
+    assert_eq!(first.metric("janua_cluster_nodes_reachable").await, Some(2.0));
+
+    cluster.node(2).kill_9();
+    wait::until("the node has no quorum", async || {
+        let view = first.api.get("/health/cluster").await.expect_ok(200);
+        (view.data()["shardsWithoutQuorum"] == json!([0, 1, 2, 3])).then_some(())
+    })
+    .await;
+    let printed = print_status().await;
+    assert_eq!(printed.code, Some(3), "{}", printed.stderr);
+    for part in ["quorum lost", "node-2 unreachable", "node-3 unreachable", "janua cluster recover"]
+    {
+        assert!(printed.stdout.contains(part), "{part}: {}", printed.stdout);
+    }
+    // The first request waits for an election, but not for its timeout of 15 seconds. Later ones do not wait.
+    for limit in [10, 1] {
+        let sent = Instant::now();
+        let (read, write) = tokio::join!(
+            first.api.me(&alice.session.access_token),
+            first.api.login(&alice.email, PASSWORD)
+        );
+        assert!(sent.elapsed() < Duration::from_secs(limit), "{:?}", sent.elapsed());
+        for answer in [read, write] {
+            assert!(answer.expect_error(503, "service_unavailable").text.contains("quorum"));
+        }
+    }
+
+    tokio::join!(cluster.node(2).restart(), cluster.node(3).restart());
+    status_when(first, "the cluster has recovered", |status| status["health"] == "healthy").await;
+    alice.session.wait_until_accepted().await;
+}
