@@ -11,7 +11,6 @@ use janua_services::fair::PoolError;
 use janua_services::hashing::HashingError;
 use janua_services::upstream::UpstreamError;
 use janua_state::command::{ApplyError, Rejection};
-use janua_state::permission::OF_SERVERS;
 use serde::Serialize;
 
 use crate::tokens::VerifiedToken;
@@ -184,7 +183,7 @@ impl From<Rejection> for RequestError {
         let details = match rejection {
             Rejection::CredentialExists => vec![Detail::new("id", "is registered already")],
             Rejection::TooMany => vec![Detail::new("id", "exceeds the maximum number")],
-            Rejection::UnknownPermission(ref permission) if OF_SERVERS.contains(permission) => {
+            Rejection::UnknownPermission(ref permission) if permission.is_of_servers() => {
                 let message = format!("{permission} is for secret keys and administrators only");
                 vec![Detail::new("permissions", message)]
             }

@@ -43,7 +43,7 @@ use crate::settings::Settings;
 use crate::shard::ShardHandles;
 use crate::supervisor::{Supervisor, SupervisorMessage};
 use crate::tenant::{Scans, TenantInner, TenantRef};
-use crate::tokens::TokenCache;
+use crate::tokens::{SignaturePool, TokenCache};
 
 /// Configuration of the actors.
 pub struct Options {
@@ -131,12 +131,13 @@ pub struct LocalNode {
     pub(crate) cache_versions: Arc<CacheVersions>,
     pub(crate) key_uses: KeyUses,
     pub(crate) tokens: TokenCache,
+    pub(crate) signatures: SignaturePool,
     pub(crate) remote_tenants: RemoteTenants,
     pub(crate) read_batches: ReadBatches,
     pub(crate) upstream: UpstreamClient,
     pub(crate) defaults: Settings,
     pub(crate) console: ConsoleOptions,
-    pub(crate) issuer: String,
+    pub issuer: String,
     pub(crate) mail: mail::Options,
     pub(crate) mail_limits: MailLimits,
     pub(crate) mail_health: MailHealth,
@@ -145,7 +146,7 @@ pub struct LocalNode {
     pub(crate) outbox_sender: RwLock<Option<ActorRef<OutboxSenderMessage>>>,
     pub(crate) cluster_key: Key,
     pub(crate) fresh_for: Duration,
-    pub(crate) sessions_per_user: u32,
+    pub sessions_per_user: u32,
     pub(crate) signing_key_ttl: Duration,
     pub outbound: Arc<Outbound>,
     pub(crate) breaches: BreachClient,
@@ -244,6 +245,7 @@ impl Runtime {
             cache_versions,
             key_uses: KeyUses::default(),
             tokens: TokenCache::new(options.token_cache_bytes),
+            signatures: SignaturePool::default(),
             remote_tenants: RemoteTenants::default(),
             upstream,
             defaults: options.defaults,

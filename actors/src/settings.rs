@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 pub use self::branding::Branding;
+pub use self::openid_provider::OpenidProvider;
 use crate::error::{Detail, RequestError};
 
 /// Maximum size of a tenant's settings as JSON. Requests search their lists, and each change copies them.
@@ -80,6 +81,8 @@ pub struct Settings {
     pub webauthn: Webauthn,
     /// Identity providers by name.
     pub oauth: BTreeMap<String, UpstreamProvider>,
+    /// Policy for OAuth clients.
+    pub openid_provider: OpenidProvider,
     /// Appearance of mails.
     pub mail: Mail,
     /// Appearance of hosted pages and mails.
@@ -235,6 +238,7 @@ impl Default for Settings {
                 origins: vec!["http://localhost:3000".into()],
             },
             oauth: BTreeMap::new(),
+            openid_provider: OpenidProvider::default(),
             mail: Mail::default(),
             branding: Branding::default(),
             sms: Sms::default(),
@@ -359,5 +363,6 @@ pub fn merge(target: &mut Value, patch: &Value) {
 
 mod branding;
 mod checks;
+mod openid_provider;
 #[cfg(test)]
 mod tests;

@@ -101,7 +101,7 @@ impl Caller {
         } else if let Credential::Session(session) = &self.credential {
             subject.api = Key::Session(session.session());
         } else if let Credential::Client(client) = &self.credential {
-            subject.api = Key::Client(client.rate_limit_id());
+            subject.api = client.rate_limit_key(network);
         } else if let Credential::Administrator(administrator) = &self.credential {
             subject.api = Key::Session(administrator.session);
             subject.api_rate = Some(administrator.rate);

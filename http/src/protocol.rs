@@ -31,6 +31,16 @@ pub trait Protocol: Sync {
         None
     }
 
+    /// True if a path belongs to the protocol, whether it has a route or not.
+    fn contains_path(&self, path: &str) -> bool {
+        self.prefix().is_some_and(|prefix| path.starts_with(prefix))
+    }
+
+    /// Returns the headers that pages of all origins may read, if the protocol is open to them regardless of the tenant.
+    fn exposed_to_all_origins(&self) -> Option<&'static str> {
+        None
+    }
+
     /// True if the fixed segments of paths below the prefix match in any case.
     fn ignores_path_case(&self) -> bool {
         false
@@ -131,10 +141,9 @@ impl Protocols {
         self.0.iter().copied()
     }
 
-    /// Returns the protocol whose prefix contains a path.
+    /// Returns the protocol that contains a path.
     pub fn at(&self, path: &str) -> &'static dyn Protocol {
-        let contains_path = |prefix| path.starts_with(prefix);
-        self.iter().find(|protocol| protocol.prefix().is_some_and(contains_path)).unwrap_or(&Rest)
+        self.iter().find(|protocol| protocol.contains_path(path)).unwrap_or(&Rest)
     }
 
     /// Returns the protocol that formats the errors of an endpoint.

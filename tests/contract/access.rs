@@ -34,7 +34,7 @@ async fn call_with_key(node: &Node, endpoint: &Endpoint, key: &str) -> Response 
 #[tokio::test]
 async fn every_protected_endpoint_requires_credentials() {
     let node = Node::start().await;
-    for endpoint in endpoints::all() {
+    for endpoint in endpoints::with_api_credentials() {
         let answer = call(&node, &endpoint, None).await;
         match endpoint.access {
             Access::Session
@@ -74,7 +74,7 @@ async fn unknown_credentials_are_rejected() {
         "jop_1_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
         &alice.session.refresh_token,
     ];
-    for endpoint in endpoints::all() {
+    for endpoint in endpoints::with_api_credentials() {
         if !matches!(endpoint.access, Access::Public | Access::Service) {
             for token in made_up {
                 let answer = call(&node, &endpoint, Some(token)).await;
@@ -124,7 +124,7 @@ async fn each_party_reaches_exactly_what_the_declarations_say() {
     let suspended = node.register("suspended").await;
     let path = format!("/users/{}/suspend", suspended.id);
     answer(node.server(Method::POST, &path)).await.expect_ok(200);
-    for (number, endpoint) in endpoints::all().into_iter().enumerate() {
+    for (number, endpoint) in endpoints::with_api_credentials().into_iter().enumerate() {
         let access = endpoint.access;
         for party in PARTIES {
             let is_admitted = admitted(access).contains(&party);
@@ -159,7 +159,7 @@ async fn each_party_reaches_exactly_what_the_declarations_say() {
 async fn a_key_without_the_required_scope_is_rejected() {
     let node = Node::start().await;
     let mut keys = BTreeMap::new();
-    for endpoint in endpoints::all() {
+    for endpoint in endpoints::with_api_credentials() {
         let Some(permission) = endpoint.access.tenant_permission() else { continue };
         assert!(
             Permission::scopes().any(|known| known == *permission),
@@ -182,7 +182,7 @@ async fn a_key_without_the_required_scope_is_rejected() {
 async fn a_foreign_resource_does_not_exist() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
-    for endpoint in endpoints::all() {
+    for endpoint in endpoints::with_api_credentials() {
         if endpoint.access == Access::Session && endpoint.path.contains('{') {
             let answer = call(&node, &endpoint, Some(&alice.session.access_token)).await;
             let is_in_organization = endpoint.path.contains("{orgId}");

@@ -59,7 +59,7 @@ async fn an_array_is_not_accepted_as_an_object() {
         None => schema.clone(),
     };
     let (mut bodies, mut inner) = (0, 0);
-    let endpoints = endpoints::all();
+    let endpoints = endpoints::with_api_credentials();
     let of_json =
         |endpoint: &&Endpoint| endpoint.takes_body && endpoint.media_types.contains(&JSON);
     for endpoint in endpoints.iter().filter(of_json) {

@@ -81,7 +81,7 @@ fn endpoints() -> impl Iterator<Item = Endpoint> {
             && endpoint.access != Access::Public
             && !endpoints::is_page(endpoint)
     };
-    endpoints::all().into_iter().filter(of_tenants)
+    endpoints::with_api_credentials().into_iter().filter(of_tenants)
 }
 
 #[tokio::test]

@@ -13,6 +13,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{FORM, Input, Schemas};
 use janua_http::limits::Bucket;
+use janua_http::limits::key::{Key, Network};
 use janua_http::limits::rate::Rate;
 use janua_http::openapi::ClientScheme;
 use janua_http::output::{self, Raw, Response};
@@ -79,8 +80,8 @@ impl Client for Application {
         "example app".into()
     }
 
-    fn rate_limit_id(&self) -> [u8; 16] {
-        [1; 16]
+    fn rate_limit_key(&self, _: Network) -> Key {
+        Key::Client([1; 16])
     }
 
     fn principal(&self) -> Principal {

@@ -3,6 +3,7 @@
 use janua_api::scim::ScimProtocol;
 use janua_http::endpoint::Endpoint;
 use janua_http::protocol::Protocol;
+use janua_openid_api::OAuthProtocol;
 use janua_pages::PageProtocol;
 
 /// Returns all endpoints.
@@ -18,6 +19,16 @@ pub fn documented() -> Vec<Endpoint> {
 /// True if the endpoint has the messages and errors of SCIM.
 pub fn is_scim(endpoint: &Endpoint) -> bool {
     endpoint.protocol.name() == ScimProtocol.name()
+}
+
+/// True if the endpoint is for OAuth clients. Its path names the tenant, and its errors are those of RFC 6749.
+pub fn is_oauth(endpoint: &Endpoint) -> bool {
+    endpoint.protocol.name() == OAuthProtocol.name()
+}
+
+/// Returns the endpoints that take their tenant and their credentials from the headers of the API.
+pub fn with_api_credentials() -> Vec<Endpoint> {
+    all().into_iter().filter(|endpoint| !is_oauth(endpoint)).collect()
 }
 
 /// True if the endpoint is a hosted page.

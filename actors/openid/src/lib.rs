@@ -1,1 +1,202 @@
-//! Use cases and actors of the OpenID provider.
+//! Use cases and actors of the OpenID provider. Each tenant is one [`Provider`].
+
+mod access_token;
+mod approvals;
+mod authentication;
+mod claims;
+mod client_keys;
+mod client_rules;
+mod clients;
+mod device;
+mod documents;
+mod dpop;
+mod error;
+mod grants;
+mod introspection;
+mod jwt;
+mod keys;
+mod logout;
+mod resources;
+mod token;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use janua_actors::error::RequestError;
+use janua_actors::extension::{Extension, ExtensionFactory};
+use janua_actors::runtime::LocalNode;
+use janua_actors::tenant::TenantRef;
+use janua_actors::tokens::TokenCache;
+use janua_base::error::StorageError;
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
+use janua_openid_state::{Failure, Logout, Verdict};
+use janua_services::outbound::{DeliveryClient, DeliverySettings};
+use janua_state::effect::Effect;
+use janua_state::record::Record;
+use janua_state::view::View;
+use parking_lot::RwLock;
+use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
+
+pub use self::access_token::{PresentedAccessToken, claimed_client};
+pub use self::approvals::{Decision, IdTokenHint};
+pub use self::authentication::{ASSERTION_TYPE, Credentials, claimed_subject};
+pub use self::claims::{ACR_MFA, ACR_SINGLE, CLAIMS};
+pub use self::client_rules::matches_redirect_uri;
+pub use self::clients::RequestedResource;
+pub use self::device::{DeviceCodes, POLL_INTERVAL};
+pub use self::dpop::DpopProof;
+pub use self::error::{ErrorCode, OAuthError};
+pub use self::jwt::CLIENT_ALGORITHMS;
+use self::logout::{LogoutMessage, LogoutSender};
+pub use self::resources::NewResourceServer;
+pub use self::token::{TokenGrant, TokenRequest, Tokens};
+
+/// Maximum size of the cache of verified access tokens.
+const TOKEN_CACHE_BYTES: usize = 8 * 1024 * 1024;
+
+/// Configuration of the OpenID provider.
+#[derive(Debug, Clone)]
+pub struct ProviderOptions {
+    /// Maximum number of a tenant's self-registered clients without a grant.
+    pub unused_registrations: u32,
+    /// Maximum number of grants of a user.
+    pub grants_per_user: u32,
+    /// Times of the further back-channel logout requests, since the first failure.
+    pub logout_retries: Vec<Duration>,
+}
+
+impl Default for ProviderOptions {
+    fn default() -> Self {
+        Self {
+            unused_registrations: 10_000,
+            grants_per_user: 200,
+            logout_retries: [5, 60, 600].map(Duration::from_secs).into(),
+        }
+    }
+}
+
+/// Returns the extension, for the options of the runtime.
+pub fn extension(options: ProviderOptions) -> ExtensionFactory {
+    Box::new(|node| {
+        let pools = DeliverySettings { pool: "logouts", slow_pool: "slow_logouts" };
+        Ok(Arc::new(Shared {
+            options,
+            keys: keys::KeyCache::default(),
+            verified_tokens: TokenCache::new(TOKEN_CACHE_BYTES),
+            client_keys: client_keys::ClientKeys::default(),
+            documents: documents::Documents::default(),
+            polls: device::Polls::default(),
+            logout_client: DeliveryClient::new(&node.outbound, pools)
+                .map_err(RequestError::unavailable)?,
+            logout_sender: RwLock::default(),
+        }))
+    })
+}
+
+/// The OpenID provider of one tenant.
+#[derive(Clone)]
+pub struct Provider {
+    pub(crate) tenant: TenantRef,
+    pub(crate) shared: Arc<Shared>,
+}
+
+impl Provider {
+    /// Fails if the runtime lacks the extension.
+    pub fn of(tenant: &TenantRef) -> Result<Self, RequestError> {
+        Ok(Self { tenant: tenant.clone(), shared: tenant.node().extension()? })
+    }
+
+    /// The tenant.
+    pub fn tenant(&self) -> &TenantRef {
+        &self.tenant
+    }
+
+    /// The `iss` of the provider's tokens.
+    pub fn issuer(&self) -> String {
+        format!("{}/tenants/{}", self.tenant.node().issuer, self.tenant.id())
+    }
+
+    /// The published URL of an endpoint, such as `token`.
+    pub fn endpoint(&self, name: &str) -> String {
+        format!("{}/oauth/{name}", self.issuer())
+    }
+
+    /// The current time.
+    pub fn now(&self) -> Timestamp {
+        self.tenant.node().clock.now()
+    }
+
+    /// Runs a linearizable read of the tenant's records.
+    pub(crate) async fn read<T>(
+        &self,
+        read: impl FnOnce(&View<'_>) -> Result<T, StorageError>,
+    ) -> Result<T, RequestError> {
+        let records = self.tenant.shard().read().await?;
+        Ok(read(&self.tenant.view(&records))?)
+    }
+
+    /// Checks a rule on the tenant's current records.
+    pub(crate) async fn check<T>(
+        &self,
+        rule: impl FnOnce(&View<'_>) -> Result<T, Failure>,
+    ) -> Result<Verdict<T>, RequestError> {
+        self.read(|view| Verdict::of(rule(view))).await
+    }
+
+    pub(crate) fn new_secret(&self, purpose: Purpose) -> Secret {
+        Secret::new(purpose, self.tenant.number(), &self.tenant.node().clock.random())
+    }
+
+    /// Creates an id with its constructor.
+    pub(crate) fn new_id<T>(&self, new: fn(u64, u128) -> T) -> T {
+        let (ms, random) = self.tenant.node().clock.id_bits();
+        new(ms, random)
+    }
+}
+
+/// State that the providers of a node share.
+pub(crate) struct Shared {
+    options: ProviderOptions,
+    keys: keys::KeyCache,
+    verified_tokens: TokenCache,
+    client_keys: client_keys::ClientKeys,
+    documents: documents::Documents,
+    polls: device::Polls,
+    logout_client: DeliveryClient,
+    logout_sender: RwLock<Option<ActorRef<LogoutMessage>>>,
+}
+
+impl Extension for Shared {
+    fn name(&self) -> &'static str {
+        "openid"
+    }
+
+    fn start(
+        self: Arc<Self>,
+        node: Arc<LocalNode>,
+        supervisor: ActorCell,
+    ) -> BoxFuture<'static, Result<ActorCell, SpawnErr>> {
+        Box::pin(async move {
+            let (sender, _) =
+                Actor::spawn_linked(None, LogoutSender, (node, self), supervisor).await?;
+            Ok(sender.get_cell())
+        })
+    }
+
+    fn notify(&self, effects: &[Effect]) {
+        for effect in effects {
+            if let Effect::Records { tenant, kind: Logout::KIND, .. } = *effect
+                && let Some(sender) = &*self.logout_sender.read()
+            {
+                // A stopped sender reads all pending logouts when it restarts.
+                let _ = sender.cast(LogoutMessage::Added(tenant));
+            }
+        }
+    }
+
+    fn flush<'a>(&'a self, _: &'a LocalNode) -> BoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+}

@@ -128,6 +128,7 @@ impl State {
                     Kind::Request
                     | Kind::Stream
                     | Kind::Hash
+                    | Kind::Sign
                     | Kind::Write
                     | Kind::Read
                     | Kind::Position

@@ -61,6 +61,8 @@ pub enum Kind {
     ReadIndex = 19,
     /// Requests the state of the receiver's mail delivery.
     MailStatus = 20,
+    /// Signs a token.
+    Sign = 21,
     /// A call type of a newer version. It is never sent.
     Unknown = 127,
 }
@@ -69,7 +71,7 @@ pub enum Kind {
 const ASIDES: u8 = 128;
 
 impl Kind {
-    const ALL: [Self; 21] = [
+    const ALL: [Self; 22] = [
         Self::Request,
         Self::Hash,
         Self::Write,
@@ -91,6 +93,7 @@ impl Kind {
         Self::Watch,
         Self::ReadIndex,
         Self::MailStatus,
+        Self::Sign,
     ];
 }
 

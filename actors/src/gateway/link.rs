@@ -75,6 +75,7 @@ pub(super) struct PeerLink {
 struct Meters {
     requests: Counter,
     hashes: Counter,
+    signatures: Counter,
     writes: Counter,
     reads: Counter,
     read_indexes: Counter,
@@ -88,6 +89,7 @@ impl Meters {
         Self {
             requests: calls("request"),
             hashes: calls("hash"),
+            signatures: calls("sign"),
             writes: calls("write"),
             reads: calls("read"),
             read_indexes: calls("read_index"),
@@ -235,6 +237,7 @@ impl Meters {
         match kind {
             Kind::Request | Kind::Stream => self.requests.increment(1),
             Kind::Hash => self.hashes.increment(1),
+            Kind::Sign => self.signatures.increment(1),
             Kind::Write => self.writes.increment(1),
             Kind::Read => self.reads.increment(1),
             Kind::ReadIndex => self.read_indexes.increment(1),

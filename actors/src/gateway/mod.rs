@@ -16,6 +16,7 @@ mod members;
 mod receiving_node;
 mod remote;
 mod sessions;
+mod signing;
 
 #[cfg(test)]
 mod tests;
@@ -340,6 +341,7 @@ impl Gateway {
                 }
                 Kind::ReadIndex => whole(self.0.worker.get()?.read_index(part.bytes).await),
                 Kind::Hash => whole(hashing::work(&self.0.local.upgrade()?, &part.bytes).await),
+                Kind::Sign => whole(signing::work(&self.0.local.upgrade()?, &part.bytes).await),
                 Kind::Write => whole(remote::write(&self.0.local.upgrade()?, &part.bytes).await),
                 Kind::Read => whole(remote::read(&self.0.local.upgrade()?, &part.bytes).await),
                 Kind::Position => {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use janua_base::encryption::Key;
+use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::TenantNumber;
 use janua_engine::View as ShardView;
 use janua_state::capability::tenants::{SigningKey, Tenant};
@@ -43,7 +43,7 @@ impl CachedTenant {
             TenantNumber::CLUSTER => shared.node.console.settings(&shared.node.defaults),
             _ => shared.node.defaults.with(&tenant.settings)?,
         });
-        let key = decrypt_tenant_key(&shared.node.cluster_key, &tenant)?;
+        let key = decrypt_tenant_key(&shared.node.cluster_key, &tenant.key)?;
         let stored = view.list::<SigningKey>(())?;
         let issuer = &shared.node.issuer;
         let signing = stored.iter().find(|key| key.number == tenant.signing_key).cloned();
@@ -54,8 +54,8 @@ impl CachedTenant {
     }
 }
 
-fn decrypt_tenant_key(cluster: &Key, tenant: &Tenant) -> Result<Key, RequestError> {
-    let bytes = cluster.decrypt(TENANT_KEY, &tenant.key)?;
+pub(crate) fn decrypt_tenant_key(cluster: &Key, key: &Encrypted) -> Result<Key, RequestError> {
+    let bytes = cluster.decrypt(TENANT_KEY, key)?;
     let bytes =
         bytes.try_into().map_err(|_| RequestError::unavailable("a tenant key of wrong length"))?;
     Ok(Key::new(bytes))

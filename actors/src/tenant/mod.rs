@@ -21,7 +21,7 @@ use ractor::ActorRef;
 
 pub(crate) use actor::{TenantActor, TenantMessage};
 pub use cached::CachedTenant;
-pub(crate) use cached::TENANT_KEY;
+pub(crate) use cached::{TENANT_KEY, decrypt_tenant_key};
 pub(crate) use concurrency::{LimitKey, Permit};
 pub(crate) use reading::Scans;
 
@@ -95,7 +95,7 @@ impl TenantRef {
     /// The current record, settings and keys.
     ///
     /// Invariant: the lease is checked first, then the version is read, and then the records.
-    pub(crate) async fn cached(&self) -> Result<Arc<CachedTenant>, RequestError> {
+    pub async fn cached(&self) -> Result<Arc<CachedTenant>, RequestError> {
         let records = self.0.shard.read().await?;
         let version = self.0.node.cache_versions.tenant(self.0.number);
         if let Some(cached) = self.0.cached.read().clone()

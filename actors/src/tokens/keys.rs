@@ -158,7 +158,6 @@ impl Keys {
             .iter()
             .find(|key| key.number == current)
             .ok_or_else(|| KeyError::new("the tenant has no key to sign with"))?;
-        let private = Zeroizing::new(tenant_key.decrypt(PRIVATE_KEY, &signing.private)?);
         let mut header = Header::new(jose(signing.algorithm));
         header.kid = Some(signing.kid.clone());
         let header = serde_json::to_vec(&header).map_err(KeyError::new)?;
@@ -168,7 +167,7 @@ impl Keys {
             issuer: issuer.into(),
             tenant: tenant.into(),
             header: URL_SAFE_NO_PAD.encode(header),
-            signer: Signer::new(signing.algorithm, &private)?,
+            signer: Signer::decrypt(signing, tenant_key)?,
             verifying,
         })
     }
@@ -247,7 +246,7 @@ fn verifying(key: &SigningKey, tenant_key: &Key) -> Result<VerifyingKey, KeyErro
 }
 
 /// The parsed private part of a key.
-enum Signer {
+pub(super) enum Signer {
     /// The same key for two libraries. The second one derives the nonce from the message (RFC 6979), but is slower.
     Ecdsa(EcdsaKeyPair, Box<RepeatableKey>),
     Eddsa(Ed25519KeyPair),
@@ -256,8 +255,9 @@ enum Signer {
 }
 
 impl Signer {
-    fn new(algorithm: Algorithm, private: &[u8]) -> Result<Self, KeyError> {
-        Ok(match algorithm {
+    pub fn decrypt(key: &SigningKey, tenant_key: &Key) -> Result<Self, KeyError> {
+        let private = &Zeroizing::new(tenant_key.decrypt(PRIVATE_KEY, &key.private)?);
+        Ok(match key.algorithm {
             Algorithm::ES256 => Self::Ecdsa(
                 EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, private)
                     .map_err(KeyError::new)?,
@@ -271,7 +271,7 @@ impl Signer {
         })
     }
 
-    fn sign(&self, message: &[u8], repeatable: bool) -> Result<Vec<u8>, KeyError> {
+    pub fn sign(&self, message: &[u8], repeatable: bool) -> Result<Vec<u8>, KeyError> {
         let random = SystemRandom::new();
         match self {
             Self::Ecdsa(_, key) if repeatable => {

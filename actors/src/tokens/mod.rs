@@ -5,6 +5,7 @@ mod authentication;
 mod cache;
 mod keys;
 mod organization;
+mod signatures;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -15,8 +16,9 @@ use jsonwebtoken::{Algorithm, Validation};
 use serde::{Deserialize, Serialize};
 
 pub use cache::{TokenCache, TokenDigest};
-pub use keys::{KeyError, Keys, generate};
+pub use keys::{KeyError, Keys, generate, name as algorithm_name};
 pub use organization::OrganizationClaims;
+pub(crate) use signatures::{SignatureJob, SignaturePool};
 
 /// The claims of an access token (RFC 7519 §4.1, OpenID Connect Core §2). The order of the first three
 /// matters to [`VerifiedToken::read`].
@@ -144,15 +146,16 @@ impl KeyId {
     }
 }
 
-/// The key that an unverified token claims.
+/// The key that an unverified token claims. Returns `None` for a token of another type (RFC 8725 §3.11).
 pub fn key_of(token: &str) -> Option<KeyId> {
     #[derive(Deserialize)]
     struct Header {
         kid: String,
+        typ: String,
     }
     let header = URL_SAFE_NO_PAD.decode(token.split('.').next()?).ok()?;
-    let Header { kid } = serde_json::from_slice(&header).ok()?;
-    KeyId::parse(kid)
+    let Header { kid, typ } = serde_json::from_slice(&header).ok()?;
+    KeyId::parse(kid).filter(|_| typ == "JWT")
 }
 
 /// Required claims of a token. The caller checks the expiry, because it has the clock.

@@ -1,7 +1,8 @@
 //! Claims about the organization in which a session acts.
 
 use janua_base::error::StorageError;
-use janua_state::capability::roles::RoleId;
+use janua_base::ids::OrganizationId;
+use janua_state::capability::roles::{Grants, RoleId};
 use janua_state::capability::sessions::Claims;
 use janua_state::view::View;
 
@@ -23,14 +24,22 @@ pub struct OrganizationClaims {
 impl OrganizationClaims {
     /// Expands the grants of the claims into the permissions of the tenant.
     pub fn read(view: &View<'_>, claims: &Claims) -> Result<Option<Self>, StorageError> {
-        let Some(organization) = claims.organization else { return Ok(None) };
-        let permissions = claims.grants.expand(&view.known_permissions()?);
+        claims.organization.map(|id| Self::of(view, id, &claims.grants)).transpose()
+    }
+
+    /// Expands the grants of a member of an organization.
+    pub fn of(
+        view: &View<'_>,
+        organization: OrganizationId,
+        grants: &Grants,
+    ) -> Result<Self, StorageError> {
+        let permissions = grants.expand(&view.known_permissions()?);
         let length: usize = permissions.iter().map(|permission| permission.as_str().len()).sum();
         let permissions = permissions.iter().map(ToString::to_string).collect();
-        Ok(Some(Self {
+        Ok(Self {
             org: Some(organization.to_string()),
-            roles: Some(claims.grants.roles().map(RoleId::name).collect()),
+            roles: Some(grants.roles().map(RoleId::name).collect()),
             permissions: (length <= MAX_PERMISSIONS_BYTES).then_some(permissions),
-        }))
+        })
     }
 }

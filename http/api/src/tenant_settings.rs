@@ -67,7 +67,7 @@ fn bounds(at: &str) -> (u64, u64) {
         "passwords.minLength" => (8, 256),
         "passwords.minScore" => (0, 4),
         "lockout.attempts" => (0, 1000),
-        "lockout.window" | "lockout.duration" => (1, YEAR),
+        "lockout.window" | "lockout.duration" | "openidProvider.offlineTtl" => (1, YEAR),
         _ => (0, u32::MAX.into()),
     }
 }

@@ -1,1 +1,19 @@
 //! Endpoints and pages of the OpenID provider.
+
+mod discovery;
+mod management;
+mod parameters;
+mod protocol;
+mod token;
+mod userinfo;
+
+use janua_http::capability::Capability;
+
+pub use self::protocol::{BUCKET, OAuthProtocol};
+
+/// The endpoints of the OpenID provider. The metadata of each issuer describes those of the protocol, not OpenAPI.
+pub fn capabilities() -> Vec<Capability> {
+    let for_clients = [discovery::endpoints(), token::endpoints(), userinfo::endpoints()];
+    let for_clients = for_clients.into_iter().flatten().map(protocol::endpoint).collect();
+    vec![management::capability(), Capability::new(for_clients).undocumented()]
+}

@@ -14,6 +14,7 @@ use janua_state::authorization::Principal;
 use super::{Caller, Claims, Credential};
 use crate::app::App;
 use crate::error::Error;
+use crate::limits::key::{Key, Network};
 use crate::output::Response;
 use crate::request_head::RequestHead;
 
@@ -22,8 +23,8 @@ pub trait Client: Any + Send + Sync {
     /// Returns the name of the client in idempotency records. It is unique across protocols.
     fn name(&self) -> String;
 
-    /// Returns the id for which the rate limits count the client's requests.
-    fn rate_limit_id(&self) -> [u8; 16];
+    /// Returns the key for which the rate limits count the client's requests from a network.
+    fn rate_limit_key(&self, network: Network) -> Key;
 
     /// Returns the principal of the client's operations.
     fn principal(&self) -> Principal;

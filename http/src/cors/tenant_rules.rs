@@ -17,7 +17,7 @@
 
 use std::sync::Arc;
 
-use http::header::ACCESS_CONTROL_REQUEST_METHOD;
+use http::header::{ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_REQUEST_METHOD};
 use http::{HeaderMap, HeaderValue, Method};
 use janua_actors::settings::Settings;
 use janua_actors::unlisted;
@@ -41,6 +41,7 @@ pub(crate) async fn apply(
     response: &mut Response,
 ) -> Result<(), RetryReason> {
     let headers = response.headers_mut();
+    apply_open_protocol(app, request, headers);
     let origin = match foreign_origin(app, request) {
         Some(origin) if !allows_an_origin(headers) => origin,
         _ => {
@@ -93,11 +94,22 @@ pub(crate) fn apply_from_replica(app: &App, request: &RequestHead, response: &mu
 
 /// Applies the rules of this node's replica, which may be a follower.
 pub(crate) fn add_replica_headers(app: &App, request: &RequestHead, headers: &mut HeaderMap) {
-    if let Some(origin) = foreign_origin(app, request)
+    if !apply_open_protocol(app, request, headers)
+        && let Some(origin) = foreign_origin(app, request)
         && let Some(settings) = caller::replica_settings(app, &request.headers)
     {
         allow_origin(headers, origin, &settings.allowed_origins);
     }
+}
+
+/// Allows all origins if the protocol of the path does. Returns true in that case.
+fn apply_open_protocol(app: &App, request: &RequestHead, headers: &mut HeaderMap) -> bool {
+    let exposed = app.protocols.at(request.uri.path()).exposed_to_all_origins();
+    if let Some(exposed) = exposed {
+        super::allow_all_origins(headers);
+        headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(exposed));
+    }
+    exposed.is_some()
 }
 
 /// Returns the origin of the page that sent the request. Returns `None` if the protocol of the path

@@ -36,6 +36,8 @@ pub enum Key {
     Session(SessionId),
     /// The client of a protocol, with any of its credentials.
     Client([u8; 16]),
+    /// The client of a protocol in one network. A public client has many installations.
+    ClientAt([u8; 16], Network),
 }
 
 #[cfg(test)]

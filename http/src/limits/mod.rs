@@ -136,7 +136,7 @@ impl Limits {
             Limit::Authentication => self.take_authentication(subject),
             Limit::Api => self.take_api("api", self.api.as_ref(), subject),
             Limit::Clients(bucket) => match (subject.api, self.clients.get(bucket.name)) {
-                (Key::Client(_) | Key::SecretKey(_), Some(meter)) => {
+                (Key::Client(_) | Key::ClientAt(..) | Key::SecretKey(_), Some(meter)) => {
                     self.take_api(bucket.name, meter.as_ref(), subject)
                 }
                 _ => self.take_api("api", self.api.as_ref(), subject),

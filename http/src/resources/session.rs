@@ -31,6 +31,10 @@ pub struct Session {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "sess_01jhmz4w7e8k2r5tq3v6y9b0cd")]
     browser_session_id: Option<String>,
+    /// The OAuth client that holds the session for offline access.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "cli_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    client_id: Option<String>,
     #[serde(serialize_with = "serialize::as_text")]
     #[schema(value_type = String, format = DateTime)]
     created_at: Timestamp,
@@ -50,11 +54,13 @@ impl Session {
         current: Option<SessionId>,
     ) -> Result<Self, Error> {
         let browser_session_id = session.browser_session().map(|id| id.to_string());
+        let client_id = session.client_id().map(String::from);
         let address = session.origin.ip_address;
         let runtime = call.app.runtime()?;
         Ok(Self {
             is_current: Some(session.id) == current,
             browser_session_id,
+            client_id,
             id: session.id,
             device_id: session.device,
             user_agent: session.origin.user_agent,

@@ -182,6 +182,12 @@ sections! {
         retries: Vec<Span>,
         per_organization: Number<1, 1000>,
     }
+    /// The OpenID provider.
+    openid: Openid {
+        unused_registrations: Number<1, 1_000_000>,
+        grants_per_user: Number<1, 500>,
+        logout_retries: Vec<Span>,
+    }
     /// Outgoing HTTP calls.
     outbound: Outbound {
         proxy: Option<Secret>,
@@ -205,6 +211,7 @@ sections! {
         api: Rate,
         console: Rate,
         scim: Rate,
+        oauth: Rate,
         webhook_delivery: Rate,
         phone_verification: Rate,
     }

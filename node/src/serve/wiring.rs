@@ -16,6 +16,7 @@ use janua_base::secret::Secret;
 use janua_base::version;
 use janua_engine::Options as Storage;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
+use janua_openid_actors::ProviderOptions;
 use janua_services::backup_store::{BackupStore, Bucket as BucketClient, BucketSettings};
 use janua_services::hashing::Cost;
 use janua_services::outbound::{OutboundSettings, Proxy};
@@ -194,6 +195,11 @@ fn extension_options(config: &Config) -> ExtensionOptions {
             retries: config.webhooks.retries.iter().map(|retry| retry.0).collect(),
             per_organization: saturate(config.webhooks.per_organization),
         },
+        openid: ProviderOptions {
+            unused_registrations: saturate(config.openid.unused_registrations),
+            grants_per_user: saturate(config.openid.grants_per_user),
+            logout_retries: config.openid.logout_retries.iter().map(|retry| retry.0).collect(),
+        },
     }
 }
 
@@ -301,7 +307,11 @@ pub fn http_settings(config: &Config) -> Result<Http, Failure> {
             authentication: config.limits.authentication,
             tenants_per_address: saturate(config.limits.tenants_per_address),
             api: config.limits.api,
-            clients: [(janua_api::scim::BUCKET.name, config.limits.scim)].into(),
+            clients: [
+                (janua_api::scim::BUCKET.name, config.limits.scim),
+                (janua_openid_api::BUCKET.name, config.limits.oauth),
+            ]
+            .into(),
         },
         sizes: Sizes {
             body: saturate(http.max_body_bytes),

@@ -79,7 +79,12 @@ pub struct PresentedToken {
 impl RefreshToken {
     /// Parses the text of a token. Returns `None` for another form or a wrong checksum.
     pub fn parse(text: &Secret) -> Option<Self> {
-        let (tenant, encoded) = text.split(Purpose::RefreshToken)?;
+        Self::parse_as(Purpose::RefreshToken, text)
+    }
+
+    /// Parses a token with the prefix of another purpose.
+    pub fn parse_as(purpose: Purpose, text: &Secret) -> Option<Self> {
+        let (tenant, encoded) = text.split(purpose)?;
         let mut bytes = Zeroizing::new([0; LENGTH]);
         let length = URL_SAFE_NO_PAD.decode_slice(encoded, &mut *bytes).ok()?;
         let (content, sum) = bytes[..length].split_last_chunk::<4>()?;
@@ -97,6 +102,11 @@ impl RefreshToken {
 
     /// The text, for the client.
     pub fn text(&self) -> Secret {
+        self.text_as(Purpose::RefreshToken)
+    }
+
+    /// The text with the prefix of another purpose.
+    pub fn text_as(&self, purpose: Purpose) -> Secret {
         let mut bytes = Zeroizing::new(Vec::with_capacity(LENGTH));
         bytes.extend_from_slice(self.user.as_bytes());
         bytes.extend_from_slice(self.session.as_bytes());
@@ -104,7 +114,7 @@ impl RefreshToken {
         bytes.extend_from_slice(&*self.secrets.secret);
         let sum = checksum(self.tenant, &bytes);
         bytes.extend_from_slice(&sum);
-        Secret::with_content(Purpose::RefreshToken, self.tenant, &bytes)
+        Secret::with_content(purpose, self.tenant, &bytes)
     }
 
     /// The next token of the session; see [`TokenSecrets::successor`].

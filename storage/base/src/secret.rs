@@ -65,6 +65,16 @@ pub enum Purpose {
     SetupLink,
     /// Permits its holder to set the login methods of an administrator.
     AdministratorLink,
+    /// Secret of an OAuth client (RFC 6749 §2.3.1).
+    ClientSecret,
+    /// Refresh token of an OAuth client, in the form of [`Self::RefreshToken`].
+    ClientRefreshToken,
+    /// Authorization code of an OAuth client.
+    ClientCode,
+    /// Device code of an OAuth client (RFC 8628 §3.2).
+    DeviceCode,
+    /// Reference to a pushed authorization request (RFC 9126 §2.2).
+    PushedRequest,
 }
 
 impl Purpose {
@@ -85,6 +95,11 @@ impl Purpose {
             Self::Code => "code",
             Self::SetupLink => "setup",
             Self::AdministratorLink => "adl",
+            Self::ClientSecret => "jcs",
+            Self::ClientRefreshToken => "ort",
+            Self::ClientCode => "oac",
+            Self::DeviceCode => "odc",
+            Self::PushedRequest => "par",
         }
     }
 }

@@ -1,1 +1,120 @@
 //! Records and commands of the OpenID provider.
+//!
+//! A user's authorization of a client is a [`Grant`]. A code or a device code starts a [`Family`] of tokens within the
+//! grant. Access tokens have no records: they name their family, and are valid while it is alive.
+
+mod access;
+mod approval;
+mod claims;
+mod client;
+mod client_changes;
+mod client_removal;
+mod code;
+mod device;
+mod events;
+mod family;
+mod grant;
+mod keys;
+mod logout;
+mod pushed;
+mod refresh;
+mod resource;
+mod single_use;
+#[cfg(test)]
+mod tests;
+
+use janua_state::capability::{Capability, CommandType, Hooks, RecordType};
+use janua_state::permission::Permission;
+
+pub use self::access::{Access, Denial, Failure, Verdict, scopes};
+pub use self::approval::{Approval, Authorization, ClientRef};
+pub use self::claims::UserClaims;
+pub use self::client::{
+    AuthMethod, Client, ClientResource, ClientSettings, GrantType, Source, Username,
+};
+pub use self::client_changes::{CreateClient, DeleteClient, RotateSecret, UpdateClient};
+pub use self::code::{CodeBinding, IssueCode, RedeemCode};
+pub use self::device::{
+    DEVICE_TTL, DecideDevice, DeviceAuthorization, DeviceRequest, RedeemDevice, StartDevice,
+};
+pub use self::family::{
+    Family, FamilyKey, Issuance, Lifetimes, LiveFamily, NewFamily, RevokeFamily,
+};
+pub use self::grant::{Grant, GrantInfo, RevokeGrant};
+pub use self::keys::{AddKeys, IssuerKeys};
+pub use self::logout::{Logout, LogoutDelivery, ReportLogout};
+pub use self::pushed::{OpenPushed, PUSHED_TTL, Push, PushedRequest};
+pub use self::refresh::Refresh;
+pub use self::resource::{
+    CreateResourceServer, DeleteResourceServer, ResourceServer, Scope, UpdateResourceServer,
+    same_identifier,
+};
+pub use self::single_use::{Spend, SpentId};
+
+static SERVER_PERMISSIONS: [Permission; 2] =
+    [Permission::new("clients:read"), Permission::new("clients:write")];
+
+/// Registration of the capability.
+pub static CAPABILITY: Capability = Capability {
+    commands: &[
+        CommandType::of::<CreateClient>(),
+        CommandType::of::<UpdateClient>(),
+        CommandType::of::<RotateSecret>(),
+        CommandType::of::<DeleteClient>(),
+        CommandType::of::<CreateResourceServer>(),
+        CommandType::of::<UpdateResourceServer>(),
+        CommandType::of::<DeleteResourceServer>(),
+        CommandType::of::<AddKeys>(),
+        CommandType::of::<Push>(),
+        CommandType::of::<OpenPushed>(),
+        CommandType::of::<IssueCode>(),
+        CommandType::of::<RedeemCode>(),
+        CommandType::of::<StartDevice>(),
+        CommandType::of::<DecideDevice>(),
+        CommandType::of::<RedeemDevice>(),
+        CommandType::of::<Refresh>(),
+        CommandType::of::<RevokeFamily>(),
+        CommandType::of::<RevokeGrant>(),
+        CommandType::of::<Spend>(),
+        CommandType::of::<ReportLogout>(),
+    ],
+    records: &[
+        RecordType::of::<Client>(),
+        RecordType::of::<client_changes::UnusedRegistrations>(),
+        RecordType::of::<client_removal::ClientRemoval>(),
+        RecordType::of::<ResourceServer>(),
+        RecordType::of::<resource::IdentifierOwner>(),
+        RecordType::of::<IssuerKeys>(),
+        RecordType::of::<Grant>(),
+        RecordType::of::<grant::ClientUser>(),
+        RecordType::of::<PushedRequest>(),
+        RecordType::of::<code::Code>(),
+        RecordType::of::<DeviceAuthorization>(),
+        RecordType::of::<device::UserCode>(),
+        RecordType::of::<Family>(),
+        RecordType::of::<SpentId>(),
+        RecordType::of::<logout::SessionClients>(),
+        RecordType::of::<Logout>(),
+        RecordType::of::<claims::ProfileUpdate>(),
+    ],
+    events: events::ALL,
+    server_permissions: &SERVER_PERMISSIONS,
+    hooks: Hooks {
+        erase_user: Some(grant::erase_user),
+        revoke_access: Some(grant::revoke_access),
+        update_user: Some(claims::update_user),
+        end_session: Some(logout::end_session),
+        end_membership: Some(family::end_membership),
+        ..Hooks::NONE
+    },
+    ..Capability::EMPTY
+};
+
+janua_base::declare_ids! {
+    /// A client.
+    ClientId = "cli_";
+    /// A resource server.
+    ResourceServerId = "res_";
+    /// A user's authorization of a client.
+    GrantId = "grt_";
+}

@@ -37,8 +37,8 @@ pub fn catalogue() -> &'static [&'static CatalogueEntry] {
 /// Permits help with the login of any user. It sets neither password nor address.
 pub const SUPPORT_USERS: Permission = Permission::new("users:support");
 
-/// Permissions that only servers hold. They are not in the catalogue, so no role of an organization grants them.
-pub static OF_SERVERS: [Permission; 3] =
+/// The permissions of the core that only servers hold.
+static OF_SERVERS: [Permission; 3] =
     [SUPPORT_USERS, Permission::new("tenant:read"), Permission::new("tenant:write")];
 
 /// Maximum number of characters of a resource or an action.
@@ -62,9 +62,20 @@ impl Permission {
         catalogue().iter().map(|entry| Self::new(entry.id))
     }
 
+    /// The permissions that only servers hold. They are not in the catalogue, so no role of an organization grants them.
+    pub fn of_servers() -> impl Iterator<Item = Self> + Clone {
+        let added = capability::registry().capabilities().flat_map(|one| one.server_permissions);
+        OF_SERVERS.iter().chain(added).cloned()
+    }
+
+    /// True if only servers hold the permission.
+    pub fn is_of_servers(&self) -> bool {
+        Self::of_servers().any(|known| known == *self)
+    }
+
     /// The permissions that a server may hold.
     pub fn scopes() -> impl Iterator<Item = Self> + Clone {
-        Self::predefined().chain(OF_SERVERS.iter().cloned())
+        Self::predefined().chain(Self::of_servers())
     }
 
     /// Parses a permission that may be defined by a tenant, or a wildcard. It need not be known.

@@ -10,10 +10,12 @@ use serde_json::{Map, Value};
 
 /// Accepted signature algorithms: those with published keys. `none` is no signature, and any holder
 /// of the client secret could create a MAC.
-const ALGORITHMS: [(&str, Algorithm); 9] = [
+const ALGORITHMS: [(&str, Algorithm); 10] = [
     ("ES256", Algorithm::ES256),
     ("ES384", Algorithm::ES384),
     ("EdDSA", Algorithm::EdDSA),
+    // The name of RFC 9864.
+    ("Ed25519", Algorithm::EdDSA),
     ("RS256", Algorithm::RS256),
     ("RS384", Algorithm::RS384),
     ("RS512", Algorithm::RS512),
@@ -60,6 +62,16 @@ impl ProviderKeys {
     pub fn of(set: &Value) -> Self {
         let keys = set.get("keys").and_then(Value::as_array);
         Self(keys.into_iter().flatten().filter_map(ProviderKey::of).collect())
+    }
+
+    /// True if the set has no usable key.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// True if a key has this `kid`.
+    pub fn contains(&self, id: &str) -> bool {
+        self.0.iter().any(|key| key.id.as_deref() == Some(id))
     }
 
     /// Verifies the signature of a token.

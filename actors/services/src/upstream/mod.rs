@@ -7,7 +7,7 @@ mod documents;
 mod error;
 mod exchange;
 mod github;
-mod jws;
+pub mod jws;
 mod oauth_api;
 mod oidc;
 mod presets;

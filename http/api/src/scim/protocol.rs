@@ -10,6 +10,7 @@ use janua_http::caller::{Caller, Client, ClientRequest};
 use janua_http::endpoint::Endpoint;
 use janua_http::error::{Code, Error};
 use janua_http::input::Schemas;
+use janua_http::limits::key::{Key, Network};
 use janua_http::openapi::{self, ClientScheme};
 use janua_http::output::Response;
 use janua_http::protocol::Protocol;
@@ -86,8 +87,8 @@ impl Client for DirectoryClient {
         format!("scim {}", self.0.organization)
     }
 
-    fn rate_limit_id(&self) -> [u8; 16] {
-        *self.0.organization.as_bytes()
+    fn rate_limit_key(&self, _: Network) -> Key {
+        Key::Client(*self.0.organization.as_bytes())
     }
 
     fn principal(&self) -> Principal {

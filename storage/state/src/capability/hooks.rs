@@ -4,11 +4,12 @@
 //! [`ApplyContext::has_room`].
 
 use janua_base::error::StorageError;
+use janua_base::ids::UserId;
 
 use super::organizations::{Member, Withdrawal};
 use super::registry;
 use super::sessions::{EndReason, Session};
-use super::users::User;
+use super::users::{self, User};
 use crate::command::ApplyError;
 use crate::notice::Item;
 use crate::state_machine::ApplyContext;
@@ -23,6 +24,8 @@ pub struct Hooks {
     /// Removes every way into an account that passes to the owner of its address. A stranger may have used the account
     /// until now. The caller saves the user.
     pub revoke_access: Option<RevokeAccess>,
+    /// Runs after a command, for each account that it has changed.
+    pub update_user: Option<UpdateUser>,
     /// Runs after a session has ended, for any reason.
     pub end_session: Option<EndSession>,
     /// Runs before a membership ends, for any reason.
@@ -34,6 +37,7 @@ pub struct Hooks {
 
 type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
 type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), ApplyError>;
+type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
 type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
 type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyError>;
 type DisableAuthored =
@@ -44,6 +48,7 @@ impl Hooks {
     pub const NONE: Self = Self {
         erase_user: None,
         revoke_access: None,
+        update_user: None,
         end_session: None,
         end_membership: None,
         disable_authored: None,
@@ -62,6 +67,13 @@ impl ApplyContext<'_, '_> {
 
     pub(crate) fn revoke_access(&mut self, user: &mut User) -> Result<(), ApplyError> {
         declared(|hooks| hooks.revoke_access).try_for_each(|hook| hook(self, user))
+    }
+
+    pub(crate) fn update_users(&mut self) -> Result<(), StorageError> {
+        for user in self.subjects_of(users::UPDATED) {
+            declared(|hooks| hooks.update_user).try_for_each(|hook| hook(self, user))?;
+        }
+        Ok(())
     }
 
     pub(crate) fn end_session(

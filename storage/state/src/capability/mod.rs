@@ -34,7 +34,7 @@ pub use registry::{Registry, register, registry};
 pub use types::{CommandType, EncodedReply, RecordType, TokenType};
 
 use crate::event::EventType;
-use crate::permission::CatalogueEntry;
+use crate::permission::{CatalogueEntry, Permission};
 use crate::{expiry, idempotency, one_time_token, outbox, subject_index};
 
 /// The capabilities of the core.
@@ -82,6 +82,8 @@ pub struct Capability {
     pub events: &'static [EventType],
     /// Permissions that every tenant has.
     pub permissions: &'static [CatalogueEntry],
+    /// Permissions that only servers hold.
+    pub server_permissions: &'static [Permission],
     pub hooks: Hooks,
 }
 
@@ -93,6 +95,7 @@ impl Capability {
         tokens: &[],
         events: &[],
         permissions: &[],
+        server_permissions: &[],
         hooks: Hooks::NONE,
     };
 }

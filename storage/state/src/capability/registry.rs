@@ -63,7 +63,7 @@ impl Registry {
     }
 
     /// All capabilities, in the order of registration.
-    pub fn capabilities(&self) -> impl Iterator<Item = &'static Capability> {
+    pub fn capabilities(&self) -> impl Iterator<Item = &'static Capability> + Clone {
         self.capabilities.iter().copied()
     }
 

@@ -212,6 +212,13 @@ impl<'c, 't> ApplyContext<'c, 't> {
         self.events.iter_mut().rev().map(|(_, event)| event).find(|event| is_wanted(event))
     }
 
+    /// The users whom the command's events of a type are about.
+    pub(crate) fn subjects_of(&self, event_type: EventType) -> Vec<UserId> {
+        let events = self.events.iter().filter(|(tenant, _)| *tenant == self.tenant);
+        let events = events.filter(|(_, event)| event.event_type == event_type);
+        events.filter_map(|(_, event)| event.user).collect()
+    }
+
     /// Sequence of the tenant's last event, with those of this command.
     pub fn last_sequence(&self) -> Result<u64, StorageError> {
         let head = self.get::<audit::Head>(())?.unwrap_or_default();

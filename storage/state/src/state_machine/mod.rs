@@ -79,6 +79,7 @@ fn run(
         authorization.require_within_restriction(context)?;
     }
     let reply = command_type.apply(context, &command.content)?;
+    context.update_users()?;
     context.require_entry_size()?;
     Ok(reply)
 }

@@ -12,7 +12,7 @@ use super::{
 use crate::capability::organizations::Organization;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
-use crate::permission::{OF_SERVERS, Permission};
+use crate::permission::Permission;
 use crate::record::{self, Record};
 use crate::state_machine::ApplyContext;
 
@@ -71,7 +71,7 @@ impl Command for DefinePermission {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<PermissionDefinition, ApplyError> {
         let permission = &self.definition.permission;
-        if OF_SERVERS.contains(permission) || context.view().definitions()?.is_known(permission) {
+        if permission.is_of_servers() || context.view().definitions()?.is_known(permission) {
             return Err(Rejection::PermissionAlreadyExists.into());
         }
         self.definition.save(context, PERMISSION_CREATED)?;

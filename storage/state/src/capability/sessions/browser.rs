@@ -34,6 +34,8 @@ pub enum Holder {
     Browser(Box<Browser>),
     /// An application that has redeemed a code of a browser's session.
     Application { browser: SessionId },
+    /// An OAuth client with offline access. The session outlives that of the browser in which the user has granted it.
+    Offline { client_id: String, browser: SessionId },
 }
 
 /// State of a browser's session.

@@ -333,7 +333,7 @@ pub(super) fn make_room(
     }
     sessions.sort_by_key(|(rank, _)| *rank);
     for (_, session) in &sessions {
-        if user.sessions >= max && new.browser_session() != Some(session.id) {
+        if user.sessions >= max && new.origin_session() != Some(session.id) {
             end(context, user, session, EndReason::Displaced)?;
         }
     }

@@ -2,6 +2,7 @@
 
 mod browser;
 mod end;
+mod offline;
 mod refresh;
 mod selection;
 mod start;
@@ -261,6 +262,19 @@ impl Session {
         self.timed_out.extend(elapsed);
         self.last_active = time;
         Ok(())
+    }
+
+    /// Records a refresh. With `ttl_ms`, the session lasts at least that long from now.
+    pub fn renew(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        ttl_ms: Option<u64>,
+    ) -> Result<(), StorageError> {
+        self.set_last_active(context, context.now)?;
+        if let Some(ttl) = ttl_ms {
+            self.expires = self.expires.max(Timestamp(context.now.0.saturating_add(ttl)));
+        }
+        self.save(context)
     }
 
     fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {

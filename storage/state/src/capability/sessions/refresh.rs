@@ -85,11 +85,7 @@ impl Command for Refresh {
         let Self { salt, idempotency_key, .. } = self;
         let predecessor = std::mem::replace(&mut session.token.secret, self.successor);
         session.rotation = Some(Rotation { predecessor, at: now, salt, idempotency_key });
-        session.set_last_active(context, now)?;
-        if let Some(ttl) = self.sliding_ttl_ms {
-            session.expires = session.expires.max(Timestamp(now.0.saturating_add(ttl)));
-        }
-        session.save(context)?;
+        session.renew(context, self.sliding_ttl_ms)?;
         Ok(RefreshedSession { claims: session.claims(context, &self.access)?, salt })
     }
 }
@@ -137,11 +133,7 @@ impl View<'_> {
 
 impl Session {
     /// Checks that the session may receive another refresh token. A suspended user has no session.
-    pub(super) fn require_renewable(
-        &self,
-        view: &View<'_>,
-        now: Timestamp,
-    ) -> Result<(), ApplyError> {
+    pub fn require_renewable(&self, view: &View<'_>, now: Timestamp) -> Result<(), ApplyError> {
         if Timeouts::of(view, self.user)?.has_ended(self, now) {
             return Err(Rejection::SessionExpired.into());
         }

@@ -1,0 +1,121 @@
+//! The steps of an authorization request that read or change records.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
+use janua_base::ids::{OrganizationId, SessionId, UserId};
+use janua_base::secret::{Purpose, Secret};
+use janua_openid_state::{
+    Access, Approval, Client, CodeBinding, GrantId, IssueCode, OpenPushed, Push, PushedRequest,
+};
+use janua_state::command::Rejection;
+
+use crate::token::ID_TOKEN;
+use crate::{OAuthError, Provider};
+
+/// The decision of the current user to authorize a client.
+#[derive(Debug, Clone)]
+pub struct Decision<'a> {
+    pub client: &'a Client,
+    pub access: Access,
+    /// The organization of the request.
+    pub organization: Option<OrganizationId>,
+    /// True if the user has consented in this request.
+    pub has_consented: bool,
+}
+
+/// The content of an ID token of this provider, which may have expired.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct IdTokenHint {
+    pub user: UserId,
+    /// The session of the browser.
+    pub session: SessionId,
+    pub client_id: String,
+}
+
+impl Provider {
+    /// Resolves the parameters `scope` and `resource` of a request to a user.
+    pub async fn access(
+        &self,
+        client: &Client,
+        scope: Option<&str>,
+        resource: Option<&str>,
+    ) -> Result<Access, OAuthError> {
+        Ok(self.check(|view| client.access(view, scope, resource)).await?.into_result()?)
+    }
+
+    /// Issues a code in the session of the context, and records the grant. The code uses up a pushed request.
+    pub async fn issue_code(
+        &self,
+        context: &Context,
+        decision: Decision<'_>,
+        binding: CodeBinding,
+        pushed: Option<&Secret>,
+    ) -> Result<Secret, RequestError> {
+        let issued = self.tenant.propose_with(context, async {
+            let code = self.new_secret(Purpose::ClientCode);
+            let (approval, pushed) = (self.approval(context, decision), pushed.map(Secret::hash));
+            let issue = IssueCode { code: code.hash(), approval, binding, pushed };
+            Ok(PreparedCommand::new(&issue)?.with_secrets(code))
+        });
+        Ok(issued.await?.with_secrets()?.1)
+    }
+
+    pub(crate) fn approval(&self, context: &Context, decision: Decision<'_>) -> Approval {
+        let Decision { client, access, organization, has_consented } = decision;
+        Approval {
+            client: client.into(),
+            access,
+            organization,
+            has_consented,
+            address: context.ip,
+            grant: self.new_id(GrantId::new),
+            max_grants: self.shared.options.grants_per_user,
+        }
+    }
+
+    /// Stores the parameters of an authorization request, and returns its reference.
+    pub async fn push_request(
+        &self,
+        context: &Context,
+        client: &Client,
+        parameters: String,
+    ) -> Result<Secret, RequestError> {
+        let pushed = self.tenant.propose_with(context, async {
+            let reference = self.new_secret(Purpose::PushedRequest);
+            let push = Push { hash: reference.hash(), client: client.id, parameters };
+            Ok(PreparedCommand::new(&push)?.with_secrets(reference))
+        });
+        Ok(pushed.await?.with_secrets()?.1)
+    }
+
+    /// Returns the parameters of a client's pushed request. After the first call, the user has time for the pages.
+    pub async fn open_pushed_request(
+        &self,
+        context: &Context,
+        client: &Client,
+        reference: &Secret,
+    ) -> Result<Option<String>, RequestError> {
+        let (hash, client) = (reference.hash(), client.id);
+        let found = self.read(|view| PushedRequest::find(view, hash, client, self.now())).await?;
+        if found.as_ref().is_some_and(|request| !request.is_opened) {
+            match self.tenant.propose(&context.for_step(), OpenPushed { hash, client }).await {
+                Err(RequestError::Rejected(Rejection::InvalidToken, _)) => return Ok(None),
+                opened => opened?,
+            }
+        }
+        Ok(found.map(|request| request.parameters))
+    }
+
+    /// Verifies an `id_token_hint`.
+    pub async fn id_token_hint(&self, token: &str) -> Result<Option<IdTokenHint>, RequestError> {
+        let keys = self.keys_of(token, ID_TOKEN).await?;
+        Ok(keys.and_then(|keys| {
+            let claims = keys.public.verify(token).ok()?.claims;
+            let text = |name: &str| claims.get(name)?.as_str();
+            let (user, session) = (text("sub")?.parse().ok()?, text("sid")?.parse().ok()?);
+            let hint = IdTokenHint { user, session, client_id: text("aud")?.into() };
+            (text("iss")? == self.issuer()).then_some(hint)
+        }))
+    }
+}

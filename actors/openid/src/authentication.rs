@@ -1,0 +1,118 @@
+//! Authentication of clients: secrets (RFC 6749 §2.3.1) and assertions (RFC 7523).
+
+use std::time::Duration;
+
+use janua_actors::context::Context;
+use janua_base::secret::Secret;
+use janua_openid_state::{AuthMethod, Client};
+use serde::Deserialize;
+use serde_json::Value;
+use subtle::ConstantTimeEq;
+
+use crate::jwt::{self, Header};
+use crate::{ErrorCode, OAuthError, Provider};
+
+/// The only `client_assertion_type`.
+pub const ASSERTION_TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+
+/// Maximum remaining lifetime of an assertion.
+const MAX_LIFETIME: Duration = Duration::from_secs(3600);
+
+/// Time by which the clock of a client may be ahead.
+const LEEWAY: Duration = Duration::from_secs(10);
+
+/// The credentials of a request. They are not verified.
+#[derive(Debug)]
+pub enum Credentials<'a> {
+    None,
+    Secret(Secret),
+    Assertion(&'a str),
+}
+
+#[derive(Deserialize)]
+struct Assertion {
+    iss: String,
+    sub: String,
+    aud: Value,
+    jti: String,
+    exp: f64,
+    nbf: Option<f64>,
+}
+
+/// The client that an unverified assertion names.
+pub fn claimed_subject(assertion: &str) -> Option<String> {
+    jwt::claims::<Value>(assertion)?["sub"].as_str().map(String::from)
+}
+
+fn invalid(description: &'static str) -> OAuthError {
+    OAuthError::new(ErrorCode::InvalidClient, description)
+}
+
+impl Provider {
+    /// Authenticates a client at an endpoint, such as `token`. An assertion is accepted once.
+    pub async fn authenticate(
+        &self,
+        context: &Context,
+        client_id: &str,
+        credentials: Credentials<'_>,
+        endpoint: &str,
+    ) -> Result<Client, OAuthError> {
+        let client = self.client(client_id).await?;
+        match (client.settings.auth_method, credentials) {
+            (AuthMethod::None, Credentials::None) => {}
+            (AuthMethod::None, _) => return Err(invalid("A public client sends only client_id")),
+            (AuthMethod::PrivateKeyJwt, Credentials::Assertion(assertion)) => {
+                Box::pin(self.accept_assertion(context, &client, assertion, endpoint)).await?;
+            }
+            (AuthMethod::PrivateKeyJwt, _) => return Err(invalid("Send a client_assertion")),
+            (_, Credentials::Secret(secret)) => {
+                let hash = secret.hash();
+                if !client.secrets(self.now()).any(|valid| valid.0.ct_eq(&hash.0).into()) {
+                    return Err(invalid("The client secret is wrong"));
+                }
+            }
+            (_, _) => return Err(invalid("Send the client secret, with Basic or in the body")),
+        }
+        Ok(client)
+    }
+
+    async fn accept_assertion(
+        &self,
+        context: &Context,
+        client: &Client,
+        token: &str,
+        endpoint: &str,
+    ) -> Result<(), OAuthError> {
+        let header = Header::of(token).filter(Header::has_client_algorithm);
+        let header = header
+            .ok_or_else(|| invalid("Sign the assertion with RS256, PS256, ES256 or EdDSA"))?;
+        let claims = jwt::claims::<Assertion>(token).filter(|claims| !claims.jti.is_empty());
+        let claims =
+            claims.ok_or_else(|| invalid("The assertion needs iss, sub, aud, exp and jti"))?;
+        let client_id = client.client_id();
+        if claims.iss != client_id || claims.sub != client_id {
+            return Err(invalid("iss and sub of the assertion must be the client_id"));
+        }
+        let accepted = [self.issuer(), self.endpoint("token"), self.endpoint(endpoint)];
+        let audiences =
+            claims.aud.as_array().map_or(std::slice::from_ref(&claims.aud), Vec::as_slice);
+        if !audiences.iter().any(|audience| accepted.iter().any(|url| audience == url)) {
+            return Err(invalid("aud of the assertion must be the issuer"));
+        }
+        let (now, expires) = (self.now(), jwt::time(claims.exp));
+        if expires <= now || expires > now.after(MAX_LIFETIME + LEEWAY) {
+            return Err(invalid("exp of the assertion must be within the next hour"));
+        }
+        if claims.nbf.is_some_and(|nbf| jwt::time(nbf) > now.after(LEEWAY)) {
+            return Err(invalid("nbf of the assertion is in the future"));
+        }
+        let keys = self.client_keys(client, header.kid.as_deref()).await?;
+        let keys = keys.ok_or_else(|| invalid("The keys at the jwksUri are not available"))?;
+        keys.verify(token).map_err(|_| invalid("No key of the client verifies the assertion"))?;
+        let digest = jwt::id_digest("assertion", &client.id.to_string(), &claims.jti);
+        if !self.spend(context, digest, expires).await? {
+            return Err(invalid("The assertion was used before; send a new jti"));
+        }
+        Ok(())
+    }
+}

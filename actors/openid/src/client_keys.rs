@@ -1,0 +1,93 @@
+//! Public keys of clients: those in their settings, and a cache of those at their `jwksUri`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use janua_actors::error::RequestError;
+use janua_base::ids::TenantNumber;
+use janua_base::timestamp::Timestamp;
+use janua_openid_state::Client;
+use janua_services::upstream::jws::ProviderKeys;
+use quick_cache::sync::Cache;
+use serde_json::Value;
+use tokio::sync::Mutex;
+
+use crate::Provider;
+
+/// Maximum number of keys of a client. A token without a `kid` is tried with each.
+pub(crate) const MAX_KEYS: usize = 20;
+
+/// Maximum size of a JWK Set, in bytes.
+pub(crate) const MAX_JWKS_BYTES: usize = 64 * 1024;
+
+/// Maximum number of URLs whose keys are in memory.
+const MAX_CACHED: usize = 1024;
+
+/// Time for which fetched keys are accepted. A key that the client has removed is invalid afterwards.
+const MAX_AGE: Duration = Duration::from_secs(600);
+
+/// Minimum time between two reloads of one URL.
+const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The state of one URL.
+#[derive(Default)]
+struct Fetched {
+    /// The keys, and the time of their fetch.
+    keys: Option<(Arc<ProviderKeys>, Timestamp)>,
+    /// The earliest time of the next fetch; `None` before the first one.
+    next_fetch: Option<Timestamp>,
+}
+
+/// Keys by tenant and URL. The lock lets concurrent requests share one fetch.
+pub(crate) struct ClientKeys(Cache<(TenantNumber, String), Arc<Mutex<Fetched>>>);
+
+impl Default for ClientKeys {
+    fn default() -> Self {
+        Self(Cache::new(MAX_CACHED))
+    }
+}
+
+fn parse(text: &[u8]) -> Option<Arc<ProviderKeys>> {
+    let mut set: Value = serde_json::from_slice(text.get(..MAX_JWKS_BYTES).unwrap_or(text)).ok()?;
+    set.get_mut("keys")?.as_array_mut()?.truncate(MAX_KEYS);
+    Some(Arc::new(ProviderKeys::of(&set)))
+}
+
+impl Provider {
+    /// Returns the keys of a client; `None` if they are not available. An unknown `kid` reloads them.
+    pub(crate) async fn client_keys(
+        &self,
+        client: &Client,
+        kid: Option<&str>,
+    ) -> Result<Option<Arc<ProviderKeys>>, RequestError> {
+        let Some(url) = &client.settings.jwks_uri else {
+            return Ok(client.settings.jwks.as_ref().and_then(|text| parse(text.as_bytes())));
+        };
+        let id = (self.tenant.number(), url.clone());
+        let create = || Ok::<_, RequestError>(Arc::default());
+        let entry = self.shared.client_keys.0.get_or_insert_with(&id, create)?;
+        let mut fetched = entry.lock().await;
+        let now = self.now();
+        fetched.keys.take_if(|(_, since)| now.since(*since) > MAX_AGE);
+        let keys = fetched.keys.as_ref();
+        let is_known = keys.is_some_and(|(keys, _)| kid.is_none_or(|kid| keys.contains(kid)));
+        if !is_known && fetched.next_fetch.is_none_or(|next| next <= now) {
+            let _slot = self.tenant.node().outbound.slot(self.tenant.party(None)).await?;
+            // The first fetch is no reload.
+            let pause = fetched.next_fetch.map_or(Duration::ZERO, |_| RELOAD_INTERVAL);
+            fetched.next_fetch = Some(now.after(pause));
+            if let Some(keys) = self.fetch_keys(url).await {
+                fetched.keys = Some((keys, now));
+            }
+        }
+        Ok(fetched.keys.as_ref().map(|(keys, _)| keys.clone()))
+    }
+
+    async fn fetch_keys(&self, url: &str) -> Option<Arc<ProviderKeys>> {
+        let accepted = "application/json, application/jwk-set+json";
+        let request = http::Request::get(url).header("accept", accepted).body(Vec::new()).ok()?;
+        let sent = self.tenant.node().outbound.send(request, None).await;
+        let sent = sent.inspect_err(|error| tracing::info!(%error, "a jwksUri is not available"));
+        parse(sent.ok().filter(|response| response.status().is_success())?.body())
+    }
+}

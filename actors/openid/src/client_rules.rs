@@ -1,0 +1,228 @@
+//! Rules for the settings of a client, whatever its source. Errors name the fields of the management API.
+
+use janua_actors::error::{Detail, REQUIRED, RequestError};
+use janua_openid_state::{AuthMethod, ClientSettings, GrantType};
+use janua_services::outbound::{is_loopback, is_web_url};
+use janua_services::upstream::jws::ProviderKeys;
+use janua_state::capability::tenants::Algorithm;
+use janua_state::command::Rejection;
+use serde_json::Value;
+use url::Url;
+
+use crate::Provider;
+use crate::client_keys::{MAX_JWKS_BYTES, MAX_KEYS};
+
+const MAX_NAME_LENGTH: usize = 100;
+const MAX_URIS: usize = 100;
+const MAX_URI_BYTES: usize = 2048;
+
+/// Schemes that run code, read local data, or belong to no application.
+const FORBIDDEN_SCHEMES: [&str; 9] =
+    ["javascript", "data", "file", "blob", "vbscript", "about", "ftp", "ws", "wss"];
+
+type Check = Result<(), &'static str>;
+
+/// Parses an absolute URI without a fragment.
+pub(crate) fn absolute_uri(text: &str) -> Result<Url, &'static str> {
+    // Parsers tolerate other characters in different ways.
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+    let url = Url::parse(text).ok().filter(|_| is_plain && text.len() <= MAX_URI_BYTES);
+    let url = url.ok_or("must be an absolute URI of at most 2048 ASCII characters")?;
+    if url.fragment().is_some() { Err("must have no fragment") } else { Ok(url) }
+}
+
+/// Splits a URI into its scheme, its authority and the rest.
+fn split(uri: &str) -> Option<(&str, &str, &str)> {
+    let (scheme, rest) = uri.split_once("://")?;
+    let (authority, rest) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+    Some((scheme, authority, rest))
+}
+
+fn check_redirect_uri(text: &str) -> Check {
+    let url = absolute_uri(text)?;
+    let authority = split(text).map(|(_, authority, _)| authority).unwrap_or_default();
+    match url.scheme() {
+        _ if text.contains('*') => Err("must be a complete URI without wildcards"),
+        _ if authority.contains('@') => Err("must have no user information"),
+        "http" | "https" if authority.is_empty() => Err("must have a host"),
+        "http" if !is_loopback(&url) => Err("must use https; http is allowed only on loopback"),
+        scheme if FORBIDDEN_SCHEMES.contains(&scheme) => {
+            Err("must use https or the private scheme of an application")
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The parts of a loopback URI, without its port.
+fn without_port(uri: &str) -> Option<(&str, &str, &str)> {
+    let (scheme, authority, rest) = split(uri)?;
+    let is_port = |port: &str| !port.starts_with('+') && port.parse::<u16>().is_ok();
+    let host = ["127.0.0.1", "[::1]", "localhost"].into_iter().find(|host| {
+        let port = authority.strip_prefix(host);
+        port.is_some_and(|port| port.is_empty() || port.strip_prefix(':').is_some_and(is_port))
+    })?;
+    Some((scheme, host, rest))
+}
+
+/// True if a URI equals a registered one as text. Only the port on loopback may differ (RFC 8252 §7.3).
+pub fn matches_redirect_uri(registered: &[String], given: &str) -> bool {
+    let loopback = without_port(given);
+    registered
+        .iter()
+        .any(|uri| uri == given || (loopback.is_some() && without_port(uri) == loopback))
+}
+
+/// True if a JWK has a private or symmetric part.
+pub(crate) fn is_private_key(jwk: &Value) -> bool {
+    ["d", "p", "q", "dp", "dq", "qi", "oth", "k"].iter().any(|name| jwk.get(name).is_some())
+}
+
+fn check_jwks(text: &str) -> Check {
+    let set: Value = serde_json::from_str(text).unwrap_or_default();
+    let keys = set["keys"].as_array().ok_or("must be a JWK Set with the list `keys`")?;
+    if keys.len() > MAX_KEYS || text.len() > MAX_JWKS_BYTES {
+        return Err("must have at most 20 keys and 64 KiB");
+    }
+    if keys.iter().any(is_private_key) {
+        return Err("must contain only public keys");
+    }
+    require(!ProviderKeys::of(&set).is_empty(), "must contain an RSA, P-256 or Ed25519 signing key")
+}
+
+fn require(is_met: bool, rule: &'static str) -> Check {
+    if is_met { Ok(()) } else { Err(rule) }
+}
+
+impl Provider {
+    /// Checks the settings of a client, and lists all invalid fields.
+    pub fn check_client(&self, settings: &ClientSettings) -> Result<(), RequestError> {
+        let mut details = Vec::new();
+        let mut check = |field: &str, result: Check| {
+            details.extend(result.err().map(|rule| Detail::new(field, rule)));
+        };
+        let ClientSettings { name, auth_method, jwks, jwks_uri, .. } = settings;
+        check("name", require(!name.is_empty(), REQUIRED));
+        let is_plain = name.chars().count() <= MAX_NAME_LENGTH && !name.contains(char::is_control);
+        check("name", require(is_plain, "must be plain text of at most 100 characters"));
+        for (field, uris) in [
+            ("redirectUris", &settings.redirect_uris),
+            ("postLogoutRedirectUris", &settings.post_logout_redirect_uris),
+        ] {
+            check(field, require(uris.len() <= MAX_URIS, "must have at most 100 entries"));
+            for (index, uri) in uris.iter().take(MAX_URIS).enumerate() {
+                check(&format!("{field}[{index}]"), check_redirect_uri(uri));
+            }
+        }
+        let has = |grant_type| settings.grant_types.contains(&grant_type);
+        if has(GrantType::AuthorizationCode) && settings.redirect_uris.is_empty() {
+            check("redirectUris", Err("needs an entry for the grant type authorization_code"));
+        }
+        if has(GrantType::ClientCredentials) && *auth_method == AuthMethod::None {
+            check("grantTypes", Err("must not contain client_credentials for a public client"));
+        }
+        match (jwks, jwks_uri) {
+            (Some(_), Some(_)) => check("jwks", Err("must be absent if jwksUri is set")),
+            (Some(text), None) => check("jwks", check_jwks(text)),
+            (None, None) if *auth_method == AuthMethod::PrivateKeyJwt => {
+                check("jwks", Err("or jwksUri is required for private_key_jwt"));
+            }
+            (None, _) => {}
+        }
+        for (field, url) in called_urls(settings) {
+            let outbound = &self.tenant.node().outbound;
+            check(field, absolute_uri(url).and_then(|_| outbound.check(url)).map(drop));
+        }
+        if let Some(url) = &settings.logo_url {
+            let is_https = is_web_url(url) && url.starts_with("https://");
+            check(
+                "logoUrl",
+                require(is_https && url.len() <= MAX_URI_BYTES, "must be an https URL"),
+            );
+        }
+        let is_offered = matches!(settings.id_token_algorithm, Algorithm::RS256 | Algorithm::ES256);
+        check("idTokenAlgorithm", require(is_offered, "must be RS256 or ES256"));
+        if details.is_empty() {
+            return Ok(());
+        }
+        Err(RequestError::Rejected(Rejection::InvalidInput, details))
+    }
+
+    /// Checks the settings, and the present addresses of the URLs that differ from those `before`.
+    pub(crate) async fn check_with_addresses(
+        &self,
+        settings: &ClientSettings,
+        before: &ClientSettings,
+    ) -> Result<(), RequestError> {
+        self.check_client(settings)?;
+        let (outbound, known) = (&self.tenant.node().outbound, called_urls(before));
+        for called @ (field, url) in called_urls(settings) {
+            if !known.contains(&called) {
+                let _slot = outbound.slot(self.tenant.party(None)).await?;
+                outbound
+                    .check_endpoint(url)
+                    .await
+                    .map_err(|why| RequestError::field(field, why))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The URLs to which the server sends requests, each with its field.
+fn called_urls(settings: &ClientSettings) -> Vec<(&'static str, &str)> {
+    let urls = [
+        ("jwksUri", &settings.jwks_uri),
+        ("backchannelLogoutUri", &settings.backchannel_logout_uri),
+    ];
+    urls.into_iter().filter_map(|(field, url)| Some((field, url.as_deref()?))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_redirect_uri_is_https_loopback_or_a_private_scheme() {
+        for valid in [
+            "https://app.example/cb?x=1",
+            "http://localhost:8000/cb",
+            "http://[::1]/cb",
+            "app.immich:///oauth-callback",
+            "cursor://host/cb",
+        ] {
+            assert_eq!(check_redirect_uri(valid), Ok(()), "{valid}");
+        }
+        for invalid in [
+            "/cb",
+            "http://app.example/cb",
+            "https://app.example/cb#",
+            "https://*.example/cb",
+            "https://user@app.example/cb",
+            "https://@app.example/cb",
+            "https:app.example/cb",
+            "JavaScript:alert(1)",
+            "data:text/html,x",
+            " https://app.example/cb",
+        ] {
+            assert!(check_redirect_uri(invalid).is_err(), "{invalid}");
+        }
+    }
+
+    #[test]
+    fn only_the_port_on_loopback_may_differ() {
+        let registered = ["https://app.example/cb", "http://127.0.0.1:1/cb"].map(String::from);
+        for same in ["https://app.example/cb", "http://127.0.0.1/cb", "http://127.0.0.1:80/cb"] {
+            assert!(matches_redirect_uri(&registered, same), "{same}");
+        }
+        for other in [
+            "https://app.example:443/cb",
+            "https://app.example/cb/",
+            "http://localhost:1/cb",
+            "http://127.0.0.1:1/cb?x",
+            "http://127.0.0.1:1@evil.example/cb",
+            "http://127.0.0.1.evil.example/cb",
+        ] {
+            assert!(!matches_redirect_uri(&registered, other), "{other}");
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! Lookup and management of clients.
+
+use std::ops::ControlFlow;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
+use janua_base::error::StorageError;
+use janua_base::secret::{Purpose, Secret};
+use janua_openid_state::{
+    Client, ClientId, ClientResource, ClientSettings, CreateClient, DeleteClient, ResourceServer,
+    RotateSecret, UpdateClient,
+};
+use janua_state::command::Rejection;
+use janua_state::pagination::{Page, PageRequest};
+use janua_state::view::View;
+
+use crate::{ErrorCode, OAuthError, Provider};
+
+/// Maximum number of attempts of a change that conflicts with concurrent ones.
+const MAX_ATTEMPTS: usize = 8;
+
+/// An entry of a client's `resources`, as a request has it.
+#[derive(Debug, Clone)]
+pub struct RequestedResource {
+    pub identifier: String,
+    pub scopes: Vec<String>,
+}
+
+/// Removes the resources and scopes that no longer exist.
+fn shown(view: &View<'_>, mut client: Client) -> Result<Client, StorageError> {
+    client.settings.resources = client.existing_resources(view)?;
+    Ok(client)
+}
+
+/// Returns the client, with the proposed secret if the command has stored it.
+fn with_secret(
+    accepted: AcceptedCommand<Client>,
+) -> Result<(Client, Option<Secret>), RequestError> {
+    let (client, secret) = accepted.with_secrets()?;
+    let secret = Some(secret).filter(|secret| client.secret == Some(secret.hash()));
+    Ok((client, secret))
+}
+
+fn explain_organization(error: RequestError) -> RequestError {
+    match error {
+        RequestError::Rejected(Rejection::OrganizationNotFound, _) => {
+            RequestError::field("organizationId", "is not an organization of the tenant")
+        }
+        error => error,
+    }
+}
+
+impl Provider {
+    /// Finds the client with a `client_id`, if it may act now.
+    pub async fn client(&self, client_id: &str) -> Result<Client, OAuthError> {
+        if let Ok(id) = client_id.parse::<ClientId>() {
+            if let Some(client) = self.read(|view| Client::enabled(view, id, self.now())).await? {
+                return Ok(client);
+            }
+        } else if client_id.contains("://")
+            && self.tenant.settings().await?.openid_provider.client_metadata_documents
+        {
+            return Box::pin(self.document_client(client_id)).await;
+        }
+        Err(OAuthError::new(ErrorCode::InvalidClient, "The client is unknown or disabled"))
+    }
+
+    /// Finds a stored client, also a disabled one.
+    pub async fn stored_client(&self, id: ClientId) -> Result<Client, RequestError> {
+        let found = self.read(|view| view.get::<Client>(id)?.map(|it| shown(view, it)).transpose());
+        Ok(found.await?.ok_or(Rejection::NotFound)?)
+    }
+
+    /// Lists the stored clients, oldest first.
+    pub async fn clients(&self, request: &PageRequest) -> Result<Page<Client>, RequestError> {
+        self.read(|view| {
+            let page = view.page((), request, |_: &Client| ControlFlow::Continue(true))?;
+            page.try_filter_map(|client| shown(view, client).map(Some))
+        })
+        .await
+    }
+
+    /// Creates a client for a server of the tenant. Returns it with its secret, if it has one.
+    pub async fn create_client(
+        &self,
+        context: &Context,
+        mut settings: ClientSettings,
+        resources: &[RequestedResource],
+    ) -> Result<(Client, Option<Secret>), RequestError> {
+        settings.resources = self.resolve_resources(resources).await?;
+        self.create(context, settings, None).await
+    }
+
+    /// Creates a client that registers itself.
+    pub async fn register_client(
+        &self,
+        context: &Context,
+        settings: ClientSettings,
+    ) -> Result<(Client, Option<Secret>), RequestError> {
+        self.create(context, settings, Some(self.shared.options.unused_registrations)).await
+    }
+
+    async fn create(
+        &self,
+        context: &Context,
+        settings: ClientSettings,
+        max_unused: Option<u32>,
+    ) -> Result<(Client, Option<Secret>), RequestError> {
+        let created = self.tenant.propose_with(context, async {
+            self.check_with_addresses(&settings, &ClientSettings::default()).await?;
+            // The first login then need not wait for them.
+            self.current_keys().await?;
+            let (id, secret) = (self.new_id(ClientId::new), self.new_secret(Purpose::ClientSecret));
+            let create = CreateClient { id, settings, secret: secret.hash(), max_unused };
+            Ok(PreparedCommand::new(&create)?.with_secrets(secret))
+        });
+        with_secret(created.await.map_err(explain_organization)?)
+    }
+
+    /// Changes a client. Returns it with a secret, if it needs one from now on.
+    pub async fn update_client(
+        &self,
+        context: &Context,
+        id: ClientId,
+        change: &(dyn Fn(&mut ClientSettings) + Sync),
+        resources: Option<&[RequestedResource]>,
+    ) -> Result<(Client, Option<Secret>), RequestError> {
+        for _ in 0..MAX_ATTEMPTS {
+            let updated = self.tenant.propose_with(context, async {
+                let Client { settings: before, revision, .. } = self.stored_client(id).await?;
+                let mut settings = before.clone();
+                change(&mut settings);
+                if let Some(resources) = resources {
+                    settings.resources = self.resolve_resources(resources).await?;
+                }
+                self.check_with_addresses(&settings, &before).await?;
+                let secret = self.new_secret(Purpose::ClientSecret);
+                let update = UpdateClient { id, revision, settings, secret: secret.hash() };
+                Ok(PreparedCommand::new(&update)?.with_secrets(secret))
+            });
+            match updated.await {
+                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
+                updated => return with_secret(updated.map_err(explain_organization)?),
+            }
+        }
+        Err(RequestError::unavailable("the client changes faster than it can be read"))
+    }
+
+    /// Replaces the secret of a client. The previous one remains valid for 24 hours.
+    pub async fn rotate_secret(
+        &self,
+        context: &Context,
+        id: ClientId,
+    ) -> Result<Secret, RequestError> {
+        let rotated = self.tenant.propose_with(context, async {
+            if self.stored_client(id).await?.secret.is_none() {
+                return Err(RequestError::field("authMethod", "of this client uses no secret"));
+            }
+            let secret = self.new_secret(Purpose::ClientSecret);
+            let rotate = RotateSecret { id, secret: secret.hash() };
+            Ok(PreparedCommand::new(&rotate)?.with_secrets(secret))
+        });
+        Ok(rotated.await?.with_secrets()?.1)
+    }
+
+    /// Deletes a client, which ends its tokens.
+    pub async fn delete_client(&self, context: &Context, id: ClientId) -> Result<(), RequestError> {
+        self.tenant.propose(context, DeleteClient { id }).await
+    }
+
+    /// Finds the resource servers that a request names, and rejects unknown ones and their unknown scopes.
+    async fn resolve_resources(
+        &self,
+        requested: &[RequestedResource],
+    ) -> Result<Vec<ClientResource>, RequestError> {
+        let mut resolved = Vec::<ClientResource>::new();
+        for (index, RequestedResource { identifier, scopes }) in requested.iter().enumerate() {
+            let invalid = |name: &str, rule: &str| {
+                RequestError::field(&format!("resources[{index}].{name}"), rule)
+            };
+            let server = self.read(|view| ResourceServer::find(view, identifier)).await?;
+            let server = server.ok_or_else(|| {
+                invalid("identifier", "is unknown; create it with POST /resource-servers")
+            })?;
+            if resolved.iter().any(|other| other.server == server.id) {
+                return Err(invalid("identifier", "must occur only once"));
+            }
+            if !scopes.iter().all(|name| server.has_scope(name)) {
+                return Err(invalid("scopes", "must be scopes of the resource server"));
+            }
+            let names = server.scopes.into_iter().map(|scope| scope.name);
+            let scopes = names.filter(|name| scopes.contains(name)).collect();
+            resolved.push(ClientResource {
+                server: server.id,
+                identifier: server.identifier,
+                scopes,
+            });
+        }
+        Ok(resolved)
+    }
+}

@@ -1,0 +1,137 @@
+//! Errors of the protocol (RFC 6749 §5.2).
+
+use std::borrow::Cow;
+
+use janua_actors::error::RequestError;
+use janua_base::error::StorageError;
+use janua_openid_state::Denial;
+use janua_state::command::Rejection;
+
+/// The value of the parameter `error`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ErrorCode {
+    InvalidRequest,
+    InvalidClient,
+    InvalidGrant,
+    UnauthorizedClient,
+    UnsupportedGrantType,
+    UnsupportedResponseType,
+    InvalidScope,
+    InvalidTarget,
+    AccessDenied,
+    AuthorizationPending,
+    SlowDown,
+    ExpiredToken,
+    InvalidDpopProof,
+    InvalidToken,
+    InsufficientScope,
+    InvalidRedirectUri,
+    InvalidClientMetadata,
+    RequestNotSupported,
+    RequestUriNotSupported,
+    InvalidRequestUri,
+    LoginRequired,
+    ConsentRequired,
+    InteractionRequired,
+}
+
+impl ErrorCode {
+    /// The text form.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::InvalidRequest => "invalid_request",
+            Self::InvalidClient => "invalid_client",
+            Self::InvalidGrant => "invalid_grant",
+            Self::UnauthorizedClient => "unauthorized_client",
+            Self::UnsupportedGrantType => "unsupported_grant_type",
+            Self::UnsupportedResponseType => "unsupported_response_type",
+            Self::InvalidScope => "invalid_scope",
+            Self::InvalidTarget => "invalid_target",
+            Self::AccessDenied => "access_denied",
+            Self::AuthorizationPending => "authorization_pending",
+            Self::SlowDown => "slow_down",
+            Self::ExpiredToken => "expired_token",
+            Self::InvalidDpopProof => "invalid_dpop_proof",
+            Self::InvalidToken => "invalid_token",
+            Self::InsufficientScope => "insufficient_scope",
+            Self::InvalidRedirectUri => "invalid_redirect_uri",
+            Self::InvalidClientMetadata => "invalid_client_metadata",
+            Self::RequestNotSupported => "request_not_supported",
+            Self::RequestUriNotSupported => "request_uri_not_supported",
+            Self::InvalidRequestUri => "invalid_request_uri",
+            Self::LoginRequired => "login_required",
+            Self::ConsentRequired => "consent_required",
+            Self::InteractionRequired => "interaction_required",
+        }
+    }
+}
+
+/// The error of a client's request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum OAuthError {
+    /// An error of the protocol, with its `error_description`.
+    Rejected(ErrorCode, Cow<'static, str>),
+    Request(RequestError),
+}
+
+impl OAuthError {
+    /// Creates an error whose description says what to correct.
+    pub fn new(code: ErrorCode, description: impl Into<Cow<'static, str>>) -> Self {
+        Self::Rejected(code, description.into())
+    }
+}
+
+impl From<RequestError> for OAuthError {
+    fn from(error: RequestError) -> Self {
+        Self::Request(error)
+    }
+}
+
+impl From<StorageError> for OAuthError {
+    fn from(error: StorageError) -> Self {
+        Self::Request(error.into())
+    }
+}
+
+impl From<Rejection> for OAuthError {
+    fn from(rejection: Rejection) -> Self {
+        Self::Request(rejection.into())
+    }
+}
+
+impl From<Denial> for OAuthError {
+    fn from(denial: Denial) -> Self {
+        use ErrorCode::InvalidGrant;
+
+        let (code, description) = match denial {
+            Denial::Unknown => {
+                (InvalidGrant, "The code or token is unknown, expired or of another client")
+            }
+            Denial::Reused => (InvalidGrant, "The code or token was used before; sign in again"),
+            Denial::Ended => (InvalidGrant, "The authorization has ended; sign in again"),
+            Denial::RedirectUri => {
+                (InvalidGrant, "Send the redirect_uri of the authorization request")
+            }
+            Denial::Verifier => (
+                InvalidGrant,
+                "Send the code_verifier of the code_challenge, and none without a challenge",
+            ),
+            Denial::DpopKey => {
+                (InvalidGrant, "Send a DPoP proof with the key to which the grant is bound")
+            }
+            Denial::Scope => {
+                (ErrorCode::InvalidScope, "Request scopes that the client may use in this grant")
+            }
+            Denial::Target => (
+                ErrorCode::InvalidTarget,
+                "Send one resource that the client may use in this grant",
+            ),
+            Denial::Pending => (ErrorCode::AuthorizationPending, "The user has not decided yet"),
+            Denial::Refused => (ErrorCode::AccessDenied, "The user has denied the request"),
+            Denial::DeviceCodeExpired => {
+                (ErrorCode::ExpiredToken, "The device code has expired; request a new one")
+            }
+        };
+        Self::new(code, description)
+    }
+}

@@ -1,0 +1,61 @@
+//! Introspection (RFC 7662) and revocation (RFC 7009) of tokens. The form of a token identifies its kind.
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_openid_state::{Client, Family, RevokeFamily, Verdict, same_identifier};
+use serde_json::{Value, json};
+
+use crate::Provider;
+
+impl Provider {
+    /// Describes a token that is active and that the client may see.
+    pub async fn introspect(
+        &self,
+        client: &Client,
+        token: &str,
+    ) -> Result<Option<Value>, RequestError> {
+        if let Some(token) = self.parse_refresh_token(token) {
+            let found = self.live_family((token.user, (client.id, token.session))).await?;
+            let current = found.filter(|(family, _)| family.token == token.secrets.hashes());
+            return Ok(current.map(|(family, live)| {
+                json!({
+                    "client_id": client.client_id(),
+                    "sub": token.user.to_string(),
+                    "scope": live.scopes().join(" "),
+                    "iss": self.issuer(),
+                    "iat": family.issued.unix_seconds(),
+                    "exp": live.ends.unix_seconds(),
+                })
+            }));
+        }
+        let Some(token) = self.verify(token).await? else { return Ok(None) };
+        let resources = &client.settings.introspects;
+        let is_visible = token.client_id == client.client_id()
+            || resources.iter().any(|identifier| same_identifier(identifier, &token.aud));
+        Ok((is_visible && self.is_active(&token).await?).then(|| json!(token)))
+    }
+
+    /// Revokes a token of the client, with its family if it has one. Other tokens are ignored.
+    pub async fn revoke(
+        &self,
+        context: &Context,
+        client: &Client,
+        token: &str,
+    ) -> Result<(), RequestError> {
+        if let Some(token) = self.parse_refresh_token(token) {
+            let presented = token.presented();
+            return match self.check(|view| Family::of_token(view, client.id, &presented)).await? {
+                Verdict::Accepted(family) => {
+                    self.tenant.propose(context, RevokeFamily { key: family.key() }).await
+                }
+                Verdict::Denied(_) => Ok(()),
+            };
+        }
+        let own = self.verify(token).await?.filter(|token| token.client_id == client.client_id());
+        let Some(token) = own else { return Ok(()) };
+        match token.family() {
+            Some(key) => self.tenant.propose(context, RevokeFamily { key }).await,
+            None => self.spend(context, token.revocation(), token.expires()).await.map(drop),
+        }
+    }
+}

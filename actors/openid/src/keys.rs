@@ -1,0 +1,135 @@
+//! The provider's keys: generation, publication, signature and verification.
+
+use std::sync::Arc;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::tokens::algorithm_name;
+use janua_base::ids::TenantNumber;
+use janua_openid_state::{AddKeys, Client, IssuerKeys};
+use janua_services::upstream::jws::ProviderKeys;
+use janua_state::capability::tenants::Algorithm;
+use janua_state::command::Rejection;
+use quick_cache::sync::Cache;
+use serde_json::{Value, json};
+
+use crate::Provider;
+use crate::jwt::Header;
+
+/// Maximum number of key sets in memory.
+const MAX_CACHED: usize = 1024;
+
+/// Maximum number of attempts to generate keys while the tenant's signing key is being replaced.
+const MAX_ATTEMPTS: usize = 4;
+
+/// The keys of one number, with their parsed public parts.
+pub(crate) struct KeySet {
+    stored: IssuerKeys,
+    pub public: ProviderKeys,
+}
+
+/// Key sets by tenant and number. They never change; each use checks that the number is still valid.
+pub(crate) struct KeyCache(Cache<(TenantNumber, u32), Arc<KeySet>>);
+
+impl Default for KeyCache {
+    fn default() -> Self {
+        Self(Cache::new(MAX_CACHED))
+    }
+}
+
+fn public_keys(keys: &IssuerKeys) -> impl Iterator<Item = Value> {
+    let texts = [&keys.rs256, &keys.es256].into_iter().filter_map(|key| key.public.as_deref());
+    texts.filter_map(|text| serde_json::from_str(text).ok())
+}
+
+impl Provider {
+    /// Returns the JWK Set with the keys of all tokens that may still be valid, the newest first.
+    pub async fn jwks(&self) -> Result<Value, RequestError> {
+        let settings = &self.tenant.settings().await?.openid_provider;
+        let is_open = settings.dynamic_registration || settings.client_metadata_documents;
+        if is_open || !self.read(|view| view.first::<Client>((), 1)).await?.is_empty() {
+            self.current_keys().await?;
+        }
+        let mut stored = self.read(|view| view.list::<IssuerKeys>(())).await?;
+        let cached = self.tenant.cached().await?;
+        stored.retain(|keys| cached.keys.is_valid(keys.rs256.number, self.now()));
+        Ok(json!({ "keys": stored.iter().rev().flat_map(public_keys).collect::<Vec<_>>() }))
+    }
+
+    /// Signs a token of a type (RFC 8725 §3.11) with the current key.
+    pub(crate) async fn sign(
+        &self,
+        algorithm: Algorithm,
+        token_type: &str,
+        claims: &Value,
+    ) -> Result<String, RequestError> {
+        let keys = self.current_keys().await?;
+        let IssuerKeys { rs256, es256 } = &keys.stored;
+        let key = if algorithm == Algorithm::ES256 { es256 } else { rs256 };
+        let alg = algorithm_name(key.algorithm);
+        let header = json!({ "alg": alg, "typ": token_type, "kid": key.kid });
+        let mut token = URL_SAFE_NO_PAD.encode(header.to_string());
+        token.push('.');
+        URL_SAFE_NO_PAD.encode_string(claims.to_string(), &mut token);
+        let signature = self.tenant.sign(key, &token).await?;
+        token.push('.');
+        URL_SAFE_NO_PAD.encode_string(signature, &mut token);
+        Ok(token)
+    }
+
+    /// Returns the keys that a token names, if it is of this type and they are valid now.
+    pub(crate) async fn keys_of(
+        &self,
+        token: &str,
+        token_type: &str,
+    ) -> Result<Option<Arc<KeySet>>, RequestError> {
+        let header = Header::of(token).filter(|header| header.typ.as_deref() == Some(token_type));
+        let Some(kid) = header.and_then(|header| header.kid) else { return Ok(None) };
+        let Some(Ok(number)) = kid.split('.').nth(1).map(str::parse) else { return Ok(None) };
+        if !self.tenant.cached().await?.keys.is_valid(number, self.now()) {
+            return Ok(None);
+        }
+        let id = (self.tenant.number(), number);
+        let keys = match self.shared.keys.0.get(&id) {
+            Some(keys) => keys,
+            None => {
+                let Some(keys) = self.read_keys(number).await? else { return Ok(None) };
+                self.shared.keys.0.insert(id, keys.clone());
+                keys
+            }
+        };
+        Ok(Some(keys).filter(|keys| keys.public.contains(&kid)))
+    }
+
+    /// Returns the keys that sign now. One of several concurrent requests generates them if there are none.
+    pub(crate) async fn current_keys(&self) -> Result<Arc<KeySet>, RequestError> {
+        for _ in 0..MAX_ATTEMPTS {
+            let id = (self.tenant.number(), self.tenant.cached().await?.tenant.signing_key);
+            let load = async { Box::pin(self.read_or_generate(id.1)).await };
+            match self.shared.keys.0.get_or_insert_async(&id, load).await {
+                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
+                keys => return keys,
+            }
+        }
+        Err(RequestError::unavailable("the signing key changes faster than keys are generated"))
+    }
+
+    async fn read_or_generate(&self, number: u32) -> Result<Arc<KeySet>, RequestError> {
+        if let Some(keys) = self.read_keys(number).await? {
+            return Ok(keys);
+        }
+        let rs256 = self.tenant.generate_key(Algorithm::RS256, number).await?;
+        let es256 = self.tenant.generate_key(Algorithm::ES256, number).await?;
+        self.tenant.propose(&Context::system(), AddKeys(IssuerKeys { rs256, es256 })).await?;
+        Ok(self.read_keys(number).await?.ok_or(Rejection::Stale)?)
+    }
+
+    async fn read_keys(&self, number: u32) -> Result<Option<Arc<KeySet>>, RequestError> {
+        Ok(self.read(|view| view.get::<IssuerKeys>(number)).await?.map(|stored| {
+            let set = json!({ "keys": public_keys(&stored).collect::<Vec<_>>() });
+            Arc::new(KeySet { stored, public: ProviderKeys::of(&set) })
+        }))
+    }
+}

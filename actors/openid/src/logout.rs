@@ -1,0 +1,246 @@
+//! The sender of a node's back-channel logout requests. It serves the shards that the node leads.
+//!
+//! Invariant: a pending logout is removed only after its last attempt. The next leader repeats an attempt whose result
+//! was not recorded.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use futures::future::join_all;
+use http::header::CONTENT_TYPE;
+use http::{HeaderMap, HeaderValue};
+use janua_actors::error::RequestError;
+use janua_actors::runtime::LocalNode;
+use janua_actors::shard::watch_leadership;
+use janua_actors::tenant::TenantRef;
+use janua_base::ids::{ShardId, TenantNumber};
+use janua_openid_state::{Client, Logout, LogoutDelivery, ReportLogout};
+use janua_services::outbound::DeliveryRequest;
+use janua_state::command::Rejection;
+use janua_state::record;
+use janua_state::view::View;
+use ractor::{Actor, ActorProcessingErr, ActorRef};
+use serde_json::json;
+use tokio::task::JoinSet;
+
+use crate::{Provider, Shared};
+
+/// Lifetime of a logout token, in seconds.
+const TOKEN_TTL: u64 = 120;
+
+/// Maximum number of a tenant's logouts in memory. Further ones wait in storage.
+const MAX_RUNNING: usize = 10_000;
+
+/// Delay before a failed read or write is repeated.
+const RETRY_DELAY: Duration = Duration::from_millis(500);
+
+/// Message to the sender.
+pub(crate) enum LogoutMessage {
+    /// The leadership of a shard has changed.
+    LeadershipChanged(ShardId),
+    /// A tenant has new logouts.
+    Added(TenantNumber),
+    /// No attempt remains for the logout with this sequence.
+    Finished(TenantNumber, u64),
+}
+
+/// The message never leaves the node.
+impl ractor::Message for LogoutMessage {}
+
+/// Actor that runs one task for each pending logout.
+pub(crate) struct LogoutSender;
+
+pub(crate) struct State {
+    node: Arc<LocalNode>,
+    shared: Arc<Shared>,
+    tenants: HashMap<TenantNumber, Running>,
+    _watchers: JoinSet<()>,
+}
+
+/// The logouts of one tenant that are in progress.
+struct Running {
+    provider: Provider,
+    /// Sequence of the last logout that was started.
+    cursor: u64,
+    /// Dropping a task aborts it.
+    tasks: HashMap<u64, JoinSet<()>>,
+}
+
+impl Actor for LogoutSender {
+    type Msg = LogoutMessage;
+    type State = State;
+    type Arguments = (Arc<LocalNode>, Arc<Shared>);
+
+    async fn pre_start(
+        &self,
+        myself: ActorRef<LogoutMessage>,
+        (node, shared): Self::Arguments,
+    ) -> Result<State, ActorProcessingErr> {
+        *shared.logout_sender.write() = Some(myself.clone());
+        let mut watchers = JoinSet::new();
+        for shard in node.shards.iter() {
+            let (id, sender) = (shard.id(), myself.clone());
+            watchers.spawn(watch_leadership(shard.leadership(), move |_, _| {
+                sender.cast(LogoutMessage::LeadershipChanged(id)).is_ok()
+            }));
+        }
+        Ok(State { node, shared, tenants: HashMap::new(), _watchers: watchers })
+    }
+
+    async fn handle(
+        &self,
+        myself: ActorRef<LogoutMessage>,
+        message: LogoutMessage,
+        state: &mut State,
+    ) -> Result<(), ActorProcessingErr> {
+        let started = match message {
+            LogoutMessage::LeadershipChanged(shard) => state.restart_shard(shard, &myself),
+            LogoutMessage::Added(tenant) => state.start_new(tenant, &myself),
+            LogoutMessage::Finished(tenant, sequence) => {
+                if let Some(running) = state.tenants.get_mut(&tenant) {
+                    running.tasks.remove(&sequence);
+                }
+                state.start_new(tenant, &myself)
+            }
+        };
+        if let Err(error) = started {
+            tracing::debug!(%error, "pending logouts could not be read");
+            myself.send_after(RETRY_DELAY, move || message);
+        }
+        Ok(())
+    }
+}
+
+impl State {
+    fn restart_shard(
+        &mut self,
+        id: ShardId,
+        myself: &ActorRef<LogoutMessage>,
+    ) -> Result<(), RequestError> {
+        let shards = &self.node.shards;
+        self.tenants.retain(|tenant, _| shards.shard_of(*tenant) != id);
+        let Some(shard) = shards.get(id).filter(|shard| shard.is_leader()) else { return Ok(()) };
+        let tenants = View::new(&shard.follow()?, TenantNumber::CLUSTER).tenants_here()?;
+        tenants.into_iter().try_for_each(|tenant| self.start_new(tenant, myself))
+    }
+
+    /// Starts the logouts of a tenant that have no task yet.
+    fn start_new(
+        &mut self,
+        number: TenantNumber,
+        myself: &ActorRef<LogoutMessage>,
+    ) -> Result<(), RequestError> {
+        let shard = self.node.shards.of(number);
+        if !shard.is_leader() {
+            return Ok(());
+        }
+        let records = shard.follow()?;
+        let view = View::new(&records, number);
+        let Some(tenant) = view.tenant()? else {
+            self.tenants.remove(&number);
+            return Ok(());
+        };
+        let running = self.tenants.entry(number).or_insert_with(|| {
+            let tenant = TenantRef::detached(tenant.id, number, self.node.clone());
+            let provider = Provider { tenant, shared: self.shared.clone() };
+            Running { provider, cursor: 0, tasks: HashMap::new() }
+        });
+        let after = record::key::<Logout>(number, running.cursor);
+        for (_, logout) in
+            view.next::<Logout>((), Some(&after), MAX_RUNNING - running.tasks.len())?
+        {
+            let (provider, sender) = (running.provider.clone(), myself.clone());
+            running.cursor = logout.sequence;
+            running.tasks.entry(logout.sequence).or_default().spawn(async move {
+                let deliveries = logout.deliveries.iter();
+                join_all(deliveries.map(|delivery| provider.deliver(&logout, *delivery))).await;
+                // A stopped sender needs no message.
+                let _ = sender.cast(LogoutMessage::Finished(number, logout.sequence));
+            });
+        }
+        if running.tasks.is_empty() {
+            self.tenants.remove(&number);
+        }
+        Ok(())
+    }
+}
+
+impl Provider {
+    /// Notifies one client, until it accepts or no attempt remains.
+    async fn deliver(&self, logout: &Logout, mut delivery: LogoutDelivery) {
+        let retries = &self.shared.options.logout_retries;
+        loop {
+            let delay = (delivery.failures as usize).checked_sub(1).and_then(|at| retries.get(at));
+            if let Some(delay) = delay {
+                tokio::time::sleep(delivery.failing_since.after(*delay).since(self.now())).await;
+            }
+            match self.attempt(logout, delivery).await {
+                Ok(Some(next)) => delivery = next,
+                // The tenant was erased.
+                Ok(None) | Err(RequestError::Rejected(Rejection::NotFound, _)) => return,
+                Err(error) => {
+                    tracing::debug!(%error, "a logout waits for its shard");
+                    tokio::time::sleep(RETRY_DELAY).await;
+                }
+            }
+        }
+    }
+
+    /// Makes one attempt and records its result. Returns the state for the next attempt, if there is one.
+    async fn attempt(
+        &self,
+        logout: &Logout,
+        mut delivery: LogoutDelivery,
+    ) -> Result<Option<LogoutDelivery>, RequestError> {
+        self.tenant.node().wait_until_deliveries_resume().await;
+        let mut is_final = self.send_logout(logout, delivery).await?;
+        if !is_final {
+            if delivery.failures == 0 {
+                delivery.failing_since = self.now();
+            }
+            delivery.failures += 1;
+            is_final = delivery.failures as usize > self.shared.options.logout_retries.len();
+        }
+        let report = ReportLogout { sequence: logout.sequence, delivery, is_final };
+        self.tenant.node().propose(self.tenant.number(), &report).await?;
+        Ok((!is_final).then_some(delivery))
+    }
+
+    /// Sends a new logout token. Returns false if the client has not accepted it.
+    async fn send_logout(
+        &self,
+        logout: &Logout,
+        delivery: LogoutDelivery,
+    ) -> Result<bool, RequestError> {
+        let client = self.read(|view| view.get::<Client>(delivery.client)).await?;
+        let Some(Client { id, settings, .. }) = client else { return Ok(true) };
+        let Some(url) = settings.backchannel_logout_uri else { return Ok(true) };
+        let sender = &self.shared.logout_client;
+        let _slot = sender.slot(self.tenant.party(None), delivery.failures > 0).await?;
+        let now = self.now().unix_seconds();
+        let claims = json!({
+            "iss": self.issuer(),
+            "aud": id.to_string(),
+            "sub": logout.user.to_string(),
+            "sid": logout.session.to_string(),
+            "iat": now,
+            "exp": now + TOKEN_TTL,
+            "jti": URL_SAFE_NO_PAD.encode(self.tenant.node().clock.random::<16>()),
+            "events": { "http://schemas.openid.net/event/backchannel-logout": {} },
+        });
+        let token = self.sign(settings.id_token_algorithm, "logout+jwt", &claims).await?;
+        let form = HeaderValue::from_static("application/x-www-form-urlencoded");
+        let headers = HeaderMap::from_iter([(CONTENT_TYPE, form)]);
+        let request = DeliveryRequest { url, headers, body: format!("logout_token={token}") };
+        let failure = match sender.deliver(request).await {
+            Ok((200..300, _)) => return Ok(true),
+            Ok((status, _)) => format!("status {status}"),
+            Err(error) => error.to_string(),
+        };
+        tracing::info!(client = %id, failure, "a client has not accepted a logout token");
+        Ok(false)
+    }
+}

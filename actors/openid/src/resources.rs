@@ -1,0 +1,110 @@
+//! Management of resource servers.
+
+use std::ops::ControlFlow;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_openid_state::{
+    CreateResourceServer, DeleteResourceServer, ResourceServer, ResourceServerId, Scope,
+    UpdateResourceServer, same_identifier, scopes,
+};
+use janua_state::command::Rejection;
+use janua_state::pagination::{Page, PageRequest};
+
+use crate::Provider;
+use crate::client_rules::absolute_uri;
+
+const MAX_SCOPE_BYTES: usize = 128;
+
+/// A resource server to create.
+#[derive(Debug, Clone)]
+pub struct NewResourceServer {
+    pub name: String,
+    pub identifier: String,
+    pub scopes: Vec<Scope>,
+    pub access_ttl: Option<u32>,
+    pub allows_self_registered: bool,
+}
+
+/// Checks the names of scopes (RFC 6749 §3.3).
+fn check_scopes(all: &[Scope]) -> Result<(), RequestError> {
+    for (index, Scope { name, .. }) in all.iter().enumerate() {
+        let is_plain = name.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"\\".contains(&byte));
+        let rule = if !is_plain || !(1..=MAX_SCOPE_BYTES).contains(&name.len()) {
+            "must be 1 to 128 ASCII characters without spaces, quotes and backslashes"
+        } else if scopes::STANDARD.contains(&name.as_str()) {
+            "must not be a scope of the provider, such as openid or email"
+        } else if all[..index].iter().any(|other| other.name == *name) {
+            "must occur only once"
+        } else {
+            continue;
+        };
+        return Err(RequestError::field(&format!("scopes[{index}].name"), rule));
+    }
+    Ok(())
+}
+
+impl Provider {
+    /// Creates a resource server. A taken identifier is `AlreadyExists`.
+    pub async fn create_resource_server(
+        &self,
+        context: &Context,
+        new: NewResourceServer,
+    ) -> Result<ResourceServer, RequestError> {
+        let NewResourceServer { name, identifier, scopes, access_ttl, allows_self_registered } =
+            new;
+        absolute_uri(&identifier).map_err(|rule| RequestError::field("identifier", rule))?;
+        let settings = self.tenant.settings().await?;
+        let reserved = [&self.issuer(), &self.tenant.node().issuer, &settings.tokens.audience];
+        if reserved.iter().any(|audience| same_identifier(audience, &identifier)) {
+            let rule = "must differ from the issuer and from the audience of session tokens";
+            return Err(RequestError::field("identifier", rule));
+        }
+        check_scopes(&scopes)?;
+        let server = ResourceServer {
+            id: self.new_id(ResourceServerId::new),
+            name,
+            identifier,
+            scopes,
+            access_ttl,
+            allows_self_registered,
+            created: self.now(),
+        };
+        self.tenant.propose(context, CreateResourceServer(server)).await
+    }
+
+    /// Changes a resource server.
+    pub async fn update_resource_server(
+        &self,
+        context: &Context,
+        update: UpdateResourceServer,
+    ) -> Result<ResourceServer, RequestError> {
+        check_scopes(update.scopes.as_deref().unwrap_or_default())?;
+        self.tenant.propose(context, update).await
+    }
+
+    /// Deletes a resource server, which ends its tokens.
+    pub async fn delete_resource_server(
+        &self,
+        context: &Context,
+        id: ResourceServerId,
+    ) -> Result<(), RequestError> {
+        self.tenant.propose(context, DeleteResourceServer { id }).await
+    }
+
+    /// Finds a resource server by its id.
+    pub async fn resource_server(
+        &self,
+        id: ResourceServerId,
+    ) -> Result<ResourceServer, RequestError> {
+        Ok(self.read(|view| view.get::<ResourceServer>(id)).await?.ok_or(Rejection::NotFound)?)
+    }
+
+    /// Lists the resource servers, oldest first.
+    pub async fn resource_servers(
+        &self,
+        request: &PageRequest,
+    ) -> Result<Page<ResourceServer>, RequestError> {
+        self.read(|view| view.page((), request, |_| ControlFlow::Continue(true))).await
+    }
+}

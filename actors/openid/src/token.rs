@@ -1,0 +1,261 @@
+//! The token endpoint: grants, and the tokens of their responses.
+
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::pkce;
+use janua_actors::proposal::PreparedCommand;
+use janua_actors::tokens::TokenDigest;
+use janua_base::ids::SessionId;
+use janua_base::refresh_token::{RefreshToken, TokenSecrets};
+use janua_base::secret::{Purpose, Secret};
+use janua_base::timestamp::Timestamp;
+use janua_openid_state::{
+    Client, Denial, Family, GrantType, Issuance, Lifetimes, NewFamily, RedeemCode, RedeemDevice,
+    Refresh, Verdict, scopes,
+};
+use janua_state::capability::tenants::Algorithm;
+use janua_state::command::Command;
+use serde_json::json;
+
+use crate::claims::Claims;
+use crate::{ErrorCode, OAuthError, Provider, jwt};
+
+/// The `typ` of access tokens (RFC 9068 §2.1).
+pub(crate) const ACCESS_TOKEN: &str = "at+jwt";
+
+/// The `typ` of ID tokens.
+pub(crate) const ID_TOKEN: &str = "JWT";
+
+/// The grant of a token request, with its parameters.
+#[derive(Clone, Copy)]
+pub enum TokenGrant<'a> {
+    Code { code: &'a str, redirect_uri: Option<&'a str>, verifier: Option<&'a str> },
+    Refresh { token: &'a str },
+    ClientCredentials,
+    Device { code: &'a str },
+}
+
+/// The token request of an authenticated client that may use the grant type.
+pub struct TokenRequest<'a> {
+    pub client: &'a Client,
+    pub grant: TokenGrant<'a>,
+    pub scope: Option<&'a str>,
+    pub resource: Option<&'a str>,
+    /// Thumbprint of the key of a valid DPoP proof.
+    pub dpop_key: Option<String>,
+}
+
+/// The tokens of a response.
+pub struct Tokens {
+    pub access_token: String,
+    /// Its lifetime in seconds.
+    pub expires_in: u64,
+    /// The granted scopes, separated by spaces.
+    pub scope: String,
+    pub id_token: Option<String>,
+    pub refresh_token: Option<Secret>,
+}
+
+/// The part of an access token that depends on the grant.
+struct AccessTokenContent {
+    claims: Claims,
+    /// The beginning of the `jti`: the id of the family, or the epoch of the client.
+    owner: Vec<u8>,
+    scope: String,
+    audience: Option<String>,
+    resource_ttl: Option<u32>,
+    issued: Timestamp,
+}
+
+impl Provider {
+    /// Answers a token request.
+    pub async fn token(
+        &self,
+        context: &Context,
+        request: &TokenRequest<'_>,
+    ) -> Result<Tokens, OAuthError> {
+        if request.client.settings.requires_dpop && request.dpop_key.is_none() {
+            let description = "This client must send a DPoP proof";
+            return Err(OAuthError::new(ErrorCode::InvalidDpopProof, description));
+        }
+        // A request that cannot receive tokens must not use up its code.
+        self.current_keys().await?;
+        let client = request.client.id;
+        let (issuance, refresh_token) = match request.grant {
+            TokenGrant::ClientCredentials => return self.client_token(request).await,
+            TokenGrant::Refresh { token } => self.refresh(context, request, token).await?,
+            TokenGrant::Code { code, redirect_uri, verifier } => {
+                let code = Secret::given(code);
+                code.tenant(Purpose::ClientCode).ok_or(Denial::Unknown)?;
+                let (code, proof) = (code.hash(), pkce::proof(verifier));
+                let redirect_uri = redirect_uri.map(String::from);
+                let redeem = |family| RedeemCode { code, client, redirect_uri, proof, family };
+                self.start_family(context, request, redeem).await?
+            }
+            TokenGrant::Device { code } => {
+                let device_code = Secret::given(code).hash();
+                if !self.tenant.is_repeated(context).await? {
+                    self.require_approved(request.client, device_code).await?;
+                }
+                let redeem = |family| RedeemDevice { device_code, client, family };
+                self.start_family(context, request, redeem).await?
+            }
+        };
+        let mut tokens = self.user_tokens(request, *issuance).await?;
+        if request.client.allows(GrantType::RefreshToken) {
+            tokens.refresh_token = Some(refresh_token.text_as(Purpose::ClientRefreshToken));
+        }
+        Ok(tokens)
+    }
+
+    async fn lifetimes(&self) -> Result<Lifetimes, RequestError> {
+        let settings = self.tenant.settings().await?;
+        let tokens = &settings.tokens;
+        Ok(Lifetimes {
+            offline: Duration::from_secs(settings.openid_provider.offline_ttl),
+            sliding_ttl_ms: tokens.sliding_session.then_some(tokens.session_ttl * 1000),
+        })
+    }
+
+    async fn start_family<C: Command<Reply = Verdict<Box<Issuance>>>>(
+        &self,
+        context: &Context,
+        request: &TokenRequest<'_>,
+        command: impl FnOnce(NewFamily) -> C,
+    ) -> Result<(Box<Issuance>, RefreshToken), OAuthError> {
+        let started = self.tenant.propose_with(context, async {
+            let seed = self.new_secret(Purpose::ClientRefreshToken);
+            let family = NewFamily {
+                id: self.new_id(SessionId::new),
+                token: TokenSecrets::first(&seed).hashes(),
+                resource: request.resource.map(String::from),
+                dpop_key: request.dpop_key.clone(),
+                lifetimes: self.lifetimes().await?,
+                max: self.tenant.node().sessions_per_user,
+            };
+            Ok(PreparedCommand::new(&command(family))?.with_secrets(seed))
+        });
+        let (verdict, seed) = started.await?.with_secrets()?;
+        let issuance = verdict.into_result()?;
+        let token = RefreshToken {
+            tenant: self.tenant.number(),
+            user: issuance.claims.profile.id,
+            session: issuance.family,
+            secrets: TokenSecrets::first(&seed),
+        };
+        Ok((issuance, token))
+    }
+
+    /// Parses a refresh token of this provider.
+    pub(crate) fn parse_refresh_token(&self, text: &str) -> Option<RefreshToken> {
+        let token = RefreshToken::parse_as(Purpose::ClientRefreshToken, &Secret::given(text));
+        token.filter(|token| token.tenant == self.tenant.number())
+    }
+
+    async fn refresh(
+        &self,
+        context: &Context,
+        request: &TokenRequest<'_>,
+        token: &str,
+    ) -> Result<(Box<Issuance>, RefreshToken), OAuthError> {
+        let token = self.parse_refresh_token(token).ok_or(Denial::Unknown)?;
+        let (client, presented) = (request.client.id, token.presented());
+        // A forged token causes no write.
+        self.check(|view| Family::of_token(view, client, &presented)).await?.into_result()?;
+        let salt = self.tenant.node().clock.random();
+        let refresh = Refresh {
+            client,
+            presented,
+            salt,
+            successor: token.secrets.successor(&salt).hashes().secret,
+            scope: request.scope.map(String::from),
+            resource: request.resource.map(String::from),
+            dpop_key: request.dpop_key.clone(),
+            lifetimes: self.lifetimes().await?,
+        };
+        let issuance = self.tenant.propose(context, refresh).await?.into_result()?;
+        let successor = token.successor(&issuance.salt.unwrap_or(salt));
+        Ok((issuance, successor))
+    }
+
+    async fn client_token(&self, request: &TokenRequest<'_>) -> Result<Tokens, OAuthError> {
+        let TokenRequest { client, scope, resource, .. } = *request;
+        let access = self.check(|view| client.own_access(view, scope, resource)).await?;
+        let (server, scopes) = access.into_result()?;
+        let mut claims = Claims::default();
+        claims.set("sub", client.client_id());
+        claims.set("org", client.settings.organization.map(|id| id.to_string()));
+        let content = AccessTokenContent {
+            claims,
+            owner: client.epoch.to_be_bytes().into(),
+            scope: scopes.join(" "),
+            audience: Some(server.identifier),
+            resource_ttl: server.access_ttl,
+            issued: self.now(),
+        };
+        Ok(self.access_token(request, content).await?)
+    }
+
+    async fn user_tokens(
+        &self,
+        request: &TokenRequest<'_>,
+        issuance: Issuance,
+    ) -> Result<Tokens, RequestError> {
+        let Issuance { family, claims: user, scopes, audience, resource_ttl, nonce, .. } = issuance;
+        let mut claims = self.read(|view| Claims::of_subject(view, &user)).await?;
+        claims.add_login(&user);
+        let content = AccessTokenContent {
+            claims: claims.clone(),
+            owner: family.as_bytes().into(),
+            scope: scopes.join(" "),
+            audience,
+            resource_ttl,
+            issued: user.issued,
+        };
+        let mut tokens = self.access_token(request, content).await?;
+        if scopes.iter().any(|name| name == scopes::OPENID) {
+            let (settings, issued) = (&request.client.settings, user.issued.unix_seconds());
+            claims.add_profile(&user, &scopes, settings.username);
+            claims
+                .set("iss", self.issuer())
+                .set("aud", request.client.client_id())
+                .set("iat", issued)
+                .set("exp", issued + tokens.expires_in)
+                .set("at_hash", jwt::digest(&tokens.access_token, 16))
+                .set("nonce", nonce);
+            let token = self.sign(settings.id_token_algorithm, ID_TOKEN, &claims.finish()).await?;
+            tokens.id_token = Some(token);
+        }
+        Ok(tokens)
+    }
+
+    async fn access_token(
+        &self,
+        request: &TokenRequest<'_>,
+        content: AccessTokenContent,
+    ) -> Result<Tokens, RequestError> {
+        let AccessTokenContent { mut claims, owner: mut id, scope, audience, issued, .. } = content;
+        let expires_in = match content.resource_ttl.or(request.client.settings.access_ttl) {
+            Some(seconds) => seconds.into(),
+            None => self.tenant.settings().await?.tokens.access_ttl,
+        };
+        let expires = issued.after(Duration::from_secs(expires_in));
+        id.extend(self.tenant.node().clock.random::<16>());
+        claims
+            .set("iss", self.issuer())
+            .set("aud", audience.unwrap_or_else(|| self.issuer()))
+            .set("client_id", request.client.client_id())
+            .set("scope", scope.as_str())
+            .set("iat", issued.unix_seconds())
+            .set("exp", expires.unix_seconds())
+            .set("jti", URL_SAFE_NO_PAD.encode(id))
+            .set("cnf", request.dpop_key.as_ref().map(|key| json!({ "jkt": key })));
+        let access_token = self.sign(Algorithm::RS256, ACCESS_TOKEN, &claims.finish()).await?;
+        self.shared.verified_tokens.add(TokenDigest::of(&access_token), expires, issued);
+        Ok(Tokens { access_token, expires_in, scope, id_token: None, refresh_token: None })
+    }
+}

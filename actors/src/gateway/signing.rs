@@ -1,0 +1,29 @@
+//! Signatures for requests that another node received. That node signs, as it hashes passwords.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use janua_base::codec;
+
+use super::ReceivingNode;
+use super::frame::Kind;
+use crate::error::RequestError;
+use crate::runtime::LocalNode;
+use crate::tokens::SignatureJob;
+
+impl SignatureJob {
+    /// Returns the signature of the node that received the request; `None` if that is this node, or if it fails.
+    ///
+    /// Decision: this node signs after any failure. The request may have used up a code already.
+    pub(crate) async fn run_at_receiving_node(&self) -> Result<Option<Vec<u8>>, RequestError> {
+        let Some(origin) = ReceivingNode::current() else { return Ok(None) };
+        let job = codec::encode(self)?.into();
+        let call = origin.gateway.call(origin.peer, Kind::Sign, job, Bytes::new(), origin.left());
+        Ok(call.await.ok().map(|reply| reply.bytes.to_vec()))
+    }
+}
+
+/// Signs for another node.
+pub(super) async fn work(node: &Arc<LocalNode>, job: &[u8]) -> Option<Vec<u8>> {
+    codec::decode::<SignatureJob>(job).ok()?.run(node).await.ok()
+}

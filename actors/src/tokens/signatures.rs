@@ -1,0 +1,110 @@
+//! Signatures and key pairs for extensions. RSA occupies a core, so they have a pool of their own.
+
+use std::num::NonZeroUsize;
+use std::sync::Arc;
+use std::time::Duration;
+
+use janua_base::encryption::Encrypted;
+use janua_services::fair::{Party, Pool, Threads};
+use janua_state::capability::tenants::{Algorithm, SigningKey};
+use quick_cache::sync::Cache;
+use serde::{Deserialize, Serialize};
+
+use super::keys::{Signer, generate};
+use crate::error::RequestError;
+use crate::runtime::LocalNode;
+use crate::tenant::{TenantRef, decrypt_tenant_key};
+
+/// Number of slots for each core. One tenant can hold half of all slots, which keeps every core busy.
+const SLOTS_PER_CORE: usize = 4;
+
+/// Maximum number of waiting jobs of one tenant.
+const MAX_WAITING: usize = 2048;
+
+/// Maximum time that a job waits for a slot.
+const MAX_WAIT: Duration = Duration::from_secs(5);
+
+/// Maximum number of parsed private keys in memory.
+const MAX_SIGNERS: usize = 1024;
+
+/// The threads of a node that sign.
+pub(crate) struct SignaturePool {
+    pool: Arc<Pool>,
+    threads: Arc<Threads>,
+    /// Parsed keys by `kid` and algorithm.
+    signers: Cache<(String, Algorithm), Arc<Signer>>,
+}
+
+/// A message to sign. Every node can decrypt the keys, also without a replica of the tenant.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct SignatureJob {
+    party: Party,
+    tenant_key: Encrypted,
+    key: SigningKey,
+    message: String,
+}
+
+impl Default for SignaturePool {
+    fn default() -> Self {
+        let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
+        Self {
+            pool: Pool::new("signatures", SLOTS_PER_CORE * cores, MAX_WAITING, MAX_WAIT),
+            threads: Threads::preferred("signatures"),
+            signers: Cache::new(MAX_SIGNERS),
+        }
+    }
+}
+
+impl SignaturePool {
+    async fn run<T: Send + 'static>(
+        &self,
+        party: Party,
+        work: impl FnOnce() -> Result<T, RequestError> + Send + 'static,
+    ) -> Result<T, RequestError> {
+        self.threads.run(self.pool.acquire(party).await?, |()| work()).await?
+    }
+}
+
+impl SignatureJob {
+    /// Signs on this node.
+    pub async fn run(self, node: &Arc<LocalNode>) -> Result<Vec<u8>, RequestError> {
+        let (Self { party, tenant_key, key, message }, shared) = (self, node.clone());
+        let sign = move || {
+            let id = (key.kid.clone(), key.algorithm);
+            let signer = shared.signatures.signers.get_or_insert_with(&id, || {
+                let tenant_key = decrypt_tenant_key(&shared.cluster_key, &tenant_key)?;
+                Ok::<_, RequestError>(Arc::new(Signer::decrypt(&key, &tenant_key)?))
+            })?;
+            Ok(signer.sign(message.as_bytes(), false)?)
+        };
+        node.signatures.run(party, sign).await
+    }
+}
+
+impl TenantRef {
+    /// Generates a key of the tenant. The caller stores it.
+    pub async fn generate_key(
+        &self,
+        algorithm: Algorithm,
+        number: u32,
+    ) -> Result<SigningKey, RequestError> {
+        let (tenant, key) = (self.number(), self.encryption_key().await?);
+        let clock = self.node().clock.clone();
+        let work = move || Ok(generate(algorithm, tenant, number, &key, &*clock)?);
+        self.node().signatures.run(self.party(None), work).await
+    }
+
+    /// Signs with a key of `generate_key`. If another node received the request, that node signs.
+    pub async fn sign(&self, key: &SigningKey, message: &str) -> Result<Vec<u8>, RequestError> {
+        let job = SignatureJob {
+            party: self.party(None),
+            tenant_key: self.cached().await?.tenant.key.clone(),
+            key: key.clone(),
+            message: message.into(),
+        };
+        match job.run_at_receiving_node().await? {
+            Some(signature) => Ok(signature),
+            None => job.run(self.node()).await,
+        }
+    }
+}

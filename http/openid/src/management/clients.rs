@@ -1,0 +1,111 @@
+//! Endpoints for clients.
+
+use janua_base::secret::Secret;
+use janua_http::call::Call;
+use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Json};
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_http::serialize;
+use janua_openid_state::ClientSettings;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::client_types::{Client, ClientRequest};
+use super::{READ, WRITE};
+use crate::protocol::provider;
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    let not_found = &[Code::ResourceNotFound];
+    vec![
+        get("/clients", READ, Limit::Api, list).describes("List the OAuth clients"),
+        post("/clients", WRITE, Limit::Api, create)
+            .describes("Create an OAuth client. Its secret is returned only once."),
+        get("/clients/{clientId}", READ, Limit::Api, show)
+            .describes("Get an OAuth client")
+            .errors(not_found),
+        patch("/clients/{clientId}", WRITE, Limit::Api, update)
+            .describes("Change an OAuth client; disabling it ends all its tokens")
+            .errors(not_found),
+        delete("/clients/{clientId}", WRITE, Limit::Api, remove)
+            .describes("Delete an OAuth client with its grants and tokens")
+            .errors(not_found),
+        post("/clients/{clientId}/rotate-secret", WRITE, Limit::Api, rotate_secret)
+            .describes("Replace the secret; the previous one remains valid for 24 hours")
+            .errors(not_found),
+    ]
+}
+
+/// One page of clients.
+#[derive(Serialize, ToSchema)]
+struct Clients {
+    clients: Vec<Client>,
+    #[serde(flatten)]
+    page: PageInfo,
+}
+
+/// A client with its new secret.
+#[derive(Serialize, ToSchema)]
+struct ClientWithSecret {
+    #[serde(flatten)]
+    client: Client,
+    /// Returned only once, when the client receives a method with a secret.
+    #[serde(
+        serialize_with = "serialize::optional_secret",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "jcs_1_Zk3mP9aQEAGUZ8Kq…")]
+    secret: Option<Secret>,
+}
+
+/// The new secret of a client.
+#[derive(Serialize, ToSchema)]
+struct ClientSecret {
+    #[serde(serialize_with = "serialize::secret")]
+    #[schema(value_type = String, example = "jcs_1_Zk3mP9aQEAGUZ8Kq…")]
+    secret: Secret,
+}
+
+async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<Clients>, Error> {
+    let list = ListId::new(&call, "clients", &());
+    let (clients, page) = list.split(provider(&call)?.clients(&list.request(page)?).await?);
+    Ok(Data(Clients { clients, page }))
+}
+
+async fn create(
+    call: Call,
+    Json(body): Json<ClientRequest>,
+) -> Result<Created<ClientWithSecret>, Error> {
+    let mut settings = ClientSettings::default();
+    body.changes()?(&mut settings);
+    let resources = body.resources().unwrap_or_default();
+    let (client, secret) =
+        provider(&call)?.create_client(&call.context(), settings, &resources).await?;
+    Ok(Created(ClientWithSecret { client: client.into(), secret }))
+}
+
+async fn show(call: Call, _: Empty) -> Result<Data<Client>, Error> {
+    Ok(Data(provider(&call)?.stored_client(call.parameter("clientId")?).await?.into()))
+}
+
+async fn update(
+    call: Call,
+    Json(body): Json<ClientRequest>,
+) -> Result<Data<ClientWithSecret>, Error> {
+    let (id, change, resources) = (call.parameter("clientId")?, body.changes()?, body.resources());
+    let (client, secret) =
+        provider(&call)?.update_client(&call.context(), id, &change, resources.as_deref()).await?;
+    Ok(Data(ClientWithSecret { client: client.into(), secret }))
+}
+
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+    provider(&call)?.delete_client(&call.context(), call.parameter("clientId")?).await?;
+    Ok(Done("Client deleted successfully"))
+}
+
+async fn rotate_secret(call: Call, _: Empty) -> Result<Data<ClientSecret>, Error> {
+    let id = call.parameter("clientId")?;
+    Ok(Data(ClientSecret { secret: provider(&call)?.rotate_secret(&call.context(), id).await? }))
+}

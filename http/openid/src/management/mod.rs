@@ -1,0 +1,30 @@
+//! The management API: clients, resource servers and grants.
+
+mod client_types;
+mod clients;
+mod grants;
+mod resource_servers;
+
+use janua_http::capability::Capability;
+use janua_http::endpoint::Access;
+use janua_http::openapi::Tag;
+use janua_state::permission::Permission;
+
+const READ: Access = Access::Permission(&Permission::new("clients:read"));
+const WRITE: Access = Access::Permission(&Permission::new("clients:write"));
+
+/// OpenAPI tag of these endpoints.
+const TAG: Tag = Tag {
+    name: "clients",
+    description: "OAuth clients and resource servers of the OpenID provider",
+    segments: &["clients", "resource-servers"],
+};
+
+pub(crate) fn capability() -> Capability {
+    let endpoints = [clients::endpoints(), resource_servers::endpoints(), grants::endpoints()];
+    Capability::new(endpoints.into_iter().flatten().collect())
+        .with_tag(TAG)
+        .with_path_example("clientId", "cli_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .with_path_example("resourceServerId", "res_01jhmz5ajs9p9tbgc0n4d5x9xq")
+        .with_path_example("grantId", "grt_01jhmz5ajs9p9tbgc0n4d5x9xq")
+}

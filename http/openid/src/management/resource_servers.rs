@@ -1,0 +1,221 @@
+//! Endpoints for resource servers.
+
+use garde::Validate;
+use http::StatusCode;
+use janua_actors::error::RequestError;
+use janua_http::call::Call;
+use janua_http::endpoint::{Endpoint, Limit, delete, get, patch, post};
+use janua_http::error::{Code, Detail, Error, row};
+use janua_http::fields::{FieldValue, RequiredName};
+use janua_http::input::{Empty, Json};
+use janua_http::output::{Created, Data, Done};
+use janua_http::pagination::{ListId, PageInfo, PageQuery};
+use janua_http::query::Query;
+use janua_http::{json, validation};
+use janua_openid_actors::NewResourceServer;
+use janua_openid_state::{self as records, Scope, UpdateResourceServer};
+use janua_state::command::Rejection;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{READ, WRITE};
+use crate::protocol::provider;
+
+const IDENTIFIER_TAKEN: Code = Code::Extension(&row(
+    StatusCode::CONFLICT,
+    "identifier_taken",
+    "Another resource server has this identifier",
+));
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    const ONE: &str = "/resource-servers/{resourceServerId}";
+    let not_found = &[Code::ResourceNotFound];
+    vec![
+        get("/resource-servers", READ, Limit::Api, list).describes("List the resource servers"),
+        post("/resource-servers", WRITE, Limit::Api, create)
+            .describes("Create a resource server: an API for which clients request access tokens")
+            .errors(&[IDENTIFIER_TAKEN]),
+        get(ONE, READ, Limit::Api, show).describes("Get a resource server").errors(not_found),
+        patch(ONE, WRITE, Limit::Api, update)
+            .describes("Change a resource server")
+            .errors(not_found),
+        delete(ONE, WRITE, Limit::Api, remove)
+            .describes("Delete a resource server, which ends its tokens")
+            .errors(not_found),
+    ]
+}
+
+/// A scope of a resource server.
+#[derive(Serialize, Deserialize, Validate, ToSchema)]
+struct ResourceScope {
+    #[garde(skip)]
+    #[schema(min_length = 1, max_length = 128, example = "invoices:read")]
+    name: String,
+    /// The text on the consent page.
+    #[serde(default, deserialize_with = "json::or_default")]
+    #[garde(length(chars, max = 200))]
+    #[schema(max_length = 200, example = "Read your invoices")]
+    description: String,
+}
+
+/// Request to create a resource server.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[schema(examples(json!({
+    "name": "Billing API",
+    "identifier": "https://api.example.com",
+    "scopes": [{ "name": "invoices:read", "description": "Read your invoices" }],
+})))]
+struct CreateResourceServerRequest {
+    #[garde(dive)]
+    #[schema(required = true)]
+    name: RequiredName,
+    /// The `aud` of its access tokens: an absolute URI without a fragment. It cannot be changed.
+    #[garde(custom(validation::not_empty))]
+    #[schema(
+        required = true,
+        min_length = 1,
+        max_length = 2048,
+        example = "https://api.example.com"
+    )]
+    identifier: String,
+    #[garde(length(max = 200), dive)]
+    #[schema(max_items = 200)]
+    scopes: Option<Vec<ResourceScope>>,
+    /// Lifetime of its access tokens in seconds, instead of that of the client or the tenant.
+    #[garde(inner(range(min = 1, max = 86_400)))]
+    #[schema(minimum = 1, maximum = 86_400, example = 900)]
+    access_ttl: Option<u32>,
+    /// True if self-registered clients may use it, with all its scopes.
+    #[garde(skip)]
+    allows_self_registered: Option<bool>,
+}
+
+/// Changes of a resource server: absent fields stay unchanged.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[schema(examples(json!({ "name": "Billing API", "accessTtl": 900 })))]
+struct UpdateResourceServerRequest {
+    #[garde(dive)]
+    name: Option<RequiredName>,
+    /// Only the present identifier is accepted.
+    #[garde(skip)]
+    #[schema(example = "https://api.example.com")]
+    identifier: Option<String>,
+    /// Scopes that replace all others.
+    #[garde(length(max = 200), dive)]
+    #[schema(max_items = 200)]
+    scopes: Option<Vec<ResourceScope>>,
+    /// Lifetime of its access tokens in seconds; `null` for that of the client or the tenant.
+    #[serde(deserialize_with = "json::nullable")]
+    #[garde(inner(inner(range(min = 1, max = 86_400))))]
+    #[schema(minimum = 1, maximum = 86_400, example = 900)]
+    access_ttl: Option<Option<u32>>,
+    #[garde(skip)]
+    allows_self_registered: Option<bool>,
+}
+
+/// An API for which clients request access tokens.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct ResourceServer {
+    #[schema(example = "res_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: String,
+    #[schema(example = "Billing API")]
+    name: String,
+    /// The `aud` of its access tokens.
+    #[schema(example = "https://api.example.com")]
+    identifier: String,
+    scopes: Vec<ResourceScope>,
+    #[schema(example = 900)]
+    access_ttl: Option<u32>,
+    allows_self_registered: bool,
+    #[schema(format = DateTime)]
+    created_at: String,
+}
+
+/// One page of resource servers.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+struct ResourceServers {
+    resource_servers: Vec<ResourceServer>,
+    #[serde(flatten)]
+    page: PageInfo,
+}
+
+impl From<records::ResourceServer> for ResourceServer {
+    fn from(server: records::ResourceServer) -> Self {
+        let scopes = server.scopes.into_iter();
+        let scopes = scopes.map(|Scope { name, description }| ResourceScope { name, description });
+        Self {
+            id: server.id.to_string(),
+            name: server.name,
+            identifier: server.identifier,
+            scopes: scopes.collect(),
+            access_ttl: server.access_ttl,
+            allows_self_registered: server.allows_self_registered,
+            created_at: server.created.to_string(),
+        }
+    }
+}
+
+fn stored(scopes: Vec<ResourceScope>) -> Vec<Scope> {
+    let convert = |ResourceScope { name, description }| Scope { name, description };
+    scopes.into_iter().map(convert).collect()
+}
+
+async fn list(call: Call, Query(page): Query<PageQuery>) -> Result<Data<ResourceServers>, Error> {
+    let list = ListId::new(&call, "resourceServers", &());
+    let found = provider(&call)?.resource_servers(&list.request(page)?).await?;
+    let (resource_servers, page) = list.split(found);
+    Ok(Data(ResourceServers { resource_servers, page }))
+}
+
+async fn create(
+    call: Call,
+    Json(body): Json<CreateResourceServerRequest>,
+) -> Result<Created<ResourceServer>, Error> {
+    let new = NewResourceServer {
+        name: body.name.value()?,
+        identifier: body.identifier,
+        scopes: stored(body.scopes.unwrap_or_default()),
+        access_ttl: body.access_ttl,
+        allows_self_registered: body.allows_self_registered.unwrap_or_default(),
+    };
+    match provider(&call)?.create_resource_server(&call.context(), new).await {
+        Err(RequestError::Rejected(Rejection::AlreadyExists, _)) => Err(IDENTIFIER_TAKEN.into()),
+        created => Ok(Created(created?.into())),
+    }
+}
+
+async fn show(call: Call, _: Empty) -> Result<Data<ResourceServer>, Error> {
+    let id = call.parameter("resourceServerId")?;
+    Ok(Data(provider(&call)?.resource_server(id).await?.into()))
+}
+
+async fn update(
+    call: Call,
+    Json(body): Json<UpdateResourceServerRequest>,
+) -> Result<Data<ResourceServer>, Error> {
+    let (provider, id) = (provider(&call)?, call.parameter("resourceServerId")?);
+    if let Some(identifier) = &body.identifier
+        && provider.resource_server(id).await?.identifier != *identifier
+    {
+        let rule = "cannot be changed; create another resource server";
+        return Err(Error::invalid(vec![Detail::new("identifier", rule)]));
+    }
+    let update = UpdateResourceServer {
+        id,
+        name: body.name.value()?,
+        scopes: body.scopes.map(stored),
+        access_ttl: body.access_ttl,
+        allows_self_registered: body.allows_self_registered,
+    };
+    Ok(Data(provider.update_resource_server(&call.context(), update).await?.into()))
+}
+
+async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
+    let id = call.parameter("resourceServerId")?;
+    provider(&call)?.delete_resource_server(&call.context(), id).await?;
+    Ok(Done("Resource server deleted successfully"))
+}

@@ -1,0 +1,143 @@
+//! The credentials of a client in the headers and the form of its request.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
+use http::HeaderMap;
+use http::header::AUTHORIZATION;
+use janua_base::secret::Secret;
+use janua_http::call::Call;
+use janua_http::endpoint::Limit;
+use janua_http::error::Error;
+use janua_http::limits::key::Network;
+use janua_openid_actors::{
+    ASSERTION_TYPE, Credentials, DpopProof, ErrorCode, OAuthError, Provider, claimed_subject,
+};
+use janua_openid_state::{Client, ClientId};
+use percent_encoding::percent_decode_str;
+
+use super::oauth_error;
+use crate::parameters::Parameters;
+
+/// The part of a body that is searched for the client before the rate limit applies, in bytes.
+const SEARCHED_BYTES: usize = 16 * 1024;
+
+/// Returns the value of the `Authorization` header, if it has this scheme.
+pub(crate) fn authorization<'a>(headers: &'a HeaderMap, scheme: &str) -> Option<&'a str> {
+    let text = headers.get(AUTHORIZATION)?.to_str().ok()?;
+    let (sent, value) = text.split_once(' ').unwrap_or((text, ""));
+    sent.eq_ignore_ascii_case(scheme).then(|| value.trim())
+}
+
+/// Decodes Basic credentials, whose parts are form-encoded (RFC 6749 §2.3.1).
+fn decode_basic(encoded: &str) -> Option<(String, Secret)> {
+    let bytes = STANDARD_NO_PAD.decode(encoded.trim_end_matches('=')).ok()?;
+    let (id, secret) = str::from_utf8(&bytes).ok()?.split_once(':')?;
+    let decode =
+        |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned();
+    Some((decode(id), Secret::given(&decode(secret))))
+}
+
+/// Returns the stored client that a request names. Nothing is verified.
+pub(super) fn claimed_client(headers: &HeaderMap, body: &[u8]) -> Option<ClientId> {
+    if let Some(encoded) = authorization(headers, "Basic") {
+        return decode_basic(encoded)?.0.parse().ok();
+    }
+    if let Some(token) = authorization(headers, "Bearer").or_else(|| authorization(headers, "DPoP"))
+    {
+        return janua_openid_actors::claimed_client(token);
+    }
+    let mut form = url::form_urlencoded::parse(body.get(..SEARCHED_BYTES).unwrap_or(body));
+    form.find_map(|(name, value)| match &*name {
+        "client_id" => value.parse().ok(),
+        "client_assertion" => claimed_subject(&value)?.parse().ok(),
+        "access_token" => janua_openid_actors::claimed_client(&value),
+        _ => None,
+    })
+}
+
+/// Reads the `client_id` and the credentials. A request may use only one method (RFC 6749 §2.3).
+fn read<'a>(
+    headers: &HeaderMap,
+    form: &'a Parameters,
+) -> Result<(String, Credentials<'a>), OAuthError> {
+    let invalid =
+        |description: &'static str| OAuthError::new(ErrorCode::InvalidClient, description);
+    let (secret, assertion) = (form.get("client_secret"), form.get("client_assertion"));
+    let (named, credentials) = match (authorization(headers, "Basic"), secret, assertion) {
+        (None, None, None) => (None, Credentials::None),
+        (None, Some(secret), None) => (None, Credentials::Secret(Secret::given(secret))),
+        (None, None, Some(_)) if form.get("client_assertion_type") != Some(ASSERTION_TYPE) => {
+            let description = format!("client_assertion_type must be {ASSERTION_TYPE}");
+            return Err(OAuthError::new(ErrorCode::InvalidClient, description));
+        }
+        (None, None, Some(token)) => (claimed_subject(token), Credentials::Assertion(token)),
+        (Some(encoded), None, None) => {
+            let malformed = || invalid("Basic credentials are client_id:client_secret in base64");
+            let (id, secret) = decode_basic(encoded).ok_or_else(malformed)?;
+            // Some libraries send an empty secret for a public client.
+            let is_empty = secret.expose().is_empty();
+            (Some(id), if is_empty { Credentials::None } else { Credentials::Secret(secret) })
+        }
+        _ => {
+            let description = "Use only one method of client authentication";
+            return Err(OAuthError::new(ErrorCode::InvalidRequest, description));
+        }
+    };
+    match (named, form.get("client_id")) {
+        (Some(named), Some(id)) if named != id => {
+            Err(invalid("client_id must be that of the credentials"))
+        }
+        (Some(id), _) => Ok((id, credentials)),
+        (None, Some(id)) => Ok((id.into(), credentials)),
+        (None, None) => Err(invalid("Send client_id with the credentials of the client")),
+    }
+}
+
+/// Authenticates the client at an endpoint, such as `token`. A failure counts in the bucket `auth`.
+pub(crate) async fn authenticate(
+    call: &Call,
+    provider: &Provider,
+    form: &Parameters,
+    endpoint: &str,
+) -> Result<Client, Error> {
+    let authenticated = match read(&call.headers, form) {
+        Ok((id, credentials)) => {
+            provider.authenticate(&call.context(), &id, credentials, endpoint).await
+        }
+        Err(error) => Err(error),
+    };
+    authenticated.map_err(|error| {
+        if !matches!(error, OAuthError::Rejected(ErrorCode::InvalidClient, _)) {
+            return oauth_error(error);
+        }
+        let subject = call.caller.rate_limit_subject(Network::of(call.client));
+        let (status, counted) = call.app.limits.take(Limit::Authentication, &subject);
+        counted.err().unwrap_or_else(|| oauth_error(error)).counted(status)
+    })
+}
+
+/// Returns the DPoP proof of a request, unverified.
+pub(crate) fn dpop_proof<'a>(
+    call: &'a Call,
+    method: &'a str,
+    endpoint: &'a str,
+) -> Result<Option<DpopProof<'a>>, OAuthError> {
+    let mut values = call.headers.get_all("dpop").iter();
+    match (values.next().map(|value| value.to_str()), values.next()) {
+        (None, _) => Ok(None),
+        (Some(Ok(token)), None) => Ok(Some(DpopProof { token, method, endpoint })),
+        _ => Err(OAuthError::new(ErrorCode::InvalidDpopProof, "Send one DPoP header with a JWT")),
+    }
+}
+
+/// Accepts the DPoP proof of a `POST`, if it has one, and returns the thumbprint of its key.
+pub(crate) async fn dpop_key(
+    call: &Call,
+    provider: &Provider,
+    endpoint: &str,
+) -> Result<Option<String>, Error> {
+    let Some(proof) = dpop_proof(call, "POST", endpoint).map_err(oauth_error)? else {
+        return Ok(None);
+    };
+    provider.accept_proof(&call.context(), proof, None).await.map(Some).map_err(oauth_error)
+}

@@ -1,0 +1,173 @@
+//! The protocol of the endpoints for OAuth clients: the tenant in the path, all origins, and the errors of RFC 6749.
+//!
+//! Decision: the protocol only reads which client a request claims to be, for the rate limit. The handler authenticates
+//! it afterwards, because that may fetch keys and spend an assertion.
+
+mod credentials;
+mod errors;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use http::header::{CACHE_CONTROL, PRAGMA};
+use http::request::Parts;
+use http::{HeaderValue, StatusCode};
+use janua_base::ids::{TenantId, TenantNumber};
+use janua_http::app::App;
+use janua_http::call::Call;
+use janua_http::caller::{Caller, Client, ClientRequest};
+use janua_http::endpoint::{Endpoint, Limit};
+use janua_http::error::Error;
+use janua_http::limits::Bucket;
+use janua_http::limits::key::{Key, Network};
+use janua_http::limits::rate::Rate;
+use janua_http::output::{self, Raw, Response};
+use janua_http::protocol::Protocol;
+use janua_http::request_head::RequestHead;
+use janua_openid_actors::Provider;
+use janua_openid_state::ClientId;
+use janua_state::authorization::Principal;
+use serde::Serialize;
+
+pub(crate) use self::credentials::{authenticate, authorization, dpop_key, dpop_proof};
+pub(crate) use self::errors::{NO_TOKEN, NOT_FOUND, oauth_error};
+
+/// The rate limit of OAuth clients.
+pub static BUCKET: Bucket =
+    Bucket { name: "oauth", default_rate: Rate::new(6000, Duration::from_secs(60)) };
+
+/// The limit of the endpoints for clients.
+pub(crate) const LIMIT: Limit = Limit::Clients(&BUCKET);
+
+/// The endpoints for clients below `<issuer>/oauth/`.
+const CLIENT_ENDPOINTS: [&str; 8] = [
+    "token",
+    "userinfo",
+    "introspect",
+    "revoke",
+    "par",
+    "device_authorization",
+    "register",
+    "jwks",
+];
+
+/// The documents below `.well-known/`.
+const DOCUMENTS: [&str; 3] = ["openid-configuration", "oauth-authorization-server", "webfinger"];
+
+const TENANT_HEADER: &str = "x-tenant-id";
+
+/// The protocol of the endpoints for OAuth clients.
+pub struct OAuthProtocol;
+
+impl Protocol for OAuthProtocol {
+    fn name(&self) -> &'static str {
+        "oauth"
+    }
+
+    fn contains_path(&self, path: &str) -> bool {
+        let below_issuer = path.strip_prefix("/tenants/").and_then(|rest| rest.split_once('/'));
+        let rest = below_issuer.map_or(path.trim_start_matches('/'), |(_, rest)| rest);
+        let mut segments = rest.split('/');
+        match (segments.next(), segments.next()) {
+            (Some("oauth"), Some(name)) => {
+                below_issuer.is_some() && CLIENT_ENDPOINTS.contains(&name)
+            }
+            (Some(".well-known"), Some(name)) => DOCUMENTS.contains(&name),
+            _ => false,
+        }
+    }
+
+    fn exposed_to_all_origins(&self) -> Option<&'static str> {
+        Some("WWW-Authenticate, DPoP-Nonce, Retry-After, X-Request-ID")
+    }
+
+    /// An `Idempotency-Key` is ignored: it would let a client use a code twice.
+    fn prepare(&self, _: &App, endpoint: &Endpoint, head: &mut Parts) {
+        select_tenant(endpoint, head);
+        head.headers.remove("idempotency-key");
+    }
+
+    fn has_credentials_in_body(&self) -> bool {
+        true
+    }
+
+    fn authenticate<'a>(&self, request: ClientRequest<'a>) -> BoxFuture<'a, Result<Caller, Error>> {
+        Box::pin(async move {
+            let id =
+                request.claims.tenant.as_ref().or(request.app.settings.default_tenant.as_ref());
+            let tenant = request.app.runtime()?.tenant_by_id(id.ok_or(NOT_FOUND)?).await?;
+            let tenant = tenant.ok_or(NOT_FOUND)?;
+            let client = credentials::claimed_client(request.headers, request.body);
+            let claimed = ClaimedClient { tenant: tenant.number(), client };
+            request.accept(tenant, Arc::new(claimed))
+        })
+    }
+
+    fn error_response(
+        &self,
+        endpoint: Option<&Endpoint>,
+        request: &RequestHead,
+        error: Error,
+    ) -> Response {
+        errors::response(endpoint, request, error)
+    }
+}
+
+/// The sender of a request, before its authentication.
+struct ClaimedClient {
+    tenant: TenantNumber,
+    /// `None` if the request names no stored client.
+    client: Option<ClientId>,
+}
+
+impl Client for ClaimedClient {
+    fn name(&self) -> String {
+        "oauth".into()
+    }
+
+    fn rate_limit_key(&self, network: Network) -> Key {
+        let of_tenant = u128::from(self.tenant.0).to_be_bytes();
+        Key::ClientAt(self.client.map_or(of_tenant, |id| *id.as_bytes()), network)
+    }
+
+    fn principal(&self) -> Principal {
+        Principal::Anonymous
+    }
+}
+
+/// Declares the protocol for an endpoint with `Access::Client`.
+pub(crate) fn endpoint(endpoint: Endpoint) -> Endpoint {
+    endpoint.with_protocol(&OAuthProtocol)
+}
+
+/// Lets the path alone select the tenant. A malformed id is replaced by one that no tenant has.
+pub(crate) fn select_tenant(endpoint: &Endpoint, head: &mut Parts) {
+    let mut segments = head.uri.path().split('/');
+    let id = match endpoint.path.split('/').position(|segment| segment.starts_with('{')) {
+        Some(_) if endpoint.path.contains("{*") => segments.next_back(),
+        Some(index) => segments.nth(index),
+        None => None,
+    };
+    let id = id.map(|id| {
+        let id = HeaderValue::from_str(id).ok().filter(|_| id.parse::<TenantId>().is_ok());
+        id.unwrap_or(HeaderValue::from_static("-"))
+    });
+    head.headers.remove("x-api-key");
+    head.headers.remove(TENANT_HEADER);
+    head.headers.extend(id.map(|id| (http::HeaderName::from_static(TENANT_HEADER), id)));
+}
+
+/// Returns the provider of the request's tenant.
+pub(crate) fn provider(call: &Call) -> Result<Provider, Error> {
+    Ok(Provider::of(call.tenant()?)?)
+}
+
+/// Creates a JSON response that no cache stores.
+pub(crate) fn respond(status: StatusCode, body: &impl Serialize) -> Result<Raw, Error> {
+    let mut response = output::json(body)?;
+    *response.status_mut() = status;
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response.headers_mut().insert(PRAGMA, HeaderValue::from_static("no-cache"));
+    Ok(Raw(response))
+}

@@ -1,0 +1,136 @@
+//! The endpoints at which a client obtains, inspects and revokes tokens.
+
+use http::StatusCode;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, post};
+use janua_http::error::Error;
+use janua_http::output::Raw;
+use janua_openid_actors::{ErrorCode, OAuthError, POLL_INTERVAL, TokenGrant, TokenRequest};
+use janua_openid_state::{Client, DEVICE_TTL, GrantType};
+use serde::Serialize;
+use serde_json::json;
+
+use crate::parameters::Parameters;
+use crate::protocol::{LIMIT, authenticate, dpop_key, oauth_error, provider, respond};
+
+/// Maximum length of the id or slug of an organization.
+const MAX_ORGANIZATION_BYTES: usize = 63;
+
+pub(crate) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        post("/tenants/{tenantId}/oauth/token", Access::Client, LIMIT, token)
+            .describes("Exchange a grant for tokens"),
+        post("/tenants/{tenantId}/oauth/device_authorization", Access::Client, LIMIT, start_device)
+            .describes("Start the authorization of a device"),
+        post("/tenants/{tenantId}/oauth/introspect", Access::Client, LIMIT, introspect)
+            .describes("Describe a token")
+            .served_by_replicas(),
+        post("/tenants/{tenantId}/oauth/revoke", Access::Client, LIMIT, revoke)
+            .describes("Revoke a token"),
+    ]
+}
+
+/// A successful response (RFC 6749 §5.1).
+#[derive(Serialize)]
+struct TokenResponse<'a> {
+    access_token: &'a str,
+    token_type: &'static str,
+    expires_in: u64,
+    scope: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refresh_token: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id_token: Option<&'a str>,
+}
+
+fn require_grant_type(client: &Client, grant_type: GrantType) -> Result<(), OAuthError> {
+    if client.allows(grant_type) {
+        return Ok(());
+    }
+    let description = format!("Add {} to the grantTypes of the client", grant_type.name());
+    Err(OAuthError::new(ErrorCode::UnauthorizedClient, description))
+}
+
+fn read_grant<'a>(client: &Client, form: &'a Parameters) -> Result<TokenGrant<'a>, OAuthError> {
+    let grant_type = GrantType::parse(form.required("grant_type")?).ok_or_else(|| {
+        let description = "Send one of the grant_types_supported of the metadata";
+        OAuthError::new(ErrorCode::UnsupportedGrantType, description)
+    })?;
+    require_grant_type(client, grant_type)?;
+    Ok(match grant_type {
+        GrantType::AuthorizationCode => TokenGrant::Code {
+            code: form.required("code")?,
+            redirect_uri: form.get("redirect_uri"),
+            verifier: form.get("code_verifier"),
+        },
+        GrantType::RefreshToken => TokenGrant::Refresh { token: form.required("refresh_token")? },
+        GrantType::ClientCredentials => TokenGrant::ClientCredentials,
+        GrantType::DeviceCode => TokenGrant::Device { code: form.required("device_code")? },
+    })
+}
+
+async fn token(call: Call, form: Parameters) -> Result<Raw, Error> {
+    let provider = provider(&call)?;
+    let client = authenticate(&call, &provider, &form, "token").await?;
+    let request = TokenRequest {
+        client: &client,
+        grant: read_grant(&client, &form).map_err(oauth_error)?,
+        scope: form.get("scope"),
+        resource: form.get("resource"),
+        dpop_key: dpop_key(&call, &provider, "token").await?,
+    };
+    let tokens = provider.token(&call.context(), &request).await.map_err(oauth_error)?;
+    let response = TokenResponse {
+        access_token: &tokens.access_token,
+        token_type: if request.dpop_key.is_some() { "DPoP" } else { "Bearer" },
+        expires_in: tokens.expires_in,
+        scope: &tokens.scope,
+        refresh_token: tokens.refresh_token.as_ref().map(|token| token.expose()),
+        id_token: tokens.id_token.as_deref(),
+    };
+    respond(StatusCode::OK, &response)
+}
+
+async fn start_device(call: Call, form: Parameters) -> Result<Raw, Error> {
+    let provider = provider(&call)?;
+    let client = authenticate(&call, &provider, &form, "device_authorization").await?;
+    require_grant_type(&client, GrantType::DeviceCode).map_err(oauth_error)?;
+    let access = provider.access(&client, form.get("scope"), form.get("resource")).await;
+    let (access, organization) = (access.map_err(oauth_error)?, form.get("organization"));
+    if organization.is_some_and(|name| name.len() > MAX_ORGANIZATION_BYTES) {
+        let description = "organization must be the id or slug of an organization";
+        return Err(oauth_error(OAuthError::new(ErrorCode::InvalidRequest, description)));
+    }
+    let codes = provider.start_device(&call.context(), &client, access, organization).await?;
+    let page = provider.endpoint("device");
+    let response = json!({
+        "device_code": codes.device_code.expose(),
+        "user_code": codes.user_code,
+        "verification_uri": page,
+        "verification_uri_complete": format!("{page}?user_code={}", codes.user_code),
+        "expires_in": DEVICE_TTL.as_secs(),
+        "interval": POLL_INTERVAL.as_secs(),
+    });
+    respond(StatusCode::OK, &response)
+}
+
+async fn introspect(call: Call, form: Parameters) -> Result<Raw, Error> {
+    let provider = provider(&call)?;
+    let client = authenticate(&call, &provider, &form, "introspect").await?;
+    if client.is_public() {
+        let description = "A public client cannot introspect tokens";
+        return Err(oauth_error(OAuthError::new(ErrorCode::InvalidClient, description)));
+    }
+    let found = provider.introspect(&client, form.required("token").map_err(oauth_error)?).await?;
+    let is_active = found.is_some();
+    let mut response = found.unwrap_or_default();
+    response["active"] = is_active.into();
+    respond(StatusCode::OK, &response)
+}
+
+async fn revoke(call: Call, form: Parameters) -> Result<Raw, Error> {
+    let provider = provider(&call)?;
+    let client = authenticate(&call, &provider, &form, "revoke").await?;
+    provider.revoke(&call.context(), &client, form.required("token").map_err(oauth_error)?).await?;
+    respond(StatusCode::OK, &json!({}))
+}

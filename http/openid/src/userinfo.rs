@@ -1,0 +1,67 @@
+//! The UserInfo endpoint (OpenID Connect Core §5.3).
+
+use http::StatusCode;
+use janua_http::body::has_media_type;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, get, post};
+use janua_http::error::Error;
+use janua_http::input::{Empty, FORM, Input, JSON, Schemas};
+use janua_http::output::Raw;
+use janua_openid_actors::{ErrorCode, OAuthError, PresentedAccessToken};
+use utoipa::openapi::request_body::RequestBody;
+
+use crate::parameters::Parameters;
+use crate::protocol::{LIMIT, NO_TOKEN, authorization, dpop_proof, oauth_error, provider, respond};
+
+pub(crate) const PATH: &str = "/tenants/{tenantId}/oauth/userinfo";
+
+pub(crate) fn endpoints() -> Vec<Endpoint> {
+    let both =
+        [get(PATH, Access::Client, LIMIT, by_get), post(PATH, Access::Client, LIMIT, by_post)];
+    both.map(|endpoint| endpoint.describes("Get the claims about a user").served_by_replicas())
+        .into()
+}
+
+/// The parameters of a `POST`. Some clients send an empty JSON object beside the header.
+struct OptionalForm(Parameters);
+
+impl Input for OptionalForm {
+    const TAKES_BODY: bool = true;
+    const MEDIA_TYPES: &'static [&'static str] = &[FORM, JSON];
+
+    fn decode(call: &Call, body: &[u8]) -> Result<Self, Error> {
+        let form = if has_media_type(&call.headers, &[FORM]) { body } else { &[] };
+        Parameters::decode(call, form).map(Self)
+    }
+
+    fn describe(schemas: &mut Schemas) -> Option<RequestBody> {
+        Parameters::describe(schemas)
+    }
+}
+
+async fn by_get(call: Call, _: Empty) -> Result<Raw, Error> {
+    userinfo(&call, if call.is_head { "HEAD" } else { "GET" }, None).await
+}
+
+async fn by_post(call: Call, OptionalForm(form): OptionalForm) -> Result<Raw, Error> {
+    userinfo(&call, "POST", form.get("access_token")).await
+}
+
+async fn userinfo(call: &Call, method: &str, in_form: Option<&str>) -> Result<Raw, Error> {
+    let invalid = |code, description: &'static str| oauth_error(OAuthError::new(code, description));
+    let [bearer, bound] = ["Bearer", "DPoP"].map(|scheme| authorization(&call.headers, scheme));
+    let presented = match (bearer, bound, in_form) {
+        (None, None, None) => return Err(NO_TOKEN.into()),
+        (Some(token), _, None) | (None, None, Some(token)) => {
+            PresentedAccessToken { token, proof: None }
+        }
+        (None, Some(token), None) => {
+            let proof = dpop_proof(call, method, "userinfo").map_err(oauth_error)?;
+            let missing = || invalid(ErrorCode::InvalidDpopProof, "Send the header DPoP");
+            PresentedAccessToken { token, proof: Some(proof.ok_or_else(missing)?) }
+        }
+        _ => return Err(invalid(ErrorCode::InvalidRequest, "Send the access token only once")),
+    };
+    let claims = provider(call)?.userinfo(&call.context(), presented).await;
+    respond(StatusCode::OK, &claims.map_err(oauth_error)?)
+}

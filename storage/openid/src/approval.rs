@@ -1,0 +1,131 @@
+//! A user's approval of a client's request, in the session of a browser.
+
+use std::net::IpAddr;
+
+use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::organizations::access::{self, SessionRequest};
+use janua_state::capability::sessions::{Method, Session};
+use janua_state::command::{ApplyError, Rejection};
+use janua_state::state_machine::ApplyContext;
+use serde::{Deserialize, Serialize};
+
+use crate::{Access, Client, ClientId, Grant, GrantId, Source, scopes};
+
+/// A client in a command. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ClientRef {
+    Stored(ClientId),
+    /// The content of a metadata document that the proposer has fetched.
+    Document(Box<Client>),
+}
+
+impl From<&Client> for ClientRef {
+    fn from(client: &Client) -> Self {
+        match client.source {
+            Source::Document(_) => Self::Document(Box::new(client.clone())),
+            Source::Api | Source::Registration => Self::Stored(client.id),
+        }
+    }
+}
+
+/// The approval of the current user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Approval {
+    pub client: ClientRef,
+    pub access: Access,
+    /// The organization of the request.
+    pub organization: Option<OrganizationId>,
+    /// True if the user has consented in this request.
+    pub has_consented: bool,
+    /// IP address of the browser.
+    pub address: Option<IpAddr>,
+    /// Id of the grant, if it is a new one.
+    pub grant: GrantId,
+    /// Maximum number of grants of a user.
+    pub max_grants: u32,
+}
+
+/// An accepted approval. A code contains it, and then the family of the code.
+///
+/// Invariant: it contains the login at the time of the approval. Tokens gain nothing by a later login in that browser.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Authorization {
+    pub user: UserId,
+    pub client: ClientId,
+    /// The epoch of the client.
+    pub epoch: u32,
+    pub grant: GrantId,
+    /// The session of the browser, the `sid` of the tokens.
+    pub browser: SessionId,
+    pub access: Access,
+    /// The organization on whose membership the tokens depend, and the time at which the user has joined it.
+    pub membership: Option<(OrganizationId, Timestamp)>,
+    pub methods: Vec<Method>,
+    pub connection: Option<(OrganizationId, ConnectionId)>,
+    pub authenticated: Timestamp,
+    /// IP address of the browser. The rules of organizations apply to it, not to the client's server.
+    pub address: Option<IpAddr>,
+}
+
+impl Authorization {
+    /// Returns a session of the user with the login of this authorization.
+    pub(crate) fn with_login(&self, session: Session) -> Session {
+        let Self { connection, authenticated, .. } = *self;
+        Session { methods: self.methods.clone(), connection, authenticated, ..session }
+    }
+}
+
+impl Approval {
+    /// Checks the rules for the current session, and records the grant.
+    pub(crate) fn accept(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<Authorization, ApplyError> {
+        let (session, view, now) = (context.session()?, context.view(), context.now);
+        session.as_browser().ok_or(Rejection::InvalidToken)?;
+        session.require_renewable(&view, now)?;
+        let client = match self.client {
+            ClientRef::Stored(id) => Client::enabled(&view, id, now)?.ok_or(Rejection::NotFound)?,
+            ClientRef::Document(client) => *client,
+        };
+        let settings = &client.settings;
+        let restriction = access::restriction(&view, session.user, session.connection)?;
+        if restriction.is_some() && restriction != settings.organization {
+            return Err(Rejection::RestrictedSession.into());
+        }
+        let organization = self.organization.or(settings.organization);
+        if settings.organization.is_some() && organization != settings.organization {
+            return Err(Rejection::OrganizationNotFound.into());
+        }
+        let request = SessionRequest { session: &session, address: self.address, now };
+        let member =
+            organization.map(|id| access::authorize(&view, id, request, None)).transpose()?;
+        if settings.requires_verified_email && !context.user()?.owner_verified {
+            return Err(Rejection::InsufficientPermissions.into());
+        }
+        let earlier = view.get::<Grant>((session.user, client.id))?;
+        let is_granted = earlier.is_some_and(|grant| grant.covers(&self.access));
+        if !(self.has_consented || settings.is_first_party || is_granted) {
+            return Err(Rejection::Stale.into());
+        }
+
+        let Self { access, address, max_grants, .. } = self;
+        let grant = Grant::extend(context, session.user, &client, &access, self.grant, max_grants)?;
+        let needs_membership = settings.organization.is_some() || access.has(scopes::ORGANIZATION);
+        let member = member.filter(|_| needs_membership);
+        Ok(Authorization {
+            user: session.user,
+            client: client.id,
+            epoch: client.epoch,
+            grant: grant.id,
+            browser: session.id,
+            access,
+            membership: member.map(|member| (member.organization, member.joined)),
+            methods: session.methods,
+            connection: session.connection,
+            authenticated: session.authenticated,
+            address,
+        })
+    }
+}

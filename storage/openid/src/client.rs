@@ -1,0 +1,297 @@
+//! Clients: the applications that request tokens.
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::tenants::Algorithm;
+use janua_state::command::{ApplyError, Reply};
+use janua_state::record::Record;
+use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
+use serde::{Deserialize, Serialize};
+
+use crate::{ClientId, ResourceServerId};
+
+/// Declares an append-only enum whose variants have names in the API.
+macro_rules! named_enum {
+    ($(#[$doc:meta])* $name:ident { $($variant:ident = $text:literal,)* }) => {
+        $(#[$doc])*
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+        pub enum $name {
+            $(#[doc = $text] $variant,)*
+        }
+
+        impl $name {
+            /// All variants.
+            pub const ALL: [Self; [$($text),*].len()] = [$(Self::$variant),*];
+
+            /// The name in requests and responses.
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $text,)*
+                }
+            }
+
+            /// Finds the variant with this name.
+            pub fn parse(name: &str) -> Option<Self> {
+                Self::ALL.into_iter().find(|known| known.name() == name)
+            }
+        }
+    };
+}
+
+named_enum! {
+    /// Authentication method of a client (RFC 7591 §2).
+    AuthMethod {
+        SecretBasic = "client_secret_basic",
+        SecretPost = "client_secret_post",
+        PrivateKeyJwt = "private_key_jwt",
+        None = "none",
+    }
+}
+
+named_enum! {
+    /// Grant type of a token request.
+    GrantType {
+        AuthorizationCode = "authorization_code",
+        RefreshToken = "refresh_token",
+        ClientCredentials = "client_credentials",
+        DeviceCode = "urn:ietf:params:oauth:grant-type:device_code",
+    }
+}
+
+named_enum! {
+    /// Source of the claim `preferred_username`.
+    Username {
+        Email = "email",
+        Id = "id",
+        LocalPart = "localPart",
+    }
+}
+
+impl AuthMethod {
+    /// True if the client authenticates with a secret.
+    pub fn has_secret(self) -> bool {
+        matches!(self, Self::SecretBasic | Self::SecretPost)
+    }
+}
+
+/// Origin of a client. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Source {
+    /// A server of the tenant has created it.
+    Api,
+    /// It has registered itself (RFC 7591).
+    Registration,
+    /// The metadata document at this URL describes it. Only its grants store it.
+    Document(String),
+}
+
+impl Source {
+    /// The name in responses and events.
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Api => "api",
+            Self::Registration => "registration",
+            Self::Document(_) => "document",
+        }
+    }
+}
+
+/// A resource server that a client may use.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientResource {
+    /// A later resource server with the same identifier is another one.
+    pub server: ResourceServerId,
+    pub identifier: String,
+    pub scopes: Vec<String>,
+}
+
+/// The part of a client that its creator chooses.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientSettings {
+    pub name: String,
+    pub auth_method: AuthMethod,
+    pub grant_types: Vec<GrantType>,
+    pub redirect_uris: Vec<String>,
+    pub post_logout_redirect_uris: Vec<String>,
+    pub backchannel_logout_uri: Option<String>,
+    /// Public keys: a JWK Set in text form.
+    pub jwks: Option<String>,
+    pub jwks_uri: Option<String>,
+    pub logo_url: Option<String>,
+    /// True if users are not asked for consent.
+    pub is_first_party: bool,
+    /// The only organization whose members may use the client.
+    pub organization: Option<OrganizationId>,
+    pub resources: Vec<ClientResource>,
+    /// Identifiers of the resources whose access tokens the client may introspect.
+    pub introspects: Vec<String>,
+    pub requires_pkce: bool,
+    pub requires_par: bool,
+    pub requires_dpop: bool,
+    pub requires_verified_email: bool,
+    pub username: Username,
+    pub id_token_algorithm: Algorithm,
+    /// Lifetime of access tokens in seconds, instead of the tenant's.
+    pub access_ttl: Option<u32>,
+    pub is_enabled: bool,
+}
+
+impl Default for ClientSettings {
+    fn default() -> Self {
+        Self {
+            name: String::new(),
+            auth_method: AuthMethod::SecretBasic,
+            grant_types: vec![GrantType::AuthorizationCode, GrantType::RefreshToken],
+            redirect_uris: Vec::new(),
+            post_logout_redirect_uris: Vec::new(),
+            backchannel_logout_uri: None,
+            jwks: None,
+            jwks_uri: None,
+            logo_url: None,
+            is_first_party: false,
+            organization: None,
+            resources: Vec::new(),
+            introspects: Vec::new(),
+            requires_pkce: false,
+            requires_par: false,
+            requires_dpop: false,
+            requires_verified_email: true,
+            username: Username::Email,
+            id_token_algorithm: Algorithm::RS256,
+            access_ttl: None,
+            is_enabled: true,
+        }
+    }
+}
+
+impl ClientSettings {
+    /// Removes the privileges that a self-registered client never has.
+    pub(crate) fn restrict(&mut self) {
+        (self.is_first_party, self.requires_pkce) = (false, true);
+        self.grant_types.retain(|grant_type| *grant_type != GrantType::ClientCredentials);
+    }
+}
+
+/// A client.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Client {
+    pub id: ClientId,
+    pub source: Source,
+    pub settings: ClientSettings,
+    pub secret: Option<SecretHash>,
+    /// The secret before the last rotation, and the end of its validity.
+    pub previous_secret: Option<(SecretHash, Timestamp)>,
+    /// Number of times that the client was disabled. Tokens of an earlier epoch are invalid.
+    pub epoch: u32,
+    /// Number of changes of the settings.
+    pub revision: u32,
+    pub created: Timestamp,
+    /// Time at which a registration without a grant is deleted.
+    pub expires: Option<Timestamp>,
+}
+
+impl Record for Client {
+    const KIND: u8 = 200;
+    type Key<'a> = ClientId;
+
+    fn expires(&self) -> Option<Timestamp> {
+        self.expires
+    }
+
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        self.delete(context)
+    }
+}
+
+impl Reply for Client {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+impl ClientId {
+    /// The id behind a `client_id`. The URL of a metadata document stands for its digest.
+    pub fn of(client_id: &str) -> Self {
+        client_id.parse().unwrap_or_else(|_| {
+            let digest = SecretHash::of(client_id).0;
+            Self::from_bytes(std::array::from_fn(|index| digest[index]))
+        })
+    }
+}
+
+impl Client {
+    pub(crate) fn new(
+        id: ClientId,
+        source: Source,
+        mut settings: ClientSettings,
+        created: Timestamp,
+    ) -> Self {
+        if source != Source::Api {
+            settings.restrict();
+        }
+        Self {
+            id,
+            source,
+            settings,
+            secret: None,
+            previous_secret: None,
+            epoch: 0,
+            revision: 0,
+            created,
+            expires: None,
+        }
+    }
+
+    /// Creates the client that a metadata document describes.
+    pub fn of_document(url: &str, settings: ClientSettings) -> Self {
+        Self::new(ClientId::of(url), Source::Document(url.into()), settings, Timestamp::default())
+    }
+
+    /// Reads a stored client that may act now.
+    pub fn enabled(
+        view: &View<'_>,
+        id: ClientId,
+        now: Timestamp,
+    ) -> Result<Option<Self>, StorageError> {
+        Ok(view.get::<Self>(id)?.filter(|client| {
+            client.settings.is_enabled && client.expires.is_none_or(|expires| expires > now)
+        }))
+    }
+
+    /// The `client_id` of the protocol.
+    pub fn client_id(&self) -> String {
+        match &self.source {
+            Source::Document(url) => url.clone(),
+            Source::Api | Source::Registration => self.id.to_string(),
+        }
+    }
+
+    /// True if the client has no credential.
+    pub fn is_public(&self) -> bool {
+        self.settings.auth_method == AuthMethod::None
+    }
+
+    /// True if no server of the tenant has created the client.
+    pub fn is_self_registered(&self) -> bool {
+        self.source != Source::Api
+    }
+
+    /// True if each authorization request needs a challenge.
+    pub fn needs_pkce(&self) -> bool {
+        self.is_public() || self.settings.requires_pkce
+    }
+
+    /// True if the client may use a grant type.
+    pub fn allows(&self, grant_type: GrantType) -> bool {
+        self.settings.grant_types.contains(&grant_type)
+    }
+
+    /// The hashes of the secrets that are valid now.
+    pub fn secrets(&self, now: Timestamp) -> impl Iterator<Item = SecretHash> {
+        let previous = self.previous_secret.filter(|(_, expires)| *expires > now);
+        self.secret.into_iter().chain(previous.map(|(hash, _)| hash))
+    }
+}

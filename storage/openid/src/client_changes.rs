@@ -1,0 +1,227 @@
+//! Commands that create, change and delete clients.
+
+use std::time::Duration;
+
+use janua_base::error::StorageError;
+use janua_base::secret::SecretHash;
+use janua_state::capability::audit::Snapshot;
+use janua_state::capability::organizations::Organization;
+use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::event::{EventType, PendingEvent};
+use janua_state::record::Record;
+use janua_state::state_machine::ApplyContext;
+use serde::{Deserialize, Serialize};
+
+use crate::client_removal::ClientRemoval;
+use crate::events::{CLIENT_CREATED, CLIENT_DELETED, CLIENT_UPDATED};
+use crate::{Client, ClientId, ClientSettings, Source};
+
+/// Time for which the previous secret remains valid after a rotation.
+const SECRET_GRACE: Duration = Duration::from_secs(24 * 3600);
+
+/// Lifetime of a registration without a grant.
+const UNUSED_TTL: Duration = Duration::from_secs(24 * 3600);
+
+/// The number of registrations without a grant.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct UnusedRegistrations(u32);
+
+impl Record for UnusedRegistrations {
+    const KIND: u8 = 201;
+    type Key<'a> = ();
+}
+
+/// Creates a client.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateClient {
+    pub id: ClientId,
+    pub settings: ClientSettings,
+    /// Hash of the secret, in case the client needs one.
+    pub secret: SecretHash,
+    /// Set if the client registers itself: the maximum number of registrations without a grant.
+    pub max_unused: Option<u32>,
+}
+
+/// Replaces the settings of a client, unless they have changed since the proposer read them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpdateClient {
+    pub id: ClientId,
+    pub revision: u32,
+    pub settings: ClientSettings,
+    /// Hash of a secret, in case the client needs one from now on.
+    pub secret: SecretHash,
+}
+
+/// Replaces the secret of a client.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RotateSecret {
+    pub id: ClientId,
+    pub secret: SecretHash,
+}
+
+/// Deletes a client with its grants.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteClient {
+    pub id: ClientId,
+}
+
+impl Command for CreateClient {
+    const NAME: &'static str = "openid.create_client";
+    type Reply = Client;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Client, ApplyError> {
+        let unused = context.get::<UnusedRegistrations>(())?.unwrap_or_default();
+        let source = match self.max_unused {
+            Some(max) if unused.0 >= max => return Err(Rejection::TooMany.into()),
+            Some(_) => Source::Registration,
+            None => Source::Api,
+        };
+        require_organization(context, &self.settings)?;
+        let mut client = Client::new(self.id, source, self.settings, context.now);
+        client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
+        client.set_unused(context, true)?;
+        client.save(context, CLIENT_CREATED)?;
+        Ok(client)
+    }
+}
+
+impl Command for UpdateClient {
+    const NAME: &'static str = "openid.update_client";
+    type Reply = Client;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Client, ApplyError> {
+        let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
+        if client.revision != self.revision {
+            return Err(Rejection::Stale.into());
+        }
+        if client.settings.organization != self.settings.organization {
+            require_organization(context, &self.settings)?;
+        }
+        let is_being_disabled = client.settings.is_enabled && !self.settings.is_enabled;
+        client.settings = self.settings;
+        client.revision += 1;
+        client.epoch += u32::from(is_being_disabled);
+        if client.is_self_registered() {
+            client.settings.restrict();
+        }
+        if client.settings.auth_method.has_secret() {
+            client.secret.get_or_insert(self.secret);
+        } else {
+            (client.secret, client.previous_secret) = (None, None);
+        }
+        client.save(context, CLIENT_UPDATED)?;
+        if is_being_disabled {
+            ClientRemoval::start(context, client.id)?;
+        }
+        Ok(client)
+    }
+}
+
+impl Command for RotateSecret {
+    const NAME: &'static str = "openid.rotate_secret";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
+        let previous = client.secret.replace(self.secret).ok_or(Rejection::InvalidInput)?;
+        client.previous_secret = Some((previous, context.now.after(SECRET_GRACE)));
+        Ok(client.save(context, CLIENT_UPDATED)?)
+    }
+}
+
+impl Command for DeleteClient {
+    const NAME: &'static str = "openid.delete_client";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?.delete(context)
+    }
+}
+
+fn require_organization(
+    context: &ApplyContext<'_, '_>,
+    settings: &ClientSettings,
+) -> Result<(), ApplyError> {
+    match settings.organization {
+        Some(id) if !context.contains::<Organization>(id)? => {
+            Err(Rejection::OrganizationNotFound.into())
+        }
+        _ => Ok(()),
+    }
+}
+
+impl Client {
+    /// Starts or stops the expiry of a registration. Returns true if the caller has to save the client.
+    pub(crate) fn set_unused(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        is_unused: bool,
+    ) -> Result<bool, StorageError> {
+        if self.source != Source::Registration || self.expires.is_some() == is_unused {
+            return Ok(false);
+        }
+        self.expires = is_unused.then(|| context.now.after(UNUSED_TTL));
+        let UnusedRegistrations(count) =
+            context.get::<UnusedRegistrations>(())?.unwrap_or_default();
+        let count = if is_unused { count + 1 } else { count.saturating_sub(1) };
+        context.put::<UnusedRegistrations>((), &UnusedRegistrations(count))?;
+        Ok(true)
+    }
+
+    pub(crate) fn delete(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        self.set_unused(context, false)?;
+        context.delete::<Self>(self.id);
+        context.record(self.event(CLIENT_DELETED));
+        ClientRemoval::start(context, self.id)
+    }
+
+    fn save(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        event: EventType,
+    ) -> Result<(), StorageError> {
+        context.record(self.event(event));
+        context.put::<Self>(self.id, self)
+    }
+
+    /// Creates an event with the fields that `GET` returns, except the keys.
+    fn event(&self, event_type: EventType) -> PendingEvent {
+        #[derive(Serialize)]
+        struct Resource<'a> {
+            identifier: &'a str,
+            scopes: &'a [String],
+        }
+
+        let settings = &self.settings;
+        let resources = settings.resources.iter();
+        let resources =
+            resources.map(|one| Resource { identifier: &one.identifier, scopes: &one.scopes });
+        let grant_types: Vec<_> = settings.grant_types.iter().map(|one| one.name()).collect();
+        let snapshot = Snapshot::default()
+            .with("name", &settings.name)
+            .with("source", self.source.name())
+            .with("authMethod", settings.auth_method.name())
+            .with("grantTypes", grant_types)
+            .with("redirectUris", &settings.redirect_uris)
+            .with("postLogoutRedirectUris", &settings.post_logout_redirect_uris)
+            .with("backchannelLogoutUri", &settings.backchannel_logout_uri)
+            .with("jwksUri", &settings.jwks_uri)
+            .with("logoUrl", &settings.logo_url)
+            .with("firstParty", settings.is_first_party)
+            .with("organizationId", settings.organization.map(|id| id.to_string()))
+            .with("resources", resources.collect::<Vec<_>>())
+            .with("introspects", &settings.introspects)
+            .with("requirePkce", settings.requires_pkce)
+            .with("requirePar", settings.requires_par)
+            .with("requireDpop", settings.requires_dpop)
+            .with("requireVerifiedEmail", settings.requires_verified_email)
+            .with("username", settings.username.name())
+            .with("idTokenAlgorithm", settings.id_token_algorithm)
+            .with("accessTtl", settings.access_ttl)
+            .with("enabled", settings.is_enabled)
+            .with("createdAt", self.created.to_string());
+        PendingEvent::new(event_type, None)
+            .with("clientId", self.client_id().as_str())
+            .with_snapshot(snapshot)
+    }
+}

@@ -1,0 +1,136 @@
+//! Authorization codes (RFC 6749 §4.1).
+
+use std::time::Duration;
+
+use janua_base::ids::SessionId;
+use janua_base::pkce::{Challenge, Proof};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::sessions::EndReason;
+use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::record::Record;
+use janua_state::state_machine::ApplyContext;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Approval, Authorization, ClientId, Denial, Failure, Family, Issuance, NewFamily, PushedRequest,
+    Verdict, scopes,
+};
+
+const CODE_TTL: Duration = Duration::from_secs(60);
+
+/// Time for which a second use of a code ends the tokens of the first.
+const USED_CODE_TTL: Duration = Duration::from_secs(600);
+
+/// The values of an authorization request to which its code is bound.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CodeBinding {
+    pub redirect_uri: String,
+    pub challenge: Option<Challenge>,
+    pub nonce: Option<String>,
+    /// Thumbprint of the client's DPoP key (RFC 9449 §10).
+    pub dpop_key: Option<String>,
+}
+
+/// A code, under its hash.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Code {
+    authorization: Authorization,
+    binding: CodeBinding,
+    /// The family that its first use has started.
+    family: Option<SessionId>,
+    expires: Timestamp,
+}
+
+impl Record for Code {
+    const KIND: u8 = 209;
+    const SINGLE_USE: bool = true;
+    type Key<'a> = SecretHash;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+}
+
+/// Issues a code in the current session.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IssueCode {
+    pub code: SecretHash,
+    pub approval: Approval,
+    pub binding: CodeBinding,
+    /// The pushed request that the code uses up.
+    pub pushed: Option<SecretHash>,
+}
+
+impl Command for IssueCode {
+    const NAME: &'static str = "openid.issue_code";
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let (authorization, now) = (self.approval.accept(context)?, context.now);
+        if let Some(pushed) = self.pushed {
+            PushedRequest::find(&context.view(), pushed, authorization.client, now)?
+                .ok_or(Rejection::InvalidToken)?;
+            context.delete::<PushedRequest>(pushed);
+        }
+        let expires = now.after(CODE_TTL);
+        let code = Code { authorization, binding: self.binding, family: None, expires };
+        Ok(context.put::<Code>(self.code, &code)?)
+    }
+}
+
+/// Exchanges a code for the first tokens of a family.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RedeemCode {
+    pub code: SecretHash,
+    /// The authenticated client.
+    pub client: ClientId,
+    pub redirect_uri: Option<String>,
+    pub proof: Proof,
+    pub family: NewFamily,
+}
+
+impl Command for RedeemCode {
+    const NAME: &'static str = "openid.redeem_code";
+    type Reply = Verdict<Box<Issuance>>;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
+        Ok(Verdict::of(self.redeem(context))?)
+    }
+}
+
+impl RedeemCode {
+    /// Invariant: a request that fails a binding changes nothing. The thief of a code cannot end the tokens of its owner.
+    fn redeem(self, context: &mut ApplyContext<'_, '_>) -> Result<Box<Issuance>, Failure> {
+        let found = context.get::<Code>(self.code)?;
+        let is_valid =
+            |code: &Code| code.authorization.client == self.client && code.expires > context.now;
+        let mut code = found.filter(is_valid).ok_or(Denial::Unknown)?;
+        let Code { authorization, binding, .. } = &code;
+        if self.redirect_uri.as_ref() != Some(&binding.redirect_uri) {
+            return Err(Denial::RedirectUri.into());
+        }
+        if !self.proof.answers(binding.challenge.as_ref()) {
+            return Err(Denial::Verifier.into());
+        }
+        if binding.dpop_key.is_some() && binding.dpop_key != self.family.dpop_key {
+            return Err(Denial::DpopKey.into());
+        }
+        if let Some(first) = code.family {
+            if let Some(family) =
+                context.get::<Family>((authorization.user, (self.client, first)))?
+            {
+                family.end(context, EndReason::ReuseDetected)?;
+            }
+            return Err(Denial::Reused.into());
+        }
+        let is_offline = authorization.access.has(scopes::OFFLINE_ACCESS);
+        let mut issuance = self.family.start(context, authorization.clone(), is_offline)?;
+        issuance.nonce = code.binding.nonce.take();
+        (code.family, code.expires) = (Some(issuance.family), context.now.after(USED_CODE_TTL));
+        code.authorization.address = None;
+        context.put::<Code>(self.code, &code)?;
+        Ok(issuance)
+    }
+}

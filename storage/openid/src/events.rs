@@ -1,0 +1,56 @@
+//! Types of the events of the OpenID provider.
+
+use janua_state::event_type::{DetailType, EventType};
+
+const CLIENT_ID: DetailType =
+    DetailType::text("clientId", "The `client_id` of the client", "cli_01jhmvcca0000000000000000c");
+const SERVER_ID: DetailType = DetailType::text(
+    "resourceServerId",
+    "Id of the resource server",
+    "res_01jhmvcca0000000000000000r",
+);
+const GRANT_ID: DetailType =
+    DetailType::text("grantId", "Id of the grant", "grt_01jhmvcca0000000000000000g");
+
+const fn of_client(name: &'static str, description: &'static str) -> EventType {
+    EventType::new(name, description).about("clientId").with(&[CLIENT_ID])
+}
+
+const fn of_server(name: &'static str, description: &'static str) -> EventType {
+    EventType::new(name, description).about("resourceServerId").with(&[SERVER_ID])
+}
+
+const fn of_grant(name: &'static str, description: &'static str) -> EventType {
+    EventType::new(name, description).about("grantId").with(&[GRANT_ID, CLIENT_ID])
+}
+
+pub(crate) const CLIENT_CREATED: EventType = of_client("client.created", "Client created");
+pub(crate) const CLIENT_UPDATED: EventType =
+    of_client("client.updated", "Client changed, or its secret rotated");
+pub(crate) const CLIENT_DELETED: EventType = of_client("client.deleted", "Client deleted");
+pub(crate) const CLIENT_AUTHORIZED: EventType =
+    of_grant("client.authorized", "Code or device code redeemed").about("clientId");
+pub(crate) const SERVER_CREATED: EventType =
+    of_server("resource_server.created", "Resource server created");
+pub(crate) const SERVER_UPDATED: EventType =
+    of_server("resource_server.updated", "Resource server changed");
+pub(crate) const SERVER_DELETED: EventType =
+    of_server("resource_server.deleted", "Resource server deleted");
+pub(crate) const GRANT_CREATED: EventType =
+    of_grant("grant.created", "Client authorized by a user");
+pub(crate) const GRANT_UPDATED: EventType =
+    of_grant("grant.updated", "Further scopes or resources granted");
+pub(crate) const GRANT_REVOKED: EventType = of_grant("grant.revoked", "Grant revoked");
+
+pub(crate) const ALL: &[EventType] = &[
+    CLIENT_CREATED,
+    CLIENT_UPDATED,
+    CLIENT_DELETED,
+    CLIENT_AUTHORIZED,
+    SERVER_CREATED,
+    SERVER_UPDATED,
+    SERVER_DELETED,
+    GRANT_CREATED,
+    GRANT_UPDATED,
+    GRANT_REVOKED,
+];

@@ -1,0 +1,319 @@
+//! Families: all tokens that descend from one code or device code.
+//!
+//! Invariant: [`Authorization::check`] decides at each use if a family is alive. The end of a session, grant, client or
+//! membership therefore needs no visit of its families.
+
+use std::time::Duration;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{SessionId, UserId};
+use janua_base::refresh_token::TokenHashes;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::organizations::{Member, Organization, Timeouts};
+use janua_state::capability::sessions::{EndReason, Session};
+use janua_state::command::{ApplyError, Command, Reply};
+use janua_state::record::Record;
+use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
+use serde::{Deserialize, Serialize};
+
+use crate::access::require_same_resource;
+use crate::events::CLIENT_AUTHORIZED;
+use crate::logout::SessionClients;
+use crate::refresh::Rotation;
+use crate::{Authorization, Client, ClientId, Denial, Failure, Grant, ResourceServer, UserClaims};
+
+/// The user, the client and the id of a family. A family with a session of its own has the id of that session.
+pub type FamilyKey = (UserId, (ClientId, SessionId));
+
+/// A family.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Family {
+    pub id: SessionId,
+    pub authorization: Authorization,
+    /// True if it has a session of its own.
+    pub is_offline: bool,
+    /// Hashes of the current refresh token.
+    pub token: TokenHashes,
+    /// Time at which that token was issued.
+    pub issued: Timestamp,
+    pub(crate) rotation: Option<Rotation>,
+    /// Thumbprint of the DPoP key to which the refresh tokens of a public client are bound.
+    pub(crate) dpop_key: Option<String>,
+    /// Expiry of the session, when it was last read.
+    pub(crate) expires: Timestamp,
+}
+
+impl Record for Family {
+    const KIND: u8 = 212;
+    type Key<'a> = FamilyKey;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+
+    /// The family remains if its session was extended.
+    fn remove(mut self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        match context.get::<Session>(self.session_key())? {
+            Some(session) if session.expires > context.now => {
+                self.expires = session.expires;
+                context.put::<Self>(self.key(), &self)?;
+            }
+            _ => context.delete::<Self>(self.key()),
+        }
+        Ok(())
+    }
+}
+
+/// The current records on which a family depends.
+#[derive(Debug, Clone)]
+pub struct LiveFamily {
+    pub authorization: Authorization,
+    pub client: Client,
+    pub grant: Grant,
+    pub session: Session,
+    /// The time at which the session ends without further activity.
+    pub ends: Timestamp,
+    pub resource: Option<ResourceServer>,
+}
+
+impl Authorization {
+    /// Reads the records on which the tokens depend, and fails if one of them has ended. The caller checks the time.
+    fn check(self, view: &View<'_>, session: SessionId) -> Result<LiveFamily, Failure> {
+        let session = view.get::<Session>((self.user, session))?.ok_or(Denial::Ended)?;
+        let grant = view.get::<Grant>((self.user, self.client))?;
+        let grant = grant.filter(|grant| grant.id == self.grant).ok_or(Denial::Ended)?;
+        let client = grant.read_client(view)?.filter(|client| client.epoch == self.epoch);
+        let client = client.ok_or(Denial::Ended)?;
+        let only = client.settings.organization;
+        if only.is_some() && only != self.membership.map(|(organization, _)| organization) {
+            return Err(Denial::Ended.into());
+        }
+        if let Some((id, joined)) = self.membership {
+            view.get::<Organization>(id)?.ok_or(Denial::Ended)?;
+            let member = view.get::<Member>((id, self.user))?.ok_or(Denial::Ended)?;
+            if member.joined != joined || (member.is_suspended && only.is_some()) {
+                return Err(Denial::Ended.into());
+            }
+        }
+        let resource = match self.access.resource {
+            Some(id) => {
+                let server = view.get::<ResourceServer>(id)?;
+                Some(server.filter(|it| client.scopes_at(it).is_some()).ok_or(Denial::Ended)?)
+            }
+            None => None,
+        };
+        let ends = Timeouts::of(view, self.user)?.end(&session);
+        Ok(LiveFamily { authorization: self, client, grant, session, ends, resource })
+    }
+}
+
+impl LiveFamily {
+    /// Checks that the session may receive further tokens.
+    pub(crate) fn require_renewable(&self, view: &View<'_>, now: Timestamp) -> Result<(), Failure> {
+        Ok(self.authorization.with_login(self.session.clone()).require_renewable(view, now)?)
+    }
+
+    /// The scopes of the family that the client may still use.
+    pub fn scopes(&self) -> Vec<String> {
+        let mut allowed = self.client.allowed_scopes(self.resource.as_ref());
+        allowed.retain(|name| self.authorization.access.has(name));
+        allowed
+    }
+
+    /// Creates the content of new tokens.
+    pub(crate) fn issue(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        family: SessionId,
+        scopes: Vec<String>,
+    ) -> Result<Box<Issuance>, Failure> {
+        Ok(Box::new(Issuance {
+            family,
+            claims: self.claims(&context.view(), &scopes, context.now)?,
+            scopes,
+            audience: self.resource.as_ref().map(|server| server.identifier.clone()),
+            resource_ttl: self.resource.as_ref().and_then(|server| server.access_ttl),
+            nonce: None,
+            salt: None,
+        }))
+    }
+}
+
+/// The content of the tokens of one response.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Issuance {
+    pub family: SessionId,
+    pub claims: UserClaims,
+    pub scopes: Vec<String>,
+    /// Identifier of the resource server.
+    pub audience: Option<String>,
+    /// Its lifetime of access tokens, in seconds.
+    pub resource_ttl: Option<u32>,
+    pub nonce: Option<String>,
+    /// After a refresh, the salt from which the presented token derives its successor.
+    pub salt: Option<[u8; 32]>,
+}
+
+impl Reply for Box<Issuance> {
+    fn user(&self) -> Option<UserId> {
+        Some(self.claims.profile.id)
+    }
+}
+
+/// Lifetimes of sessions, from the tenant's settings.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Lifetimes {
+    /// Lifetime of an offline session from its last refresh.
+    pub offline: Duration,
+    /// Lifetime of a browser's session from its last use, in milliseconds, if its expiry moves with its use.
+    pub sliding_ttl_ms: Option<u64>,
+}
+
+/// A new family: the token request, and the values that the proposer generates.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewFamily {
+    pub id: SessionId,
+    /// Hashes of its first refresh token.
+    pub token: TokenHashes,
+    /// The parameter `resource`.
+    pub resource: Option<String>,
+    /// Thumbprint of the key of the request's DPoP proof.
+    pub dpop_key: Option<String>,
+    pub lifetimes: Lifetimes,
+    /// Maximum number of sessions of a user, and of families of a grant without a session of their own.
+    pub max: u32,
+}
+
+impl NewFamily {
+    /// Starts the family. A denied request changes nothing.
+    pub(crate) fn start(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        authorization: Authorization,
+        is_offline: bool,
+    ) -> Result<Box<Issuance>, Failure> {
+        let (browser, now) = (authorization.browser, context.now);
+        let mut live = authorization.clone().check(&context.view(), browser)?;
+        live.require_renewable(&context.view(), now)?;
+        require_same_resource(live.resource.as_ref(), self.resource.as_deref())?;
+        let issuance = live.issue(context, self.id, live.scopes())?;
+
+        SessionClients::add(context, &live)?;
+        let expires = if is_offline {
+            let (client_id, expires) = (live.client.client_id(), now.after(self.lifetimes.offline));
+            let login = authorization.with_login(live.session);
+            login.start_offline(context, self.id, client_id, expires, self.max)?.expires
+        } else {
+            Family::make_room(context, &authorization, self.max)?;
+            live.session.expires
+        };
+        let family = Family {
+            id: self.id,
+            authorization,
+            is_offline,
+            token: self.token,
+            issued: now,
+            rotation: None,
+            dpop_key: self.dpop_key.filter(|_| live.client.is_public()),
+            expires,
+        };
+        context.put::<Family>(family.key(), &family)?;
+        live.grant.record_use(context)?;
+        context.record(live.grant.event(CLIENT_AUTHORIZED, &live.client));
+        Ok(issuance)
+    }
+}
+
+impl Family {
+    /// The key of the record.
+    pub fn key(&self) -> FamilyKey {
+        (self.authorization.user, (self.authorization.client, self.id))
+    }
+
+    /// The key of the session with which the family ends.
+    pub fn session_key(&self) -> (UserId, SessionId) {
+        let session = if self.is_offline { self.id } else { self.authorization.browser };
+        (self.authorization.user, session)
+    }
+
+    /// Reads the records on which the family depends. It is alive until [`LiveFamily::ends`].
+    pub fn live(&self, view: &View<'_>) -> Result<LiveFamily, Failure> {
+        self.authorization.clone().check(view, self.session_key().1)
+    }
+
+    /// Ends the family, and its session if it has one of its own.
+    pub(crate) fn end(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+        reason: EndReason,
+    ) -> Result<(), StorageError> {
+        context.delete::<Self>(self.key());
+        match context.get::<Session>(self.session_key())? {
+            Some(session) if self.is_offline => session.revoke(context, reason),
+            _ => Ok(()),
+        }
+    }
+
+    /// Ends the selected families of a user and a client.
+    pub(crate) fn end_all(
+        context: &mut ApplyContext<'_, '_>,
+        user: UserId,
+        client: ClientId,
+        is_selected: impl Fn(&Authorization) -> bool,
+    ) -> Result<(), StorageError> {
+        let mut families = context.list::<Self>((user, client))?;
+        families.retain(|family| is_selected(&family.authorization));
+        families.iter().try_for_each(|family| family.end(context, EndReason::Revoked))
+    }
+
+    /// Ends the family of a grant that was least recently refreshed, if there are `max` without a session of their own.
+    fn make_room(
+        context: &mut ApplyContext<'_, '_>,
+        new: &Authorization,
+        max: u32,
+    ) -> Result<(), StorageError> {
+        let mut families = context.list::<Self>((new.user, new.client))?;
+        families.retain(|family| !family.is_offline);
+        match families.iter().min_by_key(|family| family.issued) {
+            Some(oldest) if families.len() >= max as usize => {
+                oldest.end(context, EndReason::Displaced)
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Ends a family whose client has presented one of its tokens.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeFamily {
+    pub key: FamilyKey,
+}
+
+impl Command for RevokeFamily {
+    const NAME: &'static str = "openid.revoke_family";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        if let Some(family) = context.get::<Family>(self.key)? {
+            family.end(context, EndReason::Revoked)?;
+        }
+        Ok(())
+    }
+}
+
+/// Ends the offline sessions that depend on a membership.
+pub(crate) fn end_membership(
+    context: &mut ApplyContext<'_, '_>,
+    member: &Member,
+) -> Result<(), ApplyError> {
+    for session in context.list::<Session>(member.user)? {
+        if let Some(client) = session.client_id().map(ClientId::of)
+            && let Some(family) = context.get::<Family>((member.user, (client, session.id)))?
+            && family.authorization.membership.is_some_and(|(id, _)| id == member.organization)
+        {
+            family.end(context, EndReason::Revoked)?;
+        }
+    }
+    Ok(())
+}

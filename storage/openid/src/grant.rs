@@ -1,0 +1,274 @@
+//! Grants: one for each client that a user has authorized.
+
+use std::ops::ControlFlow;
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::audit::Snapshot;
+use janua_state::capability::users::User;
+use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::event::{EventType, PendingEvent};
+use janua_state::pagination::{Page, PageRequest};
+use janua_state::record::Record;
+use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
+use serde::{Deserialize, Serialize};
+
+use crate::claims::ProfileUpdate;
+use crate::events::{GRANT_CREATED, GRANT_REVOKED, GRANT_UPDATED};
+use crate::{Access, Client, ClientId, Family, GrantId, ResourceServerId, Source, scopes};
+
+/// The number of families that the erasure of a user reads at a time.
+const FAMILIES_AT_ONCE: usize = 1000;
+
+/// A user's authorization of a client.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Grant {
+    pub id: GrantId,
+    pub user: UserId,
+    pub client: ClientId,
+    /// The client of a metadata document, as of the last authorization.
+    document: Option<Box<Client>>,
+    resources: Vec<ResourceServerId>,
+    /// Each scope with the resource server that defines it.
+    scopes: Vec<(Option<ResourceServerId>, String)>,
+    pub created: Timestamp,
+    /// Time of the last authorization or token request.
+    pub last_used: Timestamp,
+}
+
+impl Record for Grant {
+    const KIND: u8 = 206;
+    type Key<'a> = (UserId, ClientId);
+}
+
+/// Index of grants by client.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ClientUser(pub UserId);
+
+impl Record for ClientUser {
+    const KIND: u8 = 207;
+    type Key<'a> = (ClientId, UserId);
+}
+
+/// A grant with its client.
+#[derive(Debug, Clone)]
+pub struct GrantInfo {
+    pub grant: Grant,
+    pub client: Client,
+}
+
+/// The scopes of a request, each with the resource server that defines it.
+fn qualified(access: &Access) -> impl Iterator<Item = (Option<ResourceServerId>, String)> {
+    access.scopes.iter().map(|name| {
+        (access.resource.filter(|_| !scopes::STANDARD.contains(&name.as_str())), name.clone())
+    })
+}
+
+impl Grant {
+    /// True if the user has granted the resource and all scopes.
+    pub fn covers(&self, access: &Access) -> bool {
+        access.resource.is_none_or(|resource| self.resources.contains(&resource))
+            && qualified(access).all(|scope| self.scopes.contains(&scope))
+    }
+
+    /// The names of the granted scopes.
+    pub fn scopes(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for (_, name) in &self.scopes {
+            if !names.contains(name) {
+                names.push(name.clone());
+            }
+        }
+        names
+    }
+
+    /// Reads the client, which may be disabled. Returns `None` if it was deleted.
+    pub(crate) fn read_client(&self, view: &View<'_>) -> Result<Option<Client>, StorageError> {
+        match &self.document {
+            Some(client) => Ok(Some(Client::clone(client))),
+            None => view.get::<Client>(self.client),
+        }
+    }
+
+    /// One page of a user's grants, oldest first.
+    pub fn of_user(
+        view: &View<'_>,
+        user: UserId,
+        request: &PageRequest,
+    ) -> Result<Page<GrantInfo>, StorageError> {
+        let mut all = Vec::new();
+        for grant in view.list::<Self>(user)? {
+            all.extend(grant.read_client(view)?.map(|client| GrantInfo { grant, client }));
+        }
+        all.sort_by_key(|info| info.grant.id);
+        Ok(Page::of(all, request, |info| info.grant.id))
+    }
+
+    /// One page of a client's grants, in the order of their users.
+    pub fn of_client(
+        view: &View<'_>,
+        client: &Client,
+        request: &PageRequest,
+    ) -> Result<Page<GrantInfo>, StorageError> {
+        let users = view.page(client.id, request, |_: &ClientUser| ControlFlow::Continue(true))?;
+        users.try_filter_map(|ClientUser(user)| {
+            let grant = view.get::<Self>((user, client.id))?;
+            Ok(grant.map(|grant| GrantInfo { grant, client: client.clone() }))
+        })
+    }
+
+    /// Adds scopes and a resource to a user's grant, or creates it as `id`. Above `max` grants, the least recently used
+    /// one ends.
+    pub(crate) fn extend(
+        context: &mut ApplyContext<'_, '_>,
+        user: UserId,
+        client: &Client,
+        access: &Access,
+        id: GrantId,
+        max: u32,
+    ) -> Result<Self, StorageError> {
+        let (mut grant, event) = match context.get::<Self>((user, client.id))? {
+            Some(grant) if grant.covers(access) => (grant, None),
+            Some(grant) => (grant, Some(GRANT_UPDATED)),
+            None => (Self::create(context, id, user, client.id, max)?, Some(GRANT_CREATED)),
+        };
+        grant.resources.extend(access.resource.filter(|new| !grant.resources.contains(new)));
+        let added: Vec<_> = qualified(access).filter(|new| !grant.scopes.contains(new)).collect();
+        grant.scopes.extend(added);
+        if let Source::Document(_) = client.source {
+            grant.document = Some(Box::new(client.clone()));
+        }
+        grant.record_use(context)?;
+        if let Some(event) = event {
+            context.record(grant.event(event, client));
+        }
+        Ok(grant)
+    }
+
+    fn create(
+        context: &mut ApplyContext<'_, '_>,
+        id: GrantId,
+        user: UserId,
+        client: ClientId,
+        max: u32,
+    ) -> Result<Self, StorageError> {
+        let others = context.list::<Self>(user)?;
+        if others.len() >= max as usize
+            && let Some(oldest) = others.iter().min_by_key(|other| other.last_used)
+        {
+            oldest.revoke(context)?;
+        }
+        context.put::<ClientUser>((client, user), &ClientUser(user))?;
+        update_expiry(context, client)?;
+        let (created, last_used) = (context.now, context.now);
+        let (resources, scopes) = (Vec::new(), Vec::new());
+        Ok(Self { id, user, client, document: None, resources, scopes, created, last_used })
+    }
+
+    pub(crate) fn record_use(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        self.last_used = context.now;
+        context.put::<Self>((self.user, self.client), self)
+    }
+
+    fn revoke(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        Family::end_all(context, self.user, self.client, |_| true)?;
+        self.record_revocation(context)?;
+        Self::forget(context, self.user, self.client)
+    }
+
+    fn record_revocation(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+        if let Some(client) = self.read_client(&context.view())? {
+            context.record(self.event(GRANT_REVOKED, &client));
+        }
+        Ok(())
+    }
+
+    /// Removes a grant. Its remaining families are no longer alive, and expire.
+    pub(crate) fn forget(
+        context: &mut ApplyContext<'_, '_>,
+        user: UserId,
+        client: ClientId,
+    ) -> Result<(), StorageError> {
+        context.delete::<Self>((user, client));
+        context.delete::<ClientUser>((client, user));
+        update_expiry(context, client)
+    }
+
+    pub(crate) fn event(&self, event_type: EventType, client: &Client) -> PendingEvent {
+        let snapshot = Snapshot::default()
+            .with("clientId", client.client_id())
+            .with("clientName", &client.settings.name)
+            .with("scopes", self.scopes())
+            .with("createdAt", self.created.to_string())
+            .with("lastUsedAt", self.last_used.to_string());
+        PendingEvent::new(event_type, self.user)
+            .with("grantId", self.id.to_string().as_str())
+            .with("clientId", client.client_id().as_str())
+            .with_snapshot(snapshot)
+    }
+}
+
+/// Lets a registration expire while it has no grant.
+fn update_expiry(context: &mut ApplyContext<'_, '_>, id: ClientId) -> Result<(), StorageError> {
+    let Some(mut client) = context.get::<Client>(id)? else { return Ok(()) };
+    let is_unused =
+        client.is_self_registered() && context.view().first::<ClientUser>(id, 1)?.is_empty();
+    if client.set_unused(context, is_unused)? {
+        context.put::<Client>(id, &client)?;
+    }
+    Ok(())
+}
+
+/// Revokes a grant with its tokens.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeGrant {
+    pub user: UserId,
+    pub id: GrantId,
+}
+
+impl Command for RevokeGrant {
+    const NAME: &'static str = "openid.revoke_grant";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let is_foreign = context.user_session().is_ok_and(|(current, _)| current != self.user);
+        let grants = context.list::<Grant>(self.user)?;
+        let grant = grants.iter().find(|grant| grant.id == self.id && !is_foreign);
+        Ok(grant.ok_or(Rejection::NotFound)?.revoke(context)?)
+    }
+}
+
+/// Revokes the grants that a stranger may have given. The sessions of the account have ended before.
+pub(crate) fn revoke_access(
+    context: &mut ApplyContext<'_, '_>,
+    user: &mut User,
+) -> Result<(), ApplyError> {
+    for grant in context.list::<Grant>(user.profile.id)? {
+        grant.record_revocation(context)?;
+        Grant::forget(context, grant.user, grant.client)?;
+    }
+    Ok(())
+}
+
+/// Removes the records of a user. Families that do not fit into the entry expire by themselves.
+pub(crate) fn erase_user(
+    context: &mut ApplyContext<'_, '_>,
+    user: &User,
+) -> Result<(), ApplyError> {
+    let user = user.profile.id;
+    context.delete::<ProfileUpdate>(user);
+    for grant in context.list::<Grant>(user)? {
+        Grant::forget(context, user, grant.client)?;
+    }
+    for (key, _) in context.view().first::<Family>(user, FAMILIES_AT_ONCE)? {
+        if context.has_room() {
+            context.delete_key(key);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,45 @@
+//! The provider's own signing keys.
+//!
+//! Decision: each signing key of the tenant has one pair of provider keys with its number, and they are valid as long as
+//! it is. Rotation, revocation and restore therefore apply to both at once. The pair is generated at its first use.
+
+use janua_state::capability::tenants::SigningKey;
+use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::record::Record;
+use janua_state::state_machine::ApplyContext;
+use serde::{Deserialize, Serialize};
+
+/// The keys that belong to one signing key of the tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IssuerKeys {
+    pub rs256: SigningKey,
+    pub es256: SigningKey,
+}
+
+impl Record for IssuerKeys {
+    const KIND: u8 = 205;
+    type Key<'a> = u32;
+}
+
+/// Stores the keys for the tenant's current signing key, unless it has some. Removes those that are no longer valid.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AddKeys(pub IssuerKeys);
+
+impl Command for AddKeys {
+    const NAME: &'static str = "openid.add_keys";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Self(keys) = self;
+        let current = context.view().tenant()?.ok_or(Rejection::NotFound)?.signing_key;
+        if keys.rs256.number != current || context.contains::<IssuerKeys>(current)? {
+            return Ok(());
+        }
+        for former in context.list::<IssuerKeys>(())? {
+            if !context.contains::<SigningKey>(former.rs256.number)? {
+                context.delete::<IssuerKeys>(former.rs256.number);
+            }
+        }
+        Ok(context.put::<IssuerKeys>(current, &keys)?)
+    }
+}

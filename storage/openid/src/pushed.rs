@@ -1,0 +1,95 @@
+//! Pushed authorization requests (RFC 9126).
+
+use std::time::Duration;
+
+use janua_base::error::StorageError;
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::record::Record;
+use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
+use serde::{Deserialize, Serialize};
+
+use crate::ClientId;
+
+/// Time within which a browser must open a pushed request.
+pub const PUSHED_TTL: Duration = Duration::from_secs(60);
+
+/// Time that the user has for the pages of an opened request.
+const OPENED_TTL: Duration = Duration::from_secs(3600);
+
+/// A pushed request that has yielded no code yet, under the hash of its reference.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PushedRequest {
+    pub client: ClientId,
+    /// The encoded parameters.
+    pub parameters: String,
+    pub is_opened: bool,
+    pub expires: Timestamp,
+}
+
+impl Record for PushedRequest {
+    const KIND: u8 = 208;
+    const SINGLE_USE: bool = true;
+    type Key<'a> = SecretHash;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+}
+
+impl PushedRequest {
+    /// Finds a valid request of a client.
+    pub fn find(
+        view: &View<'_>,
+        hash: SecretHash,
+        client: ClientId,
+        now: Timestamp,
+    ) -> Result<Option<Self>, StorageError> {
+        Ok(view.get::<Self>(hash)?.filter(|found| found.client == client && found.expires > now))
+    }
+}
+
+/// Stores a request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Push {
+    pub hash: SecretHash,
+    pub client: ClientId,
+    pub parameters: String,
+}
+
+/// Extends a request that a browser has opened in time.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OpenPushed {
+    pub hash: SecretHash,
+    pub client: ClientId,
+}
+
+impl Command for Push {
+    const NAME: &'static str = "openid.push";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let Self { hash, client, parameters } = self;
+        let expires = context.now.after(PUSHED_TTL);
+        let request = PushedRequest { client, parameters, is_opened: false, expires };
+        Ok(context.put::<PushedRequest>(hash, &request)?)
+    }
+}
+
+impl Command for OpenPushed {
+    const NAME: &'static str = "openid.open_pushed";
+    const ALLOWS_RESTRICTED_SESSION: bool = true;
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let found = PushedRequest::find(&context.view(), self.hash, self.client, context.now)?;
+        let mut request = found.ok_or(Rejection::InvalidToken)?;
+        if !request.is_opened {
+            (request.is_opened, request.expires) = (true, context.now.after(OPENED_TTL));
+            context.put::<PushedRequest>(self.hash, &request)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,113 @@
+//! Rotation of the refresh tokens of a family, by the rules for sessions.
+
+use janua_base::refresh_token::PresentedToken;
+use janua_base::secret::SecretHash;
+use janua_state::capability::sessions::{EndReason, PREDECESSOR_GRACE, REUSE_DETECTED};
+use janua_state::command::{ApplyError, Command};
+use janua_state::event::PendingEvent;
+use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
+use serde::{Deserialize, Serialize};
+
+use crate::access::{require_same_resource, select};
+use crate::{ClientId, Denial, Failure, Family, Issuance, Lifetimes, LiveFamily, Verdict};
+
+/// The rotation that has created the current refresh token.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Rotation {
+    /// Hash of the previous token's secret.
+    predecessor: SecretHash,
+    salt: [u8; 32],
+}
+
+/// Exchanges a refresh token for the next one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Refresh {
+    /// The authenticated client.
+    pub client: ClientId,
+    /// The token. It has the id of the family in place of a session.
+    pub presented: PresentedToken,
+    /// Random bytes from which the holder of the token derives its successor.
+    pub salt: [u8; 32],
+    /// Hash of the successor's secret.
+    pub successor: SecretHash,
+    /// The parameter `scope`.
+    pub scope: Option<String>,
+    /// The parameter `resource`.
+    pub resource: Option<String>,
+    /// Thumbprint of the key of the request's DPoP proof.
+    pub dpop_key: Option<String>,
+    pub lifetimes: Lifetimes,
+}
+
+impl Command for Refresh {
+    const NAME: &'static str = "openid.refresh";
+    type Reply = Verdict<Box<Issuance>>;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError> {
+        Ok(Verdict::of(self.rotate(context))?)
+    }
+}
+
+impl Family {
+    /// Finds the family that has issued a refresh token to a client. The token may be an earlier one.
+    pub fn of_token(
+        view: &View<'_>,
+        client: ClientId,
+        token: &PresentedToken,
+    ) -> Result<Self, Failure> {
+        let found = view.get::<Self>((token.user, (client, token.session)))?;
+        Ok(found.filter(|it| it.token.family == token.hashes.family).ok_or(Denial::Unknown)?)
+    }
+}
+
+impl Refresh {
+    fn rotate(self, context: &mut ApplyContext<'_, '_>) -> Result<Box<Issuance>, Failure> {
+        let (view, now) = (context.view(), context.now);
+        let mut family = Family::of_token(&view, self.client, &self.presented)?;
+        let mut live = family.live(&view)?;
+        live.require_renewable(&view, now)?;
+        if family.dpop_key.is_some() && family.dpop_key != self.dpop_key {
+            return Err(Denial::DpopKey.into());
+        }
+        let repeated = family.rotation.as_ref().filter(|rotation| {
+            rotation.predecessor == self.presented.hashes.secret
+                && now.distance(family.issued) <= PREDECESSOR_GRACE
+        });
+        if repeated.is_none() && family.token != self.presented.hashes {
+            let detected = PendingEvent::new(REUSE_DETECTED, live.session.user);
+            context.record(detected.with("sessionId", live.session.id.to_string().as_str()));
+            family.end(context, EndReason::ReuseDetected)?;
+            return Err(Denial::Reused.into());
+        }
+        require_same_resource(live.resource.as_ref(), self.resource.as_deref())?;
+        let mut issuance = live.issue(context, family.id, self.scopes(&live)?)?;
+        issuance.salt = Some(repeated.map_or(self.salt, |rotation| rotation.salt));
+        if repeated.is_some() {
+            return Ok(issuance);
+        }
+
+        if family.is_offline {
+            live.session.expires = now.after(self.lifetimes.offline);
+        }
+        let sliding_ttl_ms = self.lifetimes.sliding_ttl_ms.filter(|_| !family.is_offline);
+        live.session.renew(context, sliding_ttl_ms)?;
+        live.grant.record_use(context)?;
+        let predecessor = std::mem::replace(&mut family.token.secret, self.successor);
+        family.rotation = Some(Rotation { predecessor, salt: self.salt });
+        family.dpop_key = self.dpop_key.filter(|_| live.client.is_public());
+        (family.issued, family.expires) = (now, live.session.expires);
+        context.put::<Family>(family.key(), &family)?;
+        Ok(issuance)
+    }
+
+    /// The scopes of the new access token.
+    fn scopes(&self, live: &LiveFamily) -> Result<Vec<String>, Denial> {
+        let scopes = match &self.scope {
+            Some(scope) => select(live.client.allowed_scopes(live.resource.as_ref()), scope),
+            None => live.scopes(),
+        };
+        let is_within = scopes.iter().all(|name| live.authorization.access.has(name));
+        if is_within && !scopes.is_empty() { Ok(scopes) } else { Err(Denial::Scope) }
+    }
+}

@@ -1,0 +1,161 @@
+//! Resource servers: the APIs for which clients request access tokens (RFC 8707).
+
+use janua_base::error::StorageError;
+use janua_base::ids::UserId;
+use janua_base::timestamp::Timestamp;
+use janua_state::capability::audit::Snapshot;
+use janua_state::command::{ApplyError, Command, Rejection, Reply};
+use janua_state::event::{EventType, PendingEvent};
+use janua_state::record::Record;
+use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
+use serde::{Deserialize, Serialize};
+
+use crate::ResourceServerId;
+use crate::events::{SERVER_CREATED, SERVER_DELETED, SERVER_UPDATED};
+
+/// A scope of a resource server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Scope {
+    pub name: String,
+    /// Text of the consent page; may be empty.
+    pub description: String,
+}
+
+/// A resource server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResourceServer {
+    pub id: ResourceServerId,
+    pub name: String,
+    /// The `aud` of its access tokens.
+    pub identifier: String,
+    pub scopes: Vec<Scope>,
+    /// Lifetime of its access tokens in seconds, instead of the client's.
+    pub access_ttl: Option<u32>,
+    /// True if self-registered clients may use it, with all its scopes.
+    pub allows_self_registered: bool,
+    pub created: Timestamp,
+}
+
+impl Record for ResourceServer {
+    const KIND: u8 = 203;
+    type Key<'a> = ResourceServerId;
+}
+
+impl Reply for ResourceServer {
+    fn user(&self) -> Option<UserId> {
+        None
+    }
+}
+
+/// The resource server with an identifier. The key lacks a final slash.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct IdentifierOwner(ResourceServerId);
+
+impl Record for IdentifierOwner {
+    const KIND: u8 = 204;
+    type Key<'a> = &'a str;
+}
+
+fn without_final_slash(identifier: &str) -> &str {
+    identifier.strip_suffix('/').unwrap_or(identifier)
+}
+
+/// True if two identifiers differ at most in one final slash.
+pub fn same_identifier(one: &str, other: &str) -> bool {
+    without_final_slash(one) == without_final_slash(other)
+}
+
+impl ResourceServer {
+    /// Finds a resource server by its identifier.
+    pub fn find(view: &View<'_>, identifier: &str) -> Result<Option<Self>, StorageError> {
+        match view.get::<IdentifierOwner>(without_final_slash(identifier))? {
+            Some(IdentifierOwner(id)) => view.get::<Self>(id),
+            None => Ok(None),
+        }
+    }
+
+    /// True if the server defines a scope.
+    pub fn has_scope(&self, name: &str) -> bool {
+        self.scopes.iter().any(|scope| scope.name == name)
+    }
+
+    fn record(&self, context: &mut ApplyContext<'_, '_>, event_type: EventType) {
+        let snapshot = Snapshot::default()
+            .with("name", &self.name)
+            .with("identifier", &self.identifier)
+            .with("scopes", &self.scopes)
+            .with("accessTtl", self.access_ttl)
+            .with("allowsSelfRegistered", self.allows_self_registered)
+            .with("createdAt", self.created.to_string());
+        let event = PendingEvent::new(event_type, None).with_snapshot(snapshot);
+        context.record(event.with("resourceServerId", self.id.to_string().as_str()));
+    }
+}
+
+/// Creates a resource server. A taken identifier is `AlreadyExists`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateResourceServer(pub ResourceServer);
+
+/// Changes a resource server. `None` leaves a value unchanged.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpdateResourceServer {
+    pub id: ResourceServerId,
+    pub name: Option<String>,
+    pub scopes: Option<Vec<Scope>>,
+    pub access_ttl: Option<Option<u32>>,
+    pub allows_self_registered: Option<bool>,
+}
+
+/// Deletes a resource server, which ends its tokens.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteResourceServer {
+    pub id: ResourceServerId,
+}
+
+impl Command for CreateResourceServer {
+    const NAME: &'static str = "openid.create_resource_server";
+    type Reply = ResourceServer;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceServer, ApplyError> {
+        let Self(server) = self;
+        let key = without_final_slash(&server.identifier);
+        if context.contains::<IdentifierOwner>(key)? {
+            return Err(Rejection::AlreadyExists.into());
+        }
+        context.put::<IdentifierOwner>(key, &IdentifierOwner(server.id))?;
+        context.put::<ResourceServer>(server.id, &server)?;
+        server.record(context, SERVER_CREATED);
+        Ok(server)
+    }
+}
+
+impl Command for UpdateResourceServer {
+    const NAME: &'static str = "openid.update_resource_server";
+    type Reply = ResourceServer;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceServer, ApplyError> {
+        let mut server = context.get::<ResourceServer>(self.id)?.ok_or(Rejection::NotFound)?;
+        server.name = self.name.unwrap_or(server.name);
+        server.scopes = self.scopes.unwrap_or(server.scopes);
+        server.access_ttl = self.access_ttl.unwrap_or(server.access_ttl);
+        server.allows_self_registered =
+            self.allows_self_registered.unwrap_or(server.allows_self_registered);
+        context.put::<ResourceServer>(server.id, &server)?;
+        server.record(context, SERVER_UPDATED);
+        Ok(server)
+    }
+}
+
+impl Command for DeleteResourceServer {
+    const NAME: &'static str = "openid.delete_resource_server";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let server = context.get::<ResourceServer>(self.id)?.ok_or(Rejection::NotFound)?;
+        context.delete::<IdentifierOwner>(without_final_slash(&server.identifier));
+        context.delete::<ResourceServer>(server.id);
+        server.record(context, SERVER_DELETED);
+        Ok(())
+    }
+}

@@ -1,0 +1,50 @@
+//! Spent ids of signed tokens: client assertions, DPoP proofs, and revoked tokens of client credentials.
+
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_state::command::{ApplyError, Command};
+use janua_state::record::Record;
+use janua_state::state_machine::ApplyContext;
+use serde::{Deserialize, Serialize};
+
+/// A spent `jti`, under a digest that also covers the kind of token and its sender.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SpentId {
+    /// Expiry of the token.
+    pub expires: Timestamp,
+    /// The request that has spent it, if nodes may retry that request.
+    pub operation: Option<[u64; 3]>,
+}
+
+impl Record for SpentId {
+    const KIND: u8 = 213;
+    type Key<'a> = SecretHash;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.expires)
+    }
+}
+
+/// Spends an id. Replies with false if another request has spent it, or if its token has expired.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Spend {
+    pub digest: SecretHash,
+    pub spent: SpentId,
+}
+
+impl Command for Spend {
+    const NAME: &'static str = "openid.spend";
+    type Reply = bool;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+        // The record of an expired token may be gone.
+        if self.spent.expires <= context.now {
+            return Ok(false);
+        }
+        if let Some(earlier) = context.get::<SpentId>(self.digest)? {
+            return Ok(earlier.operation.is_some() && earlier.operation == self.spent.operation);
+        }
+        context.put::<SpentId>(self.digest, &self.spent)?;
+        Ok(true)
+    }
+}
