@@ -17,7 +17,16 @@ fn command(program: &str, arguments: &[&str]) -> Command {
 #[tokio::test]
 async fn the_typescript_sdk_passes_its_tests() {
     require(Requirement::Chromium);
+    require(Requirement::Curl);
     pass_with_node(command("npm", &["test"])).await;
+}
+
+/// The examples of both SDKs, with their frameworks and Chromium.
+#[tokio::test]
+async fn the_example_applications_pass_their_tests() {
+    require(Requirement::Chromium);
+    require(Requirement::Pip);
+    pass_with_node(command("npm", &["run", "test:applications"])).await;
 }
 
 #[tokio::test]

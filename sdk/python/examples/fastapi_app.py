@@ -1,52 +1,26 @@
-"""Application with protected routes. Start it with `fastapi run fastapi_app.py`.
-
-`JANUA_URL` and `JANUA_API_KEY` name the server and the tenant.
-"""
-
-import os
-from collections.abc import Awaitable, Callable
+from html import escape
 from typing import Annotated
 
-from fastapi import Depends, FastAPI, HTTPException
-from fastapi.security import HTTPAuthorizationCredentials, HTTPBearer
+from fastapi import Depends, FastAPI
+from fastapi.responses import HTMLResponse
 
-from janua import AccessToken, AsyncJanuaClient, InvalidTokenError
+from janua.fastapi import JanuaMiddleware, SessionUser, require_auth
 
-janua = AsyncJanuaClient(api_key=os.environ["JANUA_API_KEY"], base_url=os.environ["JANUA_URL"])
-app = FastAPI()
-
-Credentials = Annotated[HTTPAuthorizationCredentials, Depends(HTTPBearer())]
+app = FastAPI(default_response_class=HTMLResponse)
+app.add_middleware(JanuaMiddleware)
 
 
-async def authenticate(credentials: Credentials) -> AccessToken:
-    try:
-        return await janua.verify_access_token(credentials.credentials)
-    except InvalidTokenError as error:
-        raise HTTPException(401, str(error), {"WWW-Authenticate": "Bearer"}) from error
+@app.get("/")
+async def home() -> str:
+    return '<h1>Home</h1><a href="/auth/login?returnTo=/dashboard">Sign in</a>'
 
 
-User = Annotated[AccessToken, Depends(authenticate)]
+@app.get("/dashboard")
+async def dashboard(user: Annotated[SessionUser, Depends(require_auth())]) -> str:
+    return f"""<h1>Hello {escape(user.email)}</h1>
+        <form method="post" action="/auth/logout"><button>Sign out</button></form>"""
 
 
-def permitted(permission: str) -> Callable[[User], Awaitable[None]]:
-    async def check(user: User) -> None:
-        if permission not in (user.permissions or []):
-            raise HTTPException(403, f"{permission} is required")
-
-    return check
-
-
-@app.get("/orders")
-async def orders(user: User) -> dict[str, str]:
-    return {"orders_of": user.user_id}
-
-
-@app.get("/invoices", dependencies=[Depends(permitted("billing:read"))])
-async def invoices(user: User) -> dict[str, str | None]:
-    return {"invoices_of": user.organization_id}
-
-
-@app.get("/profile")
-async def profile(user: User) -> dict[str, str | None]:
-    account = await janua.users.get(user.user_id)
-    return {"email": account.email, "first_name": account.first_name}
+@app.get("/billing", dependencies=[Depends(require_auth("billing:read"))])
+async def billing() -> str:
+    return "<h1>Billing</h1>"

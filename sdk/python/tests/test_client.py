@@ -228,6 +228,10 @@ def test_access_tokens_are_accepted_if_the_clock_of_the_server_is_ahead(
         janua.verify_access_token(session.access_token)
 
 
+def success() -> httpx.Response:
+    return httpx.Response(200, json={"success": True})
+
+
 def responding(*responses: httpx.Response | Exception) -> tuple[JanuaClient, list[httpx.Request]]:
     """Returns a client that receives these responses, and its requests."""
     requests: list[httpx.Request] = []
@@ -245,7 +249,7 @@ def responding(*responses: httpx.Response | Exception) -> tuple[JanuaClient, lis
 
 
 def test_a_retried_request_has_the_same_idempotency_key_at_the_next_node() -> None:
-    client, requests = responding(httpx.ConnectError("refused"), httpx.Response(503), httpx.Response(200))
+    client, requests = responding(httpx.ConnectError("refused"), httpx.Response(503), success())
     client.auth.forgot_password(email="ada@example.com")
     assert [request.url.host for request in requests] == ["a", "b", "a"]
     assert len({request.headers["Idempotency-Key"] for request in requests}) == 1
@@ -261,7 +265,7 @@ def test_a_watcher_continues_after_an_interruption(monkeypatch: pytest.MonkeyPat
 def test_a_request_waits_as_long_as_the_server_demands(monkeypatch: pytest.MonkeyPatch) -> None:
     delays: list[float] = []
     monkeypatch.setattr("janua._sync.transport.sleep", delays.append)
-    client, _ = responding(httpx.Response(429, headers={"Retry-After": "7"}), httpx.Response(200))
+    client, _ = responding(httpx.Response(429, headers={"Retry-After": "7"}), success())
     client.auth.forgot_password(email="ada@example.com")
     assert delays == [7]
 

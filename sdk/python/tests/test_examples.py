@@ -51,10 +51,10 @@ def test_every_code_block_of_the_readme_runs(capsys: pytest.CaptureFixture[str])
     assert names["receive"](b"{}", {}) == 400
 
 
-def test_the_application_protects_its_routes(janua: JanuaClient, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_api_protects_its_routes(janua: JanuaClient, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("JANUA_URL", URLS[0])
     monkeypatch.setenv("JANUA_API_KEY", API_KEY)
-    source = PROJECT / "examples" / "fastapi_app.py"
+    source = PROJECT / "examples" / "api.py"
     assert len(source.read_text().splitlines()) < 60
     monkeypatch.syspath_prepend(str(source.parent))
     application = importlib.import_module(source.stem)
@@ -70,10 +70,9 @@ def test_the_application_protects_its_routes(janua: JanuaClient, monkeypatch: py
             return int(response.status_code)
 
         assert browser.get("/orders").status_code in (401, 403)
-        for path in ("/orders", "/profile", "/invoices"):
+        for path in ("/orders", "/invoices"):
             assert browser.get(path, headers={"Authorization": "Bearer forged"}).status_code == 401
         assert status("/orders") == 200
-        assert status("/profile") == 200
         assert status("/invoices") == 403
         user.organizations.switch(user.organizations.create(name="Acme").id)
         assert status("/invoices") == 200

@@ -3,6 +3,7 @@
     python tools/generate.py http://localhost:3000/openapi.json
 
 - `janua/models.py` and `janua/params.py`: responses and requests of the OpenAPI document (datamodel-code-generator)
+- `janua/events.py` and `janua/objects.py`: the objects of events
 - `janua/_sync`: the synchronous client, from `janua/_async` (unasync)
 """
 
@@ -16,6 +17,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from event_types import OBJECTS, events_module, object_schemas
 from unasync import Rule, unasync_files
 
 PROJECT = Path(__file__).parent.parent
@@ -46,6 +48,7 @@ MODELS = [
     "--snake-case-field",
 ]
 PARAMS = ["--output-model-type=typing.TypedDict", "--output-datetime-class=datetime"]
+OBJECT_OPTIONS = ["--output-model-type=typing.TypedDict"]
 
 
 def run(module: str, *arguments: str) -> None:
@@ -181,10 +184,13 @@ def generate_types(document: dict[str, Any], project: Path) -> None:
     requests = selection(schemas, [operation.get("requestBody") for operation in operations])
     requests |= transform(queries(document), without_constraints)
     generate_module("params.py", with_python_names(requests), PARAMS, project)
-    params = project / PACKAGE / "params.py"
-    # pydantic cannot read `typing.TypedDict` before Python 3.12.
-    text = params.read_text().replace(", TypedDict\n", "\n", 1)
-    params.write_text(text.replace("import NotRequired\n", "import NotRequired, TypedDict\n", 1))
+    objects = selection(object_schemas(schemas), [REFERENCE + name for name in OBJECTS])
+    generate_module("objects.py", objects, OBJECT_OPTIONS, project)
+    for module in (project / PACKAGE / "params.py", project / PACKAGE / "objects.py"):
+        # pydantic cannot read `typing.TypedDict` before Python 3.12.
+        text = module.read_text().replace(", TypedDict\n", "\n", 1)
+        module.write_text(text.replace("import NotRequired\n", "import NotRequired, TypedDict\n", 1))
+    (project / PACKAGE / "events.py").write_text(events_module(schemas["Event"]["properties"]["type"]["enum"]))
 
 
 def generate_sync(project: Path) -> None:
@@ -202,7 +208,7 @@ def generate(document: dict[str, Any], project: Path = PROJECT) -> None:
     # The order of the members depends on the build of the server.
     generate_types(json.loads(json.dumps(document, sort_keys=True)), project)
     generate_sync(project)
-    written = [str(project / PACKAGE / name) for name in ("models.py", "params.py", "_sync")]
+    written = [str(project / PACKAGE / name) for name in ("models.py", "params.py", "objects.py", "events.py", "_sync")]
     configuration = f"--config={PROJECT / 'pyproject.toml'}"
     run("ruff", "check", "--quiet", "--fix", "--select=I", configuration, *written)
     run("ruff", "format", "--quiet", configuration, *written)

@@ -14,6 +14,12 @@ const document = await response.json();
 delete document.servers;
 const codes = Object.keys(document.components.examples).sort();
 
+// The WebAuthn types of TypeScript require these exact values.
+const { CreationOptions, Descriptor, Parameters } = document.components.schemas;
+CreationOptions.properties.attestation.enum = ['none'];
+Descriptor.properties.type.enum = ['public-key'];
+Parameters.properties.type.enum = ['public-key'];
+
 // The client sets the headers itself, and all errors have the same form.
 for (const operation of Object.values(document.paths).flatMap(Object.values)) {
   operation.parameters = operation.parameters?.filter((parameter) => parameter.in !== 'header');

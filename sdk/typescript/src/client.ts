@@ -1,6 +1,9 @@
-import { type Input, type Operation, type Output, pathOf } from './api.js';
-import { JanuaError } from './errors.js';
+import { type Body, type Input, type Operation, type Output, pathOf } from './api.js';
+import { claimsOf, covers } from './claims.js';
+import { isSessionEnd, JanuaError, unexpectedResponse } from './errors.js';
 import type { SessionTokens } from './generated/types.gen.js';
+import { type Jwk, KeyCache } from './keys.js';
+import { type CompletedRedirect, type RedirectOptions, Redirects } from './redirect.js';
 import { Admin } from './resources/admin.js';
 import { ApiKeys } from './resources/api-keys.js';
 import { Auth } from './resources/auth.js';
@@ -13,9 +16,15 @@ import { Service } from './resources/service.js';
 import { Sessions } from './resources/sessions.js';
 import { Users } from './resources/users.js';
 import { Webhooks } from './resources/webhooks.js';
-import { CurrentSession, defaultStorage, memoryStorage, type SessionStorage, type StoredSession } from './session.js';
-import { type AccessTokenClaims, type ExpectedClaims, TokenVerifier } from './tokens.js';
+import { CurrentSession, MAX_REFRESHES } from './session.js';
+import { defaultStorage, isToken, memoryStorage, type SessionStorage, type StoredSession } from './storage.js';
+import { type AccessTokenClaims, type ExpectedClaims, verifyToken } from './tokens.js';
 import { type CallOptions, Transport, type TransportOptions } from './transport.js';
+import { keepWatching } from './watch.js';
+import { createCredential, getCredential, type PasskeyDialog } from './webauthn.js';
+
+/** Time limit of a request for the keys. Tokens with unknown keys wait for it. */
+const KEYS_TIMEOUT = 5_000;
 
 export interface ClientOptions extends TransportOptions {
   /**
@@ -23,6 +32,14 @@ export interface ClientOptions extends TransportOptions {
    * client with a secret key keeps no session, because it serves many users.
    */
   storage?: SessionStorage;
+  /** Holds a stream while `session.onChange` has listeners, which then receive a revocation at once. */
+  watchSession?: boolean;
+}
+
+/** Subject of a permission check. By default it is the organization of the session. */
+export interface PermissionContext {
+  organizationId?: string;
+  resourceId?: string;
 }
 
 /** A client of the Janua API. */
@@ -46,7 +63,10 @@ export class JanuaClient {
   readonly session: CurrentSession;
 
   readonly #transport: Transport;
-  readonly #verifier: TokenVerifier;
+  readonly #keys: KeyCache;
+  readonly #redirects = new Redirects(this);
+  /** True if the token comes from `withToken`, and therefore from anybody. */
+  readonly #hasForeignToken: boolean;
 
   constructor(options: ClientOptions);
   /** @internal */
@@ -54,11 +74,84 @@ export class JanuaClient {
   constructor(options: ClientOptions, parent?: JanuaClient) {
     const isServer = options.apiKey?.startsWith('jsk_');
     const storage = options.storage ?? (isServer ? { get: () => undefined, set: () => {} } : defaultStorage());
-    this.session = new CurrentSession(storage, (refreshToken, idempotencyKey) =>
-      this.auth.refresh({ refreshToken }, { idempotencyKey }),
-    );
+    const watch = (id: string, signal: AbortSignal) => keepWatching(this, id, signal, Boolean(storage.subscribe));
+    this.session = new CurrentSession(storage, {
+      refresh: (refreshToken, idempotencyKey) => this.auth.refresh({ refreshToken }, { idempotencyKey }),
+      now: () => this.serverTime(),
+      watch: options.watchSession ? watch : undefined,
+    });
     this.#transport = parent ? parent.#transport : new Transport(options);
-    this.#verifier = parent ? parent.#verifier : new TokenVerifier(() => this.#loadKeys());
+    this.#keys = parent ? parent.#keys : new KeyCache(() => this.#loadKeys());
+    this.#hasForeignToken = Boolean(parent);
+  }
+
+  /** @internal */
+  get baseUrls(): string[] {
+    return this.#transport.baseUrls;
+  }
+
+  /** The option `tenantId`. */
+  get tenantId(): string | undefined {
+    return this.#transport.tenantId;
+  }
+
+  /** Returns the time of the server in Unix milliseconds. Expiry times refer to it. */
+  serverTime(): Promise<number> {
+    return this.#transport.clock.now();
+  }
+
+  /** Opens the hosted sign-in page. `state` and PKCE bind the login to this browser. */
+  signInWithRedirect(options: RedirectOptions = {}): Promise<void> {
+    return this.#redirects.start(options);
+  }
+
+  /**
+   * Completes the login with which the browser has returned, and removes its parameters from the address.
+   * It returns `undefined` if the address has neither `code` nor `error`.
+   *
+   * @throws JanuaError with the code `invalid_state` if this browser has not started the login.
+   */
+  handleCallback(url = location.href): Promise<CompletedRedirect | undefined> {
+    return this.#redirects.complete(url);
+  }
+
+  /** Signs in with a passkey. If the user cancels, it throws the browser's `NotAllowedError`. */
+  async signInWithPasskey(options: Body<'POST /auth/passkeys/authenticate/begin'> & PasskeyDialog = {}) {
+    const { mediation, signal, ...login } = options;
+    const challenge = await this.auth.passkeys.beginLogin(login, { signal });
+    return this.auth.passkeys.completeLogin(await getCredential(challenge, { mediation, signal }), { signal });
+  }
+
+  /** Creates a passkey for the user who is signed in. */
+  async registerPasskey(
+    options: Body<'POST /auth/passkeys/register/begin'> & { name?: string; signal?: AbortSignal } = {},
+  ) {
+    const { name, signal, ...passkey } = options;
+    const credential = await createCredential(await this.auth.passkeys.beginRegistration(passkey, { signal }), signal);
+    return this.auth.passkeys.completeRegistration({ ...credential, name }, { signal });
+  }
+
+  /**
+   * True if the user has a permission. It reads the access token, and requests a check if the token has no
+   * `permissions`, or for a context. A client from `withToken` verifies its token first.
+   */
+  async has(permission: string, context: PermissionContext = {}): Promise<boolean> {
+    const accessToken = await this.session.accessToken();
+    if (!accessToken) return false;
+    const claims = this.#hasForeignToken ? await this.verifyAccessToken(accessToken) : claimsOf({ accessToken });
+    const { organizationId = claims.org, resourceId } = context;
+    if (claims.permissions && organizationId === claims.org && !resourceId)
+      return covers(claims.permissions, permission);
+    try {
+      const check = { permissions: [permission], context: { organizationId, resourceId } };
+      return (await this.users.checkPermissions(claims.sub!, check)).results[0]?.granted === true;
+    } catch (error) {
+      if (!(error instanceof JanuaError)) throw error;
+      // A user of several organizations has selected none, or a rule of the organization rejects the session.
+      const hasNoOrganization = !organizationId && error.status === 400;
+      if (hasNoOrganization || [403, 404].includes(error.status) || isSessionEnd(error)) return false;
+      throw error;
+    }
   }
 
   /**
@@ -69,6 +162,8 @@ export class JanuaClient {
    * matter who the user is.
    */
   withToken(token: string): JanuaClient {
+    // Without a token, the requests would be those of the server.
+    if (!isToken(token)) throw new JanuaError('The token is malformed', { code: 'invalid_token', status: 401 });
     return new JanuaClient({ baseUrl: this.#transport.baseUrl, storage: memoryStorage({ accessToken: token }) }, this);
   }
 
@@ -80,7 +175,7 @@ export class JanuaClient {
    * once.
    */
   verifyAccessToken(token: string, expected?: ExpectedClaims): Promise<AccessTokenClaims> {
-    return this.#verifier.verify(token, expected);
+    return verifyToken(this.#keys, token, expected);
   }
 
   /** Sends a request to any operation of the API, such as `GET /users/{userId}`. */
@@ -107,9 +202,18 @@ export class JanuaClient {
   }
 
   /** Loads the keys without the session. All users share them, and a token would select the keys of its own tenant. */
-  async #loadKeys() {
-    const keys = await this.#transport.send({ method: 'GET', path: '/.well-known/jwks.json' }, readBody);
-    return keys as Output<'GET /.well-known/jwks.json'>;
+  #loadKeys(): Promise<Jwk[]> {
+    const read = async (response: Response) => {
+      const { keys } = Object(await response.json().catch(() => ({})));
+      if (!Array.isArray(keys)) throw unexpectedResponse(response);
+      return keys;
+    };
+    const options = {
+      maxRetries: this.#transport.baseUrls.length - 1,
+      timeout: KEYS_TIMEOUT,
+      headers: { 'Cache-Control': 'no-cache' },
+    };
+    return this.#transport.send({ method: 'GET', path: '/.well-known/jwks.json' }, read, options);
   }
 
   async #send<T>(
@@ -120,20 +224,21 @@ export class JanuaClient {
   ): Promise<T> {
     const request = { method: operation.split(' ', 1)[0]!, path: pathOf(operation, path, query), body };
     const send = (token?: string) => this.#transport.send({ ...request, token }, read, options);
-    const isRefresh = operation === 'POST /auth/refresh';
-    const session = isRefresh ? undefined : await this.session.get();
-    try {
-      return await send(session?.accessToken);
-    } catch (error) {
-      if (!session || !(error instanceof JanuaError)) throw error;
-      if (error.code === 'tenant_mismatch' && session.refreshToken) {
-        // The storage contains a session from before the API key was changed.
-        await this.session.set(undefined);
-        return send();
+    let session = operation === 'POST /auth/refresh' ? undefined : await this.session.get();
+    for (let refreshes = 0; ; refreshes++) {
+      try {
+        return await send(session?.accessToken);
+      } catch (error) {
+        if (!session || !(error instanceof JanuaError)) throw error;
+        if (error.code === 'tenant_mismatch' && session.refreshToken) {
+          // The storage contains a session from before the API key was changed.
+          await this.session.set(undefined);
+          return send();
+        }
+        const limit = error.code === 'session_expired' ? MAX_REFRESHES : 1;
+        if (refreshes >= limit || !needsRefresh(error, session)) throw error;
+        session = await this.session.refresh(session);
       }
-      if (!needsRefresh(error, session)) throw error;
-      const { accessToken } = await this.session.refresh(session);
-      return send(accessToken);
     }
   }
 }
@@ -152,7 +257,15 @@ function hasSession(result: unknown): result is { session: SessionTokens } {
 /** Reads a response, and returns `data` of the usual form `{ success, data, message }`. */
 async function readBody(response: Response): Promise<unknown> {
   const text = await response.text();
-  if (!response.headers.get('Content-Type')?.includes('json')) return text || undefined;
-  const body = JSON.parse(text);
-  return 'success' in body ? body.data : body;
+  let body: unknown = text || undefined;
+  try {
+    if (response.headers.get('Content-Type')?.includes('json')) body = JSON.parse(text);
+  } catch {
+    throw unexpectedResponse(response);
+  }
+  const { success, data } = Object(body);
+  if (success === true) return data;
+  // SCIM, health checks and documents have other forms. The header tells them from the response of a proxy.
+  if (!response.headers.has('X-Janua-Node')) throw unexpectedResponse(response);
+  return body;
 }

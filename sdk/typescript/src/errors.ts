@@ -8,7 +8,7 @@ export interface ErrorDetail {
 
 /** Content of a `JanuaError` besides its message. */
 export interface ErrorFields {
-  code: ErrorCode | 'connection_failed' | (string & {});
+  code: ErrorCode | 'connection_failed' | 'unexpected_response' | 'invalid_state' | (string & {});
   status?: number;
   details?: ErrorDetail[];
   retryAfter?: number;
@@ -38,17 +38,38 @@ export class JanuaError extends Error {
     this.retryAfter = retryAfter;
     this.requestId = requestId;
   }
+
+  /** Includes the message, which `JSON.stringify` omits for other errors. */
+  toJSON() {
+    return { ...this, message: this.message };
+  }
 }
 
-/** Converts an error response. SCIM has its own form of errors (RFC 7644 §3.12). */
+/** Codes with which the server rejects the tokens of a session for good. */
+const SESSION_ENDS = ['invalid_token', 'session_expired', 'session_revoked', 'token_used'];
+
+/** True if the server has rejected a session. The 401 of a proxy proves nothing about the session. */
+export function isSessionEnd(error: unknown): boolean {
+  return error instanceof JanuaError && error.status === 401 && SESSION_ENDS.includes(error.code);
+}
+
+/** Returns the error for a redirect, or for a success that is not from the API: that of a proxy or a captive portal. */
+export function unexpectedResponse({ status, headers }: Response): JanuaError {
+  // A browser hides the status of a redirect.
+  const kind = status >= 200 && status < 300 ? (headers.get('Content-Type') ?? 'no content') : 'a redirect';
+  const message = `The response is not from the API: it is ${kind}. Check baseUrl and the proxies before the server`;
+  return new JanuaError(message, { code: 'unexpected_response', status });
+}
+
+/** Converts an error response. SCIM has its own form of errors (RFC 7644 §3.12), and a proxy may have any. */
 export async function readError(response: Response): Promise<JanuaError> {
-  const body = await response.json().catch(() => ({}));
-  const { code, message, details, retryAfter } = body.error ?? { code: body.scimType, message: body.detail };
+  const body = Object(await response.json().catch(() => ({})));
+  const { code, message, details, retryAfter } = Object(body.error ?? { code: body.scimType, message: body.detail });
   return new JanuaError(message ?? `The server responded with status ${response.status}`, {
-    code: code ?? `http_${response.status}`,
+    code: typeof code === 'string' ? code : `http_${response.status}`,
     status: response.status,
-    details,
-    retryAfter: retryAfter ?? (Number(response.headers.get('Retry-After')) || undefined),
+    details: Array.isArray(details) ? details : [],
+    retryAfter: Number(retryAfter ?? response.headers.get('Retry-After')) || undefined,
     requestId: response.headers.get('X-Request-ID') ?? undefined,
   });
 }

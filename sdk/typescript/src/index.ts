@@ -1,11 +1,14 @@
-export { type ClientOptions, JanuaClient } from './client.js';
+export { type ClientOptions, JanuaClient, type PermissionContext } from './client.js';
 export { type ErrorDetail, JanuaError } from './errors.js';
+export type { EventObjects, EventType, JanuaEvent } from './events.js';
 export type { ErrorCode } from './generated/operations.gen.js';
 export type * from './generated/types.gen.js';
 export type { List } from './list.js';
+export type { CompletedRedirect, RedirectOptions } from './redirect.js';
 export type { Page, PageQuery } from './resources/auth.js';
 export type { SessionEnd } from './resources/sessions.js';
-export { browserStorage, memoryStorage, type SessionStorage, type StoredSession } from './session.js';
+export type { SessionListener } from './session.js';
+export { browserStorage, memoryStorage, type SessionStorage, type StoredSession } from './storage.js';
 export type { AccessTokenClaims } from './tokens.js';
 export type { CallOptions } from './transport.js';
-export { type HeadersLike, type JanuaEvent, verifyWebhook } from './webhooks.js';
+export { type BodyLike, type HeadersLike, verifyWebhook } from './webhooks.js';

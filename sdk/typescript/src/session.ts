@@ -1,54 +1,22 @@
-import { decodeBase64 } from './base64.js';
-import { JanuaError } from './errors.js';
+import { randomKey } from './base64.js';
+import { claimsOf, refreshTime } from './claims.js';
+import { isSessionEnd, JanuaError } from './errors.js';
 import type { SessionTokens } from './generated/types.gen.js';
-import { randomKey } from './transport.js';
+import { type SessionStorage, type StoredSession, toSession } from './storage.js';
 
-type Awaitable<T> = T | Promise<T>;
+/** Receives the new session, or `undefined` if nobody is signed in any more. */
+export type SessionListener = (session: StoredSession | undefined) => void;
 
-/** Tokens of a session. Without a refresh token, the session ends with its access token. */
-export type StoredSession = Pick<SessionTokens, 'accessToken'> &
-  Partial<SessionTokens> & {
-    /** `Idempotency-Key` of a refresh that has not succeeded yet. */
-    refreshKey?: string;
-  };
+/** A repeated refresh receives the access token of the lost response. If that has expired, a second refresh follows. */
+export const MAX_REFRESHES = 2;
 
-/** Exchanges a refresh token. A repeated request with the same key receives the same successor. */
-type RequestTokens = (refreshToken: string, idempotencyKey: string) => Promise<SessionTokens>;
-
-/** Storage of the session. On a server, it may read and write the cookie of the current request. */
-export interface SessionStorage {
-  get(): Awaitable<StoredSession | undefined>;
-  /** Stores the session, or removes it if there is none. */
-  set(session: StoredSession | undefined): Awaitable<void>;
-  /** Runs a task while no other tab or process runs one for the same session. */
-  lock?<T>(task: () => Promise<T>): Promise<T>;
-}
-
-/** Keeps a session in memory. */
-export function memoryStorage(session?: StoredSession): SessionStorage {
-  return {
-    get: () => session,
-    set: (next) => void (session = next),
-  };
-}
-
-/** Keeps a session in `localStorage`. All tabs of the browser share it. */
-export function browserStorage(key = 'janua.session'): SessionStorage {
-  return {
-    get: () => JSON.parse(localStorage.getItem(key) ?? 'null') ?? undefined,
-    set: (session) => (session ? localStorage.setItem(key, JSON.stringify(session)) : localStorage.removeItem(key)),
-    // Pages without HTTPS have no locks. The server then returns the same tokens to all tabs.
-    lock: async (task) => (navigator.locks ? navigator.locks.request(key, task) : task()),
-  };
-}
-
-/** Returns the default storage: that of the browser on a web page, else memory. */
-export function defaultStorage(): SessionStorage {
-  try {
-    // Access throws an error if the user has blocked cookies.
-    if (typeof document !== 'undefined' && localStorage) return browserStorage();
-  } catch {}
-  return memoryStorage();
+/** The parts of the client that a session uses. */
+interface Server {
+  /** Exchanges a refresh token. A repeated request with the same key receives the same successor. */
+  refresh(refreshToken: string, idempotencyKey: string): Promise<SessionTokens>;
+  now(): Promise<number>;
+  /** Watches the session with this id until the signal aborts. */
+  watch?(sessionId: string, signal: AbortSignal): void;
 }
 
 /**
@@ -59,42 +27,70 @@ export function defaultStorage(): SessionStorage {
  */
 export class CurrentSession {
   readonly #storage: SessionStorage;
-  readonly #requestTokens: RequestTokens;
+  readonly #server: Server;
   /** Running requests, by refresh token. */
   readonly #refreshes = new Map<string, { refreshKey: string; request: Promise<SessionTokens> }>();
+  readonly #subscriptions = new Set<{ listener: SessionListener }>();
+  #unsubscribe?: () => void;
+  /** Access token that the listeners know. It is `null` until the storage was read. */
+  #reported?: string | null;
+  #watched?: { sessionId: string; controller: AbortController };
 
-  constructor(storage: SessionStorage, requestTokens: RequestTokens) {
+  constructor(storage: SessionStorage, server: Server) {
     this.#storage = storage;
-    this.#requestTokens = requestTokens;
+    this.#server = server;
   }
 
   /** Returns the tokens, or `undefined` if nobody is signed in. */
   async get(): Promise<StoredSession | undefined> {
-    return this.#storage.get();
+    return toSession(await this.#storage.get());
   }
 
   /** Replaces the session. `undefined` removes it from the client, but does not revoke it. */
   async set(session: StoredSession | undefined): Promise<void> {
     await this.#storage.set(session);
+    this.#report(session);
+  }
+
+  /**
+   * Calls the listener after each login, refresh, change of the organization and end of the session, also in other
+   * tabs. It returns a function that removes the listener.
+   */
+  onChange(listener: SessionListener): () => void {
+    const subscription = { listener };
+    if (this.#subscriptions.add(subscription).size === 1) this.#subscribe();
+    return () => {
+      if (!this.#subscriptions.delete(subscription) || this.#subscriptions.size > 0) return;
+      this.#unsubscribe?.();
+      this.#watch(undefined);
+    };
   }
 
   /** Replaces the access token, unless the session now belongs to another user. */
   async update(tokens: StoredSession): Promise<void> {
     const current = await this.get();
-    if (current && isSameUser(current, tokens)) await this.set({ ...current, ...tokens });
+    if (current && haveSame('sub', current, tokens)) await this.set({ ...current, ...tokens });
   }
 
   /** Removes a session that has ended, unless a login has replaced it. */
   async remove(ended: StoredSession): Promise<void> {
     const current = await this.get();
-    if (current && claimOf(current, 'sid') === claimOf(ended, 'sid')) await this.set(undefined);
+    if (current && haveSame('sid', current, ended)) await this.set(undefined);
   }
 
   /** Returns a valid access token for requests to other servers, or `undefined` if nobody is signed in. */
   async accessToken(): Promise<string | undefined> {
-    const session = await this.get();
-    const isExpired = session?.expiresAt && Date.parse(session.expiresAt) < Date.now() + 10_000;
-    return (isExpired ? await this.refresh(session) : session)?.accessToken;
+    let session = await this.get();
+    if (!session?.refreshToken && !session?.expiresAt) return session?.accessToken;
+    try {
+      for (let count = 0; count < MAX_REFRESHES && (await this.#server.now()) >= refreshTime(session); count++) {
+        session = await this.refresh(session);
+      }
+      return session.accessToken;
+    } catch (error) {
+      if (isSessionEnd(error)) return undefined;
+      throw error;
+    }
   }
 
   /** Replaces an expired access token. Parallel calls for one session share one request, also those of other tabs. */
@@ -106,7 +102,7 @@ export class CurrentSession {
   async #refresh(expired: StoredSession): Promise<StoredSession> {
     const current = await this.get();
     // The user has signed out, and somebody else may have signed in.
-    if (!current || !isSameUser(current, expired)) throw sessionEnded();
+    if (!current || !haveSame('sub', current, expired)) throw sessionEnded();
     // Another tab or an earlier request has refreshed the session.
     if (current.accessToken !== expired.accessToken) return current;
     const { refreshToken } = current;
@@ -115,14 +111,17 @@ export class CurrentSession {
     // The key is stored first: after a lost response, only a request with the same key receives the successor.
     const refreshKey = running?.refreshKey ?? current.refreshKey ?? randomKey();
     const stored = this.set({ ...current, refreshKey });
-    const request = running?.request ?? stored.then(() => this.#requestTokens(refreshToken, refreshKey));
+    const request = running?.request ?? stored.then(() => this.#server.refresh(refreshToken, refreshKey));
     this.#refreshes.set(refreshToken, { refreshKey, request });
     try {
       const [session] = await Promise.all([request, stored]);
+      if (!toSession(session)?.refreshToken) {
+        throw new JanuaError('The response to a refresh has no tokens', { code: 'unexpected_response', status: 200 });
+      }
       await this.#replace(current, session);
       return session;
     } catch (error) {
-      if (error instanceof JanuaError && error.status === 401) await this.#replace(current, undefined);
+      if (isSessionEnd(error)) await this.#replace(current, undefined);
       throw error;
     } finally {
       if (!running) this.#refreshes.delete(refreshToken);
@@ -133,21 +132,42 @@ export class CurrentSession {
   async #replace(previous: StoredSession, next: StoredSession | undefined): Promise<void> {
     if ((await this.get())?.refreshToken === previous.refreshToken) await this.set(next);
   }
+
+  #subscribe(): void {
+    this.#reported = null;
+    this.#unsubscribe = this.#storage.subscribe?.(() => this.get().then((now) => this.#report(now), console.error));
+    this.get().then((session) => {
+      if (this.#reported !== null || this.#subscriptions.size === 0) return;
+      this.#reported = session?.accessToken;
+      this.#watch(session);
+    }, console.error);
+  }
+
+  #report(session: StoredSession | undefined): void {
+    if (this.#subscriptions.size === 0 || session?.accessToken === this.#reported) return;
+    this.#reported = session?.accessToken;
+    this.#watch(session);
+    for (const { listener } of [...this.#subscriptions]) {
+      // The failure of a listener concerns neither the other listeners nor the login.
+      (async () => listener(session))().catch(console.error);
+    }
+  }
+
+  /** Watches this session instead of the previous one. */
+  #watch(session: StoredSession | undefined): void {
+    const sessionId = session && claimsOf(session).sid;
+    if (sessionId === this.#watched?.sessionId) return;
+    this.#watched?.controller.abort();
+    this.#watched = sessionId ? { sessionId, controller: new AbortController() } : undefined;
+    if (this.#watched) this.#server.watch?.(this.#watched.sessionId, this.#watched.controller.signal);
+  }
 }
 
 function sessionEnded(): JanuaError {
   return new JanuaError('The session has ended', { code: 'session_expired', status: 401 });
 }
 
-function isSameUser(one: StoredSession, other: StoredSession): boolean {
-  return claimOf(one, 'sub') === claimOf(other, 'sub');
-}
-
-/** Returns an unverified claim of an access token. A token of another form stands for itself. */
-function claimOf({ accessToken }: StoredSession, name: 'sub' | 'sid'): string {
-  try {
-    return JSON.parse(new TextDecoder().decode(decodeBase64(accessToken.split('.')[1]!)))[name] ?? accessToken;
-  } catch {
-    return accessToken;
-  }
+/** Compares an unverified claim of two access tokens. A token without the claim stands for itself. */
+function haveSame(claim: 'sub' | 'sid', one: StoredSession, other: StoredSession): boolean {
+  return (claimsOf(one)[claim] ?? one.accessToken) === (claimsOf(other)[claim] ?? other.accessToken);
 }

@@ -26,7 +26,7 @@ export async function* readMessages(
       }
     } catch (error) {
       signal?.throwIfAborted();
-      const isPermanent = error instanceof JanuaError && error.status >= 400 && error.status < 500;
+      const isPermanent = error instanceof JanuaError && error.code !== 'connection_failed' && error.status < 500;
       if (isPermanent) throw error;
     } finally {
       deadline.clear();

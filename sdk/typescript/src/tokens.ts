@@ -1,5 +1,6 @@
 import { decodeBase64 } from './base64.js';
 import { JanuaError } from './errors.js';
+import type { KeyCache } from './keys.js';
 
 /** Claims of an access token (RFC 7519). */
 export interface AccessTokenClaims {
@@ -32,8 +33,6 @@ export interface ExpectedClaims {
   issuer?: string;
 }
 
-type Jwk = JsonWebKey & { kid: string };
-
 /** Parameters of the Web Crypto API. A key is used only with its own algorithm. */
 const ALGORITHMS: Record<string, (EcKeyImportParams & EcdsaParams) | Algorithm | RsaHashedImportParams> = {
   ES256: { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' },
@@ -41,65 +40,35 @@ const ALGORITHMS: Record<string, (EcKeyImportParams & EcdsaParams) | Algorithm |
   RS256: { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' },
 };
 
-/** Time after which the keys are loaded again, and the shortest time between two loads for unknown keys. */
-const MAX_AGE = 600_000;
-const MIN_AGE = 10_000;
-
 /** Accepted difference between the clocks of server and client in seconds. */
 const CLOCK_TOLERANCE = 5;
 
-/** Verifies access tokens with the public keys of the tenant, which it caches. */
-export class TokenVerifier {
-  readonly #load: () => Promise<{ keys: Jwk[] }>;
-  #keys?: Jwk[];
-  #loadedAt = 0;
-  #loading?: Promise<void>;
+/** Verifies an access token with the public keys of the tenant. */
+export async function verifyToken(
+  keys: KeyCache,
+  token: string,
+  { audience, issuer }: ExpectedClaims = {},
+): Promise<AccessTokenClaims> {
+  const [header = '', payload = '', signature = '', ...rest] = String(token).split('.');
+  const kid = parse<{ kid?: unknown } | null>(header)?.kid;
+  if (rest.length > 0 || typeof kid !== 'string') throw invalid('The access token is malformed');
+  const jwk = await keys.find(kid);
+  const algorithm = ALGORITHMS[jwk?.alg ?? ''];
+  if (!jwk || !algorithm) throw invalid('The key of the access token is unknown');
 
-  constructor(load: () => Promise<{ keys: Jwk[] }>) {
-    this.#load = load;
+  const key = await crypto.subtle.importKey('jwk', jwk, algorithm, false, ['verify']);
+  const content = new TextEncoder().encode(`${header}.${payload}`);
+  if (!(await crypto.subtle.verify(algorithm, key, decode(signature), content))) {
+    throw invalid('The signature of the access token does not match');
   }
-
-  async verify(token: string, { audience, issuer }: ExpectedClaims = {}): Promise<AccessTokenClaims> {
-    const [header = '', payload = '', signature = '', ...rest] = token.split('.');
-    if (rest.length > 0) throw invalid('The access token is malformed');
-    const kid = parse<{ kid?: string } | null>(header)?.kid;
-    const jwk = (await this.#find(kid, MAX_AGE)) ?? (await this.#find(kid, MIN_AGE));
-    const algorithm = ALGORITHMS[jwk?.alg ?? ''];
-    if (!jwk || !algorithm) throw invalid('The key of the access token is unknown');
-
-    const key = await crypto.subtle.importKey('jwk', jwk, algorithm, false, ['verify']);
-    const content = new TextEncoder().encode(`${header}.${payload}`);
-    if (!(await crypto.subtle.verify(algorithm, key, decode(signature), content))) {
-      throw invalid('The signature of the access token does not match');
-    }
-    const claims = parse<AccessTokenClaims>(payload);
-    if (claims.exp + CLOCK_TOLERANCE <= Date.now() / 1000) {
-      throw new JanuaError('The access token has expired', { code: 'session_expired', status: 401 });
-    }
-    if ((audience ?? claims.aud) !== claims.aud || (issuer ?? claims.iss) !== claims.iss) {
-      throw invalid('The access token is for another audience or from another issuer');
-    }
-    return claims;
+  const claims = parse<AccessTokenClaims>(payload);
+  if (claims.exp + CLOCK_TOLERANCE <= Date.now() / 1000) {
+    throw new JanuaError('The access token has expired', { code: 'session_expired', status: 401 });
   }
-
-  /** Returns a key. Keys that are older than `maxAge` are loaded again. */
-  async #find(kid: string | undefined, maxAge: number): Promise<Jwk | undefined> {
-    if (!this.#keys || Date.now() - this.#loadedAt > maxAge) {
-      this.#loading ??= this.#loadKeys().finally(() => (this.#loading = undefined));
-      await this.#loading;
-    }
-    return this.#keys?.find((key) => key.kid === kid);
+  if ((audience ?? claims.aud) !== claims.aud || (issuer ?? claims.iss) !== claims.iss) {
+    throw invalid('The access token is for another audience or from another issuer');
   }
-
-  async #loadKeys(): Promise<void> {
-    try {
-      this.#keys = (await this.#load()).keys;
-    } catch (error) {
-      // An unavailable server does not invalidate its keys.
-      if (!this.#keys) throw error;
-    }
-    this.#loadedAt = Date.now();
-  }
+  return claims;
 }
 
 function parse<T>(part: string): T {

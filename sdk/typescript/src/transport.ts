@@ -1,4 +1,6 @@
-import { JanuaError, readError } from './errors.js';
+import { randomKey } from './base64.js';
+import { ServerClock } from './clock.js';
+import { JanuaError, readError, unexpectedResponse } from './errors.js';
 import { Deadline, sleep } from './timing.js';
 
 /** Longest time that a request waits before it is repeated. */
@@ -10,7 +12,7 @@ export interface TransportOptions {
   baseUrl: string | string[];
   /** Publishable key `jpk_…` or secret key `jsk_…`. It names the tenant. */
   apiKey?: string;
-  /** Tenant of the requests, if there is no API key. */
+  /** Tenant of the hosted pages, and of requests without an API key. It is needed if the tenant is not `default`. */
   tenantId?: string;
   /** Organization in which requests about roles, webhooks, events and the audit log act. */
   organizationId?: string;
@@ -43,12 +45,16 @@ export interface OutgoingRequest {
 
 /** Sends requests, and repeats those that have failed for a temporary reason. */
 export class Transport {
+  readonly clock = new ServerClock(() =>
+    this.send({ method: 'GET', path: '/health/live' }, (response) => response.text(), { maxRetries: 0, timeout: 3000 }),
+  );
   readonly #options: TransportOptions;
   readonly #baseUrls: string[];
   /** Index of the node that receives the requests. */
   #node = 0;
 
   constructor(options: TransportOptions) {
+    if (![options.baseUrl].flat()[0]) throw new TypeError('baseUrl must be the address of the server');
     this.#options = options;
     this.#baseUrls = [options.baseUrl].flat().map((url) => url.replace(/\/+$/, ''));
   }
@@ -56,6 +62,15 @@ export class Transport {
   /** Address of the node that receives the requests. */
   get baseUrl(): string {
     return this.#baseUrls[this.#node]!;
+  }
+
+  /** Addresses of all nodes, from the one that receives the requests. */
+  get baseUrls(): string[] {
+    return [...this.#baseUrls.slice(this.#node), ...this.#baseUrls.slice(0, this.#node)];
+  }
+
+  get tenantId(): string | undefined {
+    return this.#options.tenantId;
   }
 
   /** Sends a request, and reads the response with `read`. */
@@ -102,8 +117,15 @@ export class Transport {
     // A response that arrives in parts has no time limit.
     const deadline = timeout === Infinity ? undefined : new Deadline(timeout, signal);
     try {
-      const response = await fetch(this.baseUrl + path, { ...init, signal: deadline?.signal ?? signal });
-      if (!response.ok) throw await readError(response);
+      // A redirect would send keys, passwords and refresh tokens to another server.
+      const redirect = 'manual';
+      const response = await fetch(this.baseUrl + path, { ...init, redirect, signal: deadline?.signal ?? signal });
+      if (response.status >= 400) throw await readError(response);
+      if (!response.ok || /html/i.test(response.headers.get('Content-Type') ?? '')) {
+        response.body?.cancel().catch(() => {});
+        throw unexpectedResponse(response);
+      }
+      this.clock.observe(response);
       return await read(response);
     } finally {
       deadline?.clear();
@@ -134,11 +156,6 @@ function toError(cause: unknown): JanuaError {
 }
 
 /** True if the same request can succeed later. The server executes it once, even if an earlier response was lost. */
-function isTemporary({ status }: JanuaError): boolean {
-  return [0, 429, 502, 503, 504].includes(status);
-}
-
-/** `crypto.randomUUID` exists only on pages with HTTPS. */
-export function randomKey(): string {
-  return Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join('');
+function isTemporary({ code, status }: JanuaError): boolean {
+  return code === 'connection_failed' || [408, 429, 502, 503, 504].includes(status);
 }

@@ -35,15 +35,16 @@ test('the example of the API reference works', async (context) => {
 test('the examples of the README work', async (context) => {
   const { id, secretKey } = await createTenant();
   const secret = 'whsec_c2VjcmV0IG9mIHRoZSBleGFtcGxl';
-  Object.assign(process.env, { JANUA_API_KEY: secretKey, WEBHOOK_SECRET: secret });
+  Object.assign(process.env, { JANUA_API_KEY: secretKey, WEBHOOK_SECRET: secret, JANUA_COOKIE_SECRET: secret });
   const readme = await readFile('README.md', 'utf8');
   const blocks = [...readme.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code);
   // One program, so that later examples use the clients of earlier ones.
-  const names = 'janua, profile, server, authenticate, receiveWebhook, totalCount, visitor';
+  const names = 'janua, profile, server, authenticate, receiveWebhook, totalCount, visitor, handler';
   const example = await run(context, 'readme', `${blocks.join('\n')}\nexport { ${names} };`, id);
 
   assert.equal(example.profile.firstName, 'John');
   assert.equal(example.totalCount, 1);
+  assert.equal((await example.handler(new Request('https://app.example.com/'))).status, 401);
   assert.ok((await example.visitor.session.get()).refreshToken);
 
   const headers = { Authorization: `Bearer ${await example.janua.session.accessToken()}` };
@@ -62,8 +63,8 @@ test('the examples of the README work', async (context) => {
   assert.equal(response.status, 200);
 });
 
-test('the Express application protects its routes', async (context) => {
-  const application = spawn('node', ['examples/express.js'], {
+test('the API of the guide protects its routes', async (context) => {
+  const application = spawn('node', ['examples/api.js'], {
     env: environment,
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -76,13 +77,11 @@ test('the Express application protects its routes', async (context) => {
     return { status: response.status, ...(await response.json()) };
   };
   const janua = new JanuaClient({ baseUrl, storage: memoryStorage() });
-  const email = newEmail();
-  await janua.auth.register({ email, password, firstName: 'John' });
+  const { user } = await janua.auth.register({ email: newEmail(), password });
 
-  assert.equal((await get('/')).status, 200);
-  assert.deepEqual(await get('/profile').then(({ status, code }) => [status, code]), [401, 'invalid_token']);
+  assert.deepEqual(await get('/orders').then(({ status, code }) => [status, code]), [401, 'invalid_token']);
   const token = await janua.session.accessToken();
-  assert.deepEqual(await get('/profile', token), { status: 200, email, firstName: 'John' });
+  assert.deepEqual(await get('/orders', token), { status: 200, orders: [], user: user.id });
   assert.equal((await get('/invoices', token)).status, 403);
 
   const { id } = await janua.organizations.create({ name: 'Acme' });

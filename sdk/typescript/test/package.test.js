@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
@@ -22,6 +22,7 @@ test('the compressed bundle has less than 15 KB', async () => {
   const size = gzipSync(outputFiles[0].contents).length;
   console.log(`The compressed bundle has ${size} bytes`);
   assert.ok(size < MAX_SIZE);
+  assert.equal(JSON.parse(await readFile('package.json', 'utf8')).dependencies, undefined);
 });
 
 test('the packed package installs offline and works with import, require and TypeScript', async () => {

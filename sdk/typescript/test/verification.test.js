@@ -67,6 +67,27 @@ test('a received webhook is verified', async () => {
     assert.equal(event.id, headers['webhook-id']);
     await verifyWebhook(payload, new Headers(headers), secret ?? webhook.secret);
 
+    const capitalized = Object.entries(headers).map(([name, value]) => [name.toUpperCase(), value]);
+    const lists = Object.fromEntries(capitalized.map(([name, value]) => [name, [value]]));
+    const rotated = new Headers([...capitalized, ['Webhook-Signature', 'v1,b2xk']]);
+    for (const form of [
+      Object.fromEntries(capitalized),
+      new Map(capitalized),
+      capitalized,
+      capitalized.flat(),
+      lists,
+      rotated,
+    ]) {
+      await verifyWebhook(payload, form, secret ?? webhook.secret);
+    }
+    const bytes = new TextEncoder().encode(payload);
+    for (const form of [Buffer.from(payload), bytes, bytes.buffer, new Blob([bytes]), new Response(bytes).body]) {
+      await verifyWebhook(form, headers, secret ?? webhook.secret);
+    }
+    await assert.rejects(verifyWebhook(event, headers, secret ?? webhook.secret), /exactly as received/);
+    await assert.rejects(verifyWebhook(payload, {}, secret ?? webhook.secret), /is missing/);
+    await assert.rejects(verifyWebhook(payload, headers, ''), TypeError);
+
     const failure = { code: 'webhook_verification_failed' };
     await assert.rejects(verifyWebhook(`${payload} `, headers, secret ?? webhook.secret), failure);
     await assert.rejects(verifyWebhook(payload, headers, 'another-secret'), failure);

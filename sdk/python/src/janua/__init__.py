@@ -20,7 +20,9 @@ from .errors import (
     PermissionDeniedError,
     RateLimitError,
     ServerError,
+    UnexpectedResponseError,
 )
+from .events import JanuaEvent
 from .webhooks import verify_webhook
 
 __version__ = "0.1.0"
@@ -38,9 +40,11 @@ __all__ = [
     "InvalidTokenError",
     "JanuaClient",
     "JanuaError",
+    "JanuaEvent",
     "NotFoundError",
     "PermissionDeniedError",
     "RateLimitError",
     "ServerError",
+    "UnexpectedResponseError",
     "verify_webhook",
 ]

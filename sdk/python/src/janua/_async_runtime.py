@@ -1,23 +1,84 @@
-"""Concurrency of the asynchronous client."""
+"""Concurrency of the asynchronous client. One client serves any number of event loops and threads."""
 
 import asyncio
-from asyncio import Lock, sleep
-from collections.abc import Awaitable, Callable, Coroutine
+import threading
+from asyncio import AbstractEventLoop, sleep
+from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine
 from typing import Any, TypeVar
 
+import httpx
+
+from ._processes import PerProcess, for_one_process, new_http_client
 from .models import SessionTokens
 
-__all__ = ["Lock", "RefreshCallback", "completed", "sleep"]
+__all__ = ["Connections", "Lock", "RefreshCallback", "completed", "run_in_background", "sleep"]
 
 T = TypeVar("T")
 RefreshCallback = Callable[[SessionTokens], Awaitable[None]]
+_Owner = AsyncGenerator[httpx.AsyncClient, None]
 
 _running: set[asyncio.Task[Any]] = set()
 
 
-async def completed(work: Coroutine[Any, Any, T]) -> T:
-    """Completes the work even if the caller is cancelled."""
+def _start(work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
     task = asyncio.create_task(work)
     _running.add(task)
     task.add_done_callback(_running.discard)
-    return await asyncio.shield(task)
+    return task
+
+
+async def completed(work: Coroutine[Any, Any, T]) -> T:
+    """Completes the work even if the caller is cancelled."""
+    return await asyncio.shield(_start(work))
+
+
+async def run_in_background(work: Callable[[], Coroutine[Any, Any, None]], max_wait: float) -> None:
+    """Starts the work, and waits for its end for at most some seconds."""
+    await asyncio.wait([_start(work())], timeout=max_wait)
+
+
+class Lock:
+    """A lock for the tasks of all event loops. That of asyncio belongs to one loop."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+
+    async def __aenter__(self) -> None:
+        while not self._lock.acquire(blocking=False):
+            await sleep(0.01)
+
+    async def __aexit__(self, *_: object) -> None:
+        self._lock.release()
+
+
+class Connections:
+    """The HTTP client of each event loop. A connection works only in the loop that has opened it."""
+
+    def __init__(self, given: httpx.AsyncClient | Callable[[], httpx.AsyncClient] | None) -> None:
+        self._is_shared = isinstance(given, httpx.AsyncClient)
+        self._create = for_one_process(given) if isinstance(given, httpx.AsyncClient) else given
+        self._clients: PerProcess[dict[AbstractEventLoop, tuple[httpx.AsyncClient, _Owner]]] = PerProcess(dict)
+
+    async def get(self) -> httpx.AsyncClient:
+        """Returns the client of the running loop."""
+        clients, loop = self._clients.get(), asyncio.get_running_loop()
+        if loop not in clients:
+            for closed in [one for one in list(clients) if one.is_closed()]:
+                clients.pop(closed, None)
+            owner = self._own(self._create() if self._create else new_http_client(httpx.AsyncClient))
+            clients[loop] = (await anext(owner), owner)
+        return clients[loop][0]
+
+    async def aclose(self) -> None:
+        """Closes the client of the running loop."""
+        if entry := self._clients.get().pop(asyncio.get_running_loop(), None):
+            await entry[0].aclose()
+            await entry[1].aclose()
+
+    async def _own(self, client: httpx.AsyncClient) -> _Owner:
+        """Closes the client at the end of its loop, when `asyncio.run` closes all generators."""
+        try:
+            yield client
+        finally:
+            if not self._is_shared:
+                await client.aclose()

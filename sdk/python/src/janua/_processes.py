@@ -1,9 +1,13 @@
 """State that must not be shared after a `fork`."""
 
 import os
+import ssl
 from collections.abc import Callable
+from functools import cache
 from http.cookiejar import CookieJar, DefaultCookiePolicy
 from typing import Generic, TypeVar
+
+import httpx
 
 T = TypeVar("T")
 
@@ -44,6 +48,12 @@ def for_one_process(http_client: T) -> Callable[[], T]:
     return provide
 
 
-def no_cookies() -> CookieJar:
-    """Returns a jar that stores nothing. The requests of all users share it."""
-    return CookieJar(DefaultCookiePolicy(allowed_domains=[]))
+def new_http_client(kind: Callable[..., T]) -> T:
+    """Returns an HTTP client that stores no cookies. The requests of all users share it."""
+    return kind(cookies=CookieJar(DefaultCookiePolicy(allowed_domains=[])), verify=_certificates())
+
+
+@cache
+def _certificates() -> ssl.SSLContext:
+    """Reads the trusted certificates once. That takes longer than a request, and each event loop has its own client."""
+    return httpx.create_ssl_context()

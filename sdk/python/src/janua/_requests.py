@@ -1,6 +1,7 @@
 """Requests and the rules for their repetition."""
 
 import random
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -8,7 +9,8 @@ from uuid import uuid4
 
 import httpx
 
-from .errors import APIError, JanuaError, RateLimitError
+from ._clock import ServerClock
+from .errors import APIError, InvalidTokenError, JanuaError, RateLimitError
 
 TEMPORARY_STATUSES = {408, 429, 502, 503, 504}
 MAX_DELAY = 30.0
@@ -26,8 +28,14 @@ class Options:
     tenant_id: str | None = None
     organization_id: str | None = None
     idempotency_key: str | None = None
+    client_address: str | None = None
     timeout: float = 30.0
     max_retries: int = 5
+
+    def __post_init__(self) -> None:
+        # Without a token, the requests of a user would be those of the server.
+        if self.token is not None and not re.fullmatch(r"[\w.~+/=-]+", self.token, re.ASCII):
+            raise InvalidTokenError("The token is malformed")
 
     def headers(self, token: str | None) -> dict[str, str]:
         """Returns the headers of a request with this access token."""
@@ -37,6 +45,7 @@ class Options:
             "X-Tenant-ID": self.tenant_id,
             "X-Organization-ID": self.organization_id,
             "Idempotency-Key": self.idempotency_key,
+            "X-Forwarded-For": self.client_address,
         }
         return {name: value for name, value in headers.items() if value}
 
@@ -53,6 +62,8 @@ class Request:
     headers: Mapping[str, str] = field(default_factory=dict)
     is_stream: bool = False
     is_retried: bool = True
+    member: str = "success"
+    """Member by which a JSON response of the API is recognized."""
     idempotency_key: str = field(default_factory=lambda: str(uuid4()))
 
     def arguments(self, options: Options, token: str | None) -> dict[str, Any]:
@@ -67,6 +78,22 @@ class Request:
             "timeout": httpx.Timeout(options.timeout, read=read_timeout),
         }
 
+    def accepts(self, response: httpx.Response) -> bool:
+        """True if a response is a success, and comes from the API and not from a proxy."""
+        media_type = response.headers.get("Content-Type", "").lower()
+        if not response.is_success or "html" in media_type:
+            return False
+        if self.is_stream:
+            return True
+        try:
+            body = response.json() if "json" in media_type else None
+        except ValueError:
+            return False
+        if isinstance(body, dict) and body.get(self.member, False) is not False:
+            return True
+        # SCIM, health checks and documents have other forms. The header tells them from the response of a proxy.
+        return self.member == "success" and "X-Janua-Node" in response.headers
+
 
 class Nodes:
     """Base URLs of the nodes of a cluster. Requests go to one node until it fails."""
@@ -77,6 +104,10 @@ class Nodes:
         if not self._urls or not all(url.startswith(("http://", "https://")) for url in self._urls):
             raise ValueError("base_url must be a URL such as https://api.janua.dev, or a list of them")
         self._current = 0
+        self.clock = ServerClock()
+
+    def __len__(self) -> int:
+        return len(self._urls)
 
     @property
     def current(self) -> str:

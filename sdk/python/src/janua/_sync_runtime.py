@@ -1,13 +1,16 @@
 """Concurrency of the synchronous client, with the same names as that of the asynchronous one."""
 
 from collections.abc import Callable
-from threading import Lock
+from threading import Lock, Thread
 from time import sleep
 from typing import TypeVar
 
+import httpx
+
+from ._processes import PerProcess, for_one_process, new_http_client
 from .models import SessionTokens
 
-__all__ = ["Lock", "RefreshCallback", "completed", "sleep"]
+__all__ = ["Connections", "Lock", "RefreshCallback", "completed", "run_in_background", "sleep"]
 
 T = TypeVar("T")
 RefreshCallback = Callable[[SessionTokens], None]
@@ -16,3 +19,27 @@ RefreshCallback = Callable[[SessionTokens], None]
 def completed(result: T) -> T:
     """Returns the result. Nothing cancels a thread."""
     return result
+
+
+def run_in_background(work: Callable[[], None], max_wait: float) -> None:
+    """Starts the work, and waits for its end for at most some seconds."""
+    thread = Thread(target=work, daemon=True)
+    thread.start()
+    thread.join(max_wait)
+
+
+class Connections:
+    """The HTTP client of each process."""
+
+    def __init__(self, given: httpx.Client | Callable[[], httpx.Client] | None) -> None:
+        create = for_one_process(given) if isinstance(given, httpx.Client) else given
+        self._clients = PerProcess(create or (lambda: new_http_client(httpx.Client)))
+
+    def get(self) -> httpx.Client:
+        """Returns the client of this process."""
+        return self._clients.get()
+
+    def close(self) -> None:
+        """Closes the client of this process."""
+        if client := self._clients.existing():
+            client.close()

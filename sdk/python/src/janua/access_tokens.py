@@ -1,5 +1,7 @@
 """Verification of access tokens with the public keys of a tenant."""
 
+import base64
+import json
 from typing import TYPE_CHECKING, Any
 
 from pydantic import AwareDatetime, Field, ValidationError
@@ -32,21 +34,44 @@ class AccessToken(Model):
     expires_at: AwareDatetime = Field(alias="exp")
 
 
+def claims_of(token: str) -> dict[str, Any]:
+    """Returns the claims of a token without verification. A token of another form has none."""
+    try:
+        return dict(json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "==")))
+    except (ValueError, IndexError, TypeError):
+        return {}
+
+
+def refresh_time(token: str) -> float:
+    """Returns the time of the server from which a token needs a refresh: shortly before its expiry."""
+    claims = claims_of(token)
+    expiry: float = claims.get("exp", float("inf"))
+    lifetime: float = expiry - claims.get("iat", 0)
+    return expiry - min(30, lifetime / 4)
+
+
+def covers(permissions: list[str], required: str) -> bool:
+    """True if one of the permissions covers the required one, also by `*` or `resource:*`."""
+    return not {required, f"{required.partition(':')[0]}:*", "*"}.isdisjoint(permissions)
+
+
 def read_keys(key_set: dict[str, Any]) -> "dict[str, PyJWK]":
     """Returns the keys of a JSON Web Key Set by their id."""
-    try:
-        from jwt import PyJWK
-    except ImportError as error:
-        raise ImportError('Verification of tokens needs the extra "jwt": pip install "janua[jwt]"') from error
+    from jwt import PyJWK
+
     return {key["kid"]: PyJWK(key) for key in key_set["keys"]}
 
 
 def key_id(token: str) -> str:
     """Returns the id of the key that has signed a token."""
-    import jwt
-
     try:
-        return str(jwt.get_unverified_header(token).get("kid"))
+        import jwt
+    except ImportError as error:
+        raise ImportError('Verification of tokens needs the extra "jwt": pip install "janua[jwt]"') from error
+    try:
+        return str(jwt.get_unverified_header(token)["kid"])
+    except KeyError:
+        raise InvalidTokenError("The token names no key") from None
     except jwt.InvalidTokenError as error:
         raise InvalidTokenError(str(error)) from error
 

@@ -12,6 +12,10 @@ class JanuaError(Exception):
     attempts = 1
     """Number of requests that were sent."""
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        # `pickle` and `copy` would call the constructor with the message. Task queues and process pools use them.
+        return type(self).__new__, (type(self), *self.args), self.__dict__
+
 
 class APIConnectionError(JanuaError):
     """No server has responded."""
@@ -39,12 +43,17 @@ class APIError(JanuaError):
     def __init__(self, response: httpx.Response) -> None:
         body = _body(response)
         # SCIM has its own format of errors (RFC 7644 §3.12).
-        error = body.get("error") or {"code": body.get("scimType"), "message": body.get("detail")}
+        error = body.get("error")
+        if not isinstance(error, dict):
+            error = {"code": body.get("scimType"), "message": body.get("detail")}
+        details = error["details"] if isinstance(error.get("details"), list) else []
         self.status = response.status_code
-        self.code: str = error.get("code") or f"http_{self.status}"
+        self.code: str = str(error.get("code") or f"http_{self.status}")
         """Error code of the API, such as `email_already_exists`."""
         self.message: str = error.get("message") or f"The server responded with status {self.status}"
-        self.details = [FieldError(one.get("field", ""), one.get("message", "")) for one in error.get("details") or []]
+        self.details = [
+            FieldError(one.get("field", ""), one.get("message", "")) for one in details if isinstance(one, dict)
+        ]
         """Rejected fields."""
         self.request_id = response.headers.get("X-Request-ID")
         """Id of the request in the logs of the server."""
@@ -55,6 +64,20 @@ class APIError(JanuaError):
     def __str__(self) -> str:
         fields = "".join(f"; {one.field} {one.message}" for one in self.details)
         return f"{self.message}{fields} ({self.code}, request {self.request_id})"
+
+
+class UnexpectedResponseError(APIError):
+    """A redirect, or a success that is not from the API: that of a proxy or a captive portal."""
+
+    def __init__(self, response: httpx.Response) -> None:
+        # The body of a stream is not read.
+        super().__init__(httpx.Response(response.status_code))
+        kind = response.headers.get("Content-Type", "no content") if response.is_success else "a redirect"
+        self.code = "unexpected_response"
+        self.message = (
+            f"The response is not from the API: it is {kind}. Check base_url and the proxies before the server"
+        )
+        self.args = (self.message,)
 
 
 class InvalidRequestError(APIError):
@@ -103,6 +126,12 @@ def error_of(response: httpx.Response) -> APIError:
     """Converts an error response."""
     default = ServerError if response.is_server_error else APIError
     return _BY_STATUS.get(response.status_code, default)(response)
+
+
+def is_session_end(error: JanuaError) -> bool:
+    """True if the server has rejected a session. The 401 of a proxy proves nothing about the session."""
+    codes = {"invalid_token", "session_expired", "session_revoked", "token_used"}
+    return isinstance(error, AuthenticationError) and error.code in codes
 
 
 def _body(response: httpx.Response) -> dict[str, Any]:

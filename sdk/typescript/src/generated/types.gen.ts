@@ -939,7 +939,7 @@ export type CreationOptions = {
     /**
      * Always `none`.
      */
-    attestation: string;
+    attestation: 'none';
     authenticatorSelection: AuthenticatorSelection;
     challenge: string;
     excludeCredentials: Array<Descriptor>;
@@ -1131,7 +1131,7 @@ export type DescribedType = {
  */
 export type Descriptor = {
     id: string;
-    type: string;
+    type: 'public-key';
 };
 
 /**
@@ -2015,7 +2015,7 @@ export type Parameters = {
      * COSE algorithm identifier (RFC 9053).
      */
     alg: number;
-    type: string;
+    type: 'public-key';
 };
 
 /**

@@ -1,5 +1,5 @@
 import type { Body, UrlQuery } from '../api.js';
-import { JanuaError } from '../errors.js';
+import { isSessionEnd, JanuaError } from '../errors.js';
 import type { CallOptions } from '../transport.js';
 import { Resource } from './resource.js';
 
@@ -30,7 +30,7 @@ export type Page =
 
 /** Parameters of a hosted page. */
 export interface PageQuery {
-  /** Id of the tenant, if it is not the default one. */
+  /** Id of the tenant; by default `tenantId` of the client. */
   tenant?: string;
   /** Page of the application that receives a code after the login: one of the tenant's `redirectUrls`. */
   redirectUri?: string;
@@ -81,7 +81,8 @@ export class Auth extends Resource {
       await this.request('POST /auth/logout', { body: { refreshToken } }, options);
     } catch (error) {
       // The session has ended before.
-      if (!(error instanceof JanuaError && error.status === 401)) throw error;
+      const hadNoSession = error instanceof JanuaError && error.code === 'authentication_required';
+      if (!isSessionEnd(error) && !hadNoSession) throw error;
     } finally {
       await session.set(undefined);
     }
@@ -114,7 +115,7 @@ export class Auth extends Resource {
 
   /** Returns the URL of a hosted page. After a login, the browser returns to `redirectUri` with a code. */
   pageUrl(page: Page, query?: PageQuery) {
-    return this.client.url(`GET /ui/${page}`, { query });
+    return this.client.url(`GET /ui/${page}`, { query: { tenant: this.client.tenantId, ...query } });
   }
 }
 
@@ -135,13 +136,7 @@ export class MagicLinks extends Resource {
   }
 }
 
-/**
- * Registration of passkeys, and login with them (WebAuthn). In a browser:
- *
- *     const publicKey = PublicKeyCredential.parseRequestOptionsFromJSON(await janua.auth.passkeys.beginLogin());
- *     const credential = await navigator.credentials.get({ publicKey });
- *     await janua.auth.passkeys.completeLogin(credential.toJSON());
- */
+/** The steps of WebAuthn. In a browser, `registerPasskey` and `signInWithPasskey` of the client perform them. */
 export class PasskeyLogin extends Resource {
   /** Returns the options for `navigator.credentials.create`. */
   beginRegistration(passkey: Body<'POST /auth/passkeys/register/begin'> = {}, options?: CallOptions) {

@@ -1,14 +1,16 @@
 import type { Body, Query } from '../api.js';
-import { list, type Position } from '../list.js';
+import type { JanuaEvent } from '../events.js';
+import type { Events as EventPage } from '../generated/types.gen.js';
+import { type List, list, type Position } from '../list.js';
 import { readLines, readMessages } from '../streams.js';
 import type { CallOptions } from '../transport.js';
-import type { JanuaEvent } from '../webhooks.js';
 import { Resource } from './resource.js';
 
 /** Events of the tenant or of an organization. */
 export class Events extends Resource {
   list(query: Query<'GET /events'> = {}, options?: CallOptions) {
-    return this.items('GET /events', 'events', { query }, options);
+    const events = this.items('GET /events', 'events', { query }, options);
+    return events as List<Omit<EventPage, 'events'> & { events: JanuaEvent[] }, JanuaEvent>;
   }
 
   /**

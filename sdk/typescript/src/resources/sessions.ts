@@ -1,4 +1,4 @@
-import { JanuaError } from '../errors.js';
+import { isSessionEnd } from '../errors.js';
 import { readMessages } from '../streams.js';
 import type { CallOptions } from '../transport.js';
 import { Resource } from './resource.js';
@@ -39,7 +39,7 @@ export class Sessions extends Resource {
         break;
       }
     } catch (error) {
-      if (!(session && error instanceof JanuaError && error.status === 401)) throw error;
+      if (!(session && isSessionEnd(error))) throw error;
     }
     if (session) await this.client.session.remove(session);
     return end;

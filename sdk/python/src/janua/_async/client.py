@@ -1,6 +1,7 @@
 """The client."""
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 from types import TracebackType
@@ -8,10 +9,10 @@ from types import TracebackType
 import httpx
 from typing_extensions import Self, TypedDict, Unpack
 
-from .._async_runtime import RefreshCallback
-from .._processes import PerProcess, for_one_process, no_cookies
+from .._async_runtime import Connections, RefreshCallback
 from .._requests import Nodes, Options
-from ..access_tokens import AccessToken
+from ..access_tokens import AccessToken, claims_of, covers, refresh_time
+from ..errors import APIError, JanuaError, is_session_end
 from ..models import SessionTokens
 from .admin import AsyncAdmin
 from .api_keys import AsyncApiKeys
@@ -24,7 +25,7 @@ from .organizations import AsyncOrganizations
 from .roles import AsyncPermissions, AsyncRoles
 from .scim import AsyncScim
 from .service import AsyncService
-from .session import AsyncSession
+from .session import MAX_REFRESHES, AsyncSession
 from .transport import AsyncTransport
 from .users import AsyncUsers
 
@@ -37,11 +38,13 @@ class ClientOptions(TypedDict, total=False):
     token: str | None
     """Access token of a user, operator token `jop_…` or SCIM token `scim_…`."""
     tenant_id: str | None
-    """Tenant of the requests, if there is no API key."""
+    """Tenant of the hosted pages, and of requests without an API key. It is needed if the tenant is not `default`."""
     organization_id: str | None
     """Organization of requests about roles, webhooks, events and the audit log."""
     idempotency_key: str | None
     """Key of one `POST` request. The server executes repeated requests with the same key once."""
+    client_address: str | None
+    """IP address of the user for whom a server with a secret key sends the requests."""
     timeout: float
     """Time limit of one attempt in seconds; 30 by default."""
     max_retries: int
@@ -60,13 +63,12 @@ class AsyncJanuaClient:
     ) -> None:
         """`base_url` can list several nodes of a cluster. If one fails, the requests continue at the next.
 
-        Each process has its own connections. For use after a `fork`, `http_client` must be a function that creates one.
+        Each process and each event loop has its own connections. To use several, `http_client` must be a function that
+        creates an HTTP client.
         """
-        if isinstance(http_client, httpx.AsyncClient):
-            http_client = for_one_process(http_client)
-        http = PerProcess(http_client or (lambda: httpx.AsyncClient(cookies=no_cookies())))
-        self._use(AsyncTransport(http, Nodes(base_url), Options(**options)))
-        self._keys = AsyncKeys(self.service)
+        self._use(AsyncTransport(Connections(http_client), Nodes(base_url), Options(**options)))
+        self._keys = AsyncKeys(self._transport)
+        self._owns_connections = True
 
     def _use(self, transport: AsyncTransport) -> None:
         self._transport = transport
@@ -87,6 +89,7 @@ class AsyncJanuaClient:
 
     def _with(self, options: Options, session: AsyncSession | None) -> Self:
         client = copy(self)
+        client._owns_connections = False
         client._use(AsyncTransport(self._transport.http, self._transport.nodes, options, session))
         return client
 
@@ -95,7 +98,7 @@ class AsyncJanuaClient:
         session = None if "token" in options else self._transport.session
         client = self._with(replace(self._transport.options, **options), session)
         if "api_key" in options or "tenant_id" in options:
-            client._keys = AsyncKeys(client.service)
+            client._keys = AsyncKeys(client._transport)
         return client
 
     def with_session(self, session: SessionTokens | None, *, on_refresh: RefreshCallback | None = None) -> Self:
@@ -128,10 +131,62 @@ class AsyncJanuaClient:
         """
         return await self._keys.verify(token, audience)
 
+    async def access_token(self) -> str | None:
+        """Returns a valid access token of the session for requests to other servers, whatever the local clock shows."""
+        session = self._transport.session
+        if session is None:
+            return self._transport.options.token
+        token = session.tokens.access_token
+        for _ in range(MAX_REFRESHES):
+            if await self.server_time() < refresh_time(token):
+                break
+            token = await session.renew(token)
+        return token
+
+    async def server_time(self) -> float:
+        """Returns the time of the server in Unix seconds. Expiry times refer to it."""
+        clock = self._transport.nodes.clock
+        if not clock.is_known:
+            with suppress(JanuaError):
+                await self.with_options(token=None, timeout=3, max_retries=0).service.live()
+        return clock.now()
+
+    async def has(self, permission: str, *, organization_id: str | None = None, resource_id: str | None = None) -> bool:
+        """True if the user has a permission, by default in the organization of the session.
+
+        It reads the access token, and requests a check if the token has no `permissions`, or for another organization
+        or a resource. It first verifies the token of the option `token`, which may come from anybody.
+        """
+        token = await self.access_token()
+        if token is None:
+            return False
+        if self._transport.session is None:
+            await self.verify_access_token(token)
+        return await self._has(token, permission, organization_id, resource_id)
+
+    async def _has(self, token: str, permission: str, organization_id: str | None, resource_id: str | None) -> bool:
+        """Checks a permission with a token that is known to come from the server."""
+        claims = claims_of(token)
+        organization_id = organization_id or claims.get("org")
+        if "permissions" in claims and organization_id == claims.get("org") and not resource_id:
+            return covers(claims["permissions"], permission)
+        try:
+            checked = await self.users.check_permissions(
+                claims["sub"],
+                permissions=[permission],
+                context={"organization_id": organization_id, "resource_id": resource_id},
+            )
+        except APIError as error:
+            # A user of several organizations has selected none, or a rule of the organization rejects the session.
+            if (not organization_id and error.status == 400) or error.status in (403, 404) or is_session_end(error):
+                return False
+            raise
+        return checked.results[0].granted
+
     async def aclose(self) -> None:
-        """Closes the connections of this process."""
-        if http := self._transport.http.existing():
-            await http.aclose()
+        """Closes the connections. A client from `with_options` or `with_session` has none of its own."""
+        if self._owns_connections:
+            await self._transport.http.aclose()
 
     async def __aenter__(self) -> Self:
         return self

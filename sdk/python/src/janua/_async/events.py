@@ -2,6 +2,7 @@
 
 from collections.abc import AsyncIterator
 from contextlib import aclosing
+from typing import cast
 
 from typing_extensions import Unpack
 
@@ -10,17 +11,18 @@ from .._async_runtime import sleep
 from .._requests import RECONNECTION_DELAY, Request
 from .._wire import encode, segment
 from ..errors import APIConnectionError, ServerError
+from ..events import JanuaEvent
 from .resource import AsyncList, AsyncResource
 
 
 class AsyncEvents(AsyncResource):
     """Events of the tenant or of an organization."""
 
-    def list(self, **query: Unpack[params.EventsQuery]) -> AsyncList[models.Events, models.Event]:
+    def list(self, **query: Unpack[params.EventsQuery]) -> AsyncList[models.Events, JanuaEvent]:
         """List events after a sequence number, oldest first."""
         return self._list(models.Events, "events", "/events", encode(params.EventsQuery, query))
 
-    async def stream(self, **query: Unpack[params.StreamQuery]) -> AsyncIterator[models.Event]:
+    async def stream(self, **query: Unpack[params.StreamQuery]) -> AsyncIterator[JanuaEvent]:
         """Receive events as they happen.
 
         The stream has no end. After an interruption it continues, at another node if necessary. It omits no event and
@@ -43,7 +45,7 @@ class AsyncEvents(AsyncResource):
                         elif not line:
                             position = received
                             if data:
-                                yield models.Event.model_validate_json(data)
+                                yield cast(JanuaEvent, models.Event.model_validate_json(data))
                             data = ""
             except (APIConnectionError, ServerError):
                 if position is None:

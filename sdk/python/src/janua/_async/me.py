@@ -9,7 +9,7 @@ from .. import models, params
 from .._async_runtime import sleep
 from .._requests import RECONNECTION_DELAY, Request
 from .._wire import encode, segment
-from ..errors import APIConnectionError, AuthenticationError, ServerError
+from ..errors import APIConnectionError, AuthenticationError, ServerError, is_session_end
 from .resource import AsyncList, AsyncResource
 from .transport import AsyncTransport
 
@@ -164,7 +164,7 @@ class AsyncSessions(AsyncResource):
                         if line.startswith("data: "):
                             return str(json.loads(line.removeprefix("data: "))["reason"])
             except AuthenticationError as error:
-                if error.code == "authentication_required":
+                if not is_session_end(error):
                     raise
                 return "unknown"
             except (APIConnectionError, ServerError):

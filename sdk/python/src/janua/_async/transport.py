@@ -2,41 +2,45 @@
 
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
+from dataclasses import replace
+from typing import Any
 
 import httpx
 
-from .._async_runtime import sleep
-from .._processes import PerProcess
+from .._async_runtime import Connections, sleep
 from .._requests import Nodes, Options, Request
-from ..errors import APIConnectionError, AuthenticationError, JanuaError, error_of
-from .session import AsyncSession
+from ..errors import APIConnectionError, AuthenticationError, JanuaError, UnexpectedResponseError, error_of
+from .session import MAX_REFRESHES, AsyncSession
 
-NEEDS_REFRESH = {"session_expired", "invalid_token"}
-"""Errors of an access token that has expired, or whose signing key was revoked."""
+REFRESHES = {"session_expired": MAX_REFRESHES, "invalid_token": 1}
+"""Refreshes after the error of an access token that has expired, or whose signing key is no longer published."""
 
 
 class AsyncTransport:
     """Connection to the server with the credentials of a client."""
 
-    def __init__(
-        self, http: PerProcess[httpx.AsyncClient], nodes: Nodes, options: Options, session: AsyncSession | None = None
-    ) -> None:
+    def __init__(self, http: Connections, nodes: Nodes, options: Options, session: AsyncSession | None = None) -> None:
         self.http = http
         self.nodes = nodes
         self.options = options
         self.session = session
 
+    def with_options(self, **options: Any) -> "AsyncTransport":
+        """Returns a transport with the same connections, other options and no session."""
+        return AsyncTransport(self.http, self.nodes, replace(self.options, **options))
+
     async def send(self, request: Request) -> httpx.Response:
         """Sends a request. If the access token has ended, it refreshes the session and sends the request again."""
         if self.session is None:
             return await self._send(request, self.options.token)
-        token = self.session.tokens.access_token
-        try:
-            return await self._send(request, token)
-        except AuthenticationError as error:
-            if error.code not in NEEDS_REFRESH:
-                raise
-        return await self._send(request, await self.session.renew(token))
+        token, refreshes = self.session.tokens.access_token, 0
+        while True:
+            try:
+                return await self._send(request, token)
+            except AuthenticationError as error:
+                if refreshes >= REFRESHES.get(error.code, 0):
+                    raise
+            token, refreshes = await self.session.renew(token), refreshes + 1
 
     async def _send(self, request: Request, token: str | None) -> httpx.Response:
         attempt = 0
@@ -53,16 +57,21 @@ class AsyncTransport:
             await sleep(delay)
 
     async def _attempt(self, node: str, request: Request, token: str | None) -> httpx.Response:
-        http, url = self.http.get(), node + request.path
+        http, url = await self.http.get(), node + request.path
         outgoing = http.build_request(request.method, url, **request.arguments(self.options, token))
         try:
-            response = await http.send(outgoing, stream=request.is_stream)
+            # A redirect would send keys, passwords and refresh tokens to another server.
+            response = await http.send(outgoing, stream=request.is_stream, follow_redirects=False)
             if response.is_error:
                 await response.aread()
-        except httpx.TransportError as error:
+        except httpx.RequestError as error:
             raise APIConnectionError(f"{node} does not respond: {error!r}") from error
         if response.is_error:
             raise error_of(response)
+        if not request.accepts(response):
+            await response.aclose()
+            raise UnexpectedResponseError(response)
+        self.nodes.clock.observe(response)
         return response
 
     async def stream(self, request: Request) -> AsyncGenerator[bytes, None]:
@@ -71,7 +80,7 @@ class AsyncTransport:
         try:
             async for chunk in response.aiter_bytes():
                 yield chunk
-        except httpx.TransportError as error:
+        except httpx.RequestError as error:
             raise APIConnectionError(f"The response is incomplete: {error!r}") from error
         finally:
             await response.aclose()

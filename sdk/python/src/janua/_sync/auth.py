@@ -67,7 +67,7 @@ class Auth(Resource):
 
     def page_url(self, page: str, **query: str) -> str:
         """Get the address of a hosted page such as `sign-in`. It redirects to `redirect_uri` with a code."""
-        return self._url(f"/ui/{segment(page)}", query)
+        return self._url(f"/ui/{segment(page)}", {"tenant": self._transport.options.tenant_id, **query})
 
 
 class MagicLinks(Resource):

@@ -1,6 +1,7 @@
 """The client."""
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 from types import TracebackType
@@ -8,10 +9,10 @@ from types import TracebackType
 import httpx
 from typing_extensions import Self, TypedDict, Unpack
 
-from .._processes import PerProcess, for_one_process, no_cookies
 from .._requests import Nodes, Options
-from .._sync_runtime import RefreshCallback
-from ..access_tokens import AccessToken
+from .._sync_runtime import Connections, RefreshCallback
+from ..access_tokens import AccessToken, claims_of, covers, refresh_time
+from ..errors import APIError, JanuaError, is_session_end
 from ..models import SessionTokens
 from .admin import Admin
 from .api_keys import ApiKeys
@@ -24,7 +25,7 @@ from .organizations import Organizations
 from .roles import Permissions, Roles
 from .scim import Scim
 from .service import Service
-from .session import Session
+from .session import MAX_REFRESHES, Session
 from .transport import Transport
 from .users import Users
 
@@ -37,11 +38,13 @@ class ClientOptions(TypedDict, total=False):
     token: str | None
     """Access token of a user, operator token `jop_…` or SCIM token `scim_…`."""
     tenant_id: str | None
-    """Tenant of the requests, if there is no API key."""
+    """Tenant of the hosted pages, and of requests without an API key. It is needed if the tenant is not `default`."""
     organization_id: str | None
     """Organization of requests about roles, webhooks, events and the audit log."""
     idempotency_key: str | None
     """Key of one `POST` request. The server executes repeated requests with the same key once."""
+    client_address: str | None
+    """IP address of the user for whom a server with a secret key sends the requests."""
     timeout: float
     """Time limit of one attempt in seconds; 30 by default."""
     max_retries: int
@@ -60,13 +63,12 @@ class JanuaClient:
     ) -> None:
         """`base_url` can list several nodes of a cluster. If one fails, the requests continue at the next.
 
-        Each process has its own connections. For use after a `fork`, `http_client` must be a function that creates one.
+        Each process and each event loop has its own connections. To use several, `http_client` must be a function that
+        creates an HTTP client.
         """
-        if isinstance(http_client, httpx.Client):
-            http_client = for_one_process(http_client)
-        http = PerProcess(http_client or (lambda: httpx.Client(cookies=no_cookies())))
-        self._use(Transport(http, Nodes(base_url), Options(**options)))
-        self._keys = Keys(self.service)
+        self._use(Transport(Connections(http_client), Nodes(base_url), Options(**options)))
+        self._keys = Keys(self._transport)
+        self._owns_connections = True
 
     def _use(self, transport: Transport) -> None:
         self._transport = transport
@@ -87,6 +89,7 @@ class JanuaClient:
 
     def _with(self, options: Options, session: Session | None) -> Self:
         client = copy(self)
+        client._owns_connections = False
         client._use(Transport(self._transport.http, self._transport.nodes, options, session))
         return client
 
@@ -95,7 +98,7 @@ class JanuaClient:
         session = None if "token" in options else self._transport.session
         client = self._with(replace(self._transport.options, **options), session)
         if "api_key" in options or "tenant_id" in options:
-            client._keys = Keys(client.service)
+            client._keys = Keys(client._transport)
         return client
 
     def with_session(self, session: SessionTokens | None, *, on_refresh: RefreshCallback | None = None) -> Self:
@@ -128,10 +131,62 @@ class JanuaClient:
         """
         return self._keys.verify(token, audience)
 
+    def access_token(self) -> str | None:
+        """Returns a valid access token of the session for requests to other servers, whatever the local clock shows."""
+        session = self._transport.session
+        if session is None:
+            return self._transport.options.token
+        token = session.tokens.access_token
+        for _ in range(MAX_REFRESHES):
+            if self.server_time() < refresh_time(token):
+                break
+            token = session.renew(token)
+        return token
+
+    def server_time(self) -> float:
+        """Returns the time of the server in Unix seconds. Expiry times refer to it."""
+        clock = self._transport.nodes.clock
+        if not clock.is_known:
+            with suppress(JanuaError):
+                self.with_options(token=None, timeout=3, max_retries=0).service.live()
+        return clock.now()
+
+    def has(self, permission: str, *, organization_id: str | None = None, resource_id: str | None = None) -> bool:
+        """True if the user has a permission, by default in the organization of the session.
+
+        It reads the access token, and requests a check if the token has no `permissions`, or for another organization
+        or a resource. It first verifies the token of the option `token`, which may come from anybody.
+        """
+        token = self.access_token()
+        if token is None:
+            return False
+        if self._transport.session is None:
+            self.verify_access_token(token)
+        return self._has(token, permission, organization_id, resource_id)
+
+    def _has(self, token: str, permission: str, organization_id: str | None, resource_id: str | None) -> bool:
+        """Checks a permission with a token that is known to come from the server."""
+        claims = claims_of(token)
+        organization_id = organization_id or claims.get("org")
+        if "permissions" in claims and organization_id == claims.get("org") and not resource_id:
+            return covers(claims["permissions"], permission)
+        try:
+            checked = self.users.check_permissions(
+                claims["sub"],
+                permissions=[permission],
+                context={"organization_id": organization_id, "resource_id": resource_id},
+            )
+        except APIError as error:
+            # A user of several organizations has selected none, or a rule of the organization rejects the session.
+            if (not organization_id and error.status == 400) or error.status in (403, 404) or is_session_end(error):
+                return False
+            raise
+        return checked.results[0].granted
+
     def close(self) -> None:
-        """Closes the connections of this process."""
-        if http := self._transport.http.existing():
-            http.close()
+        """Closes the connections. A client from `with_options` or `with_session` has none of its own."""
+        if self._owns_connections:
+            self._transport.http.close()
 
     def __enter__(self) -> Self:
         return self

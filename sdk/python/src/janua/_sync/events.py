@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from contextlib import closing
+from typing import cast
 
 from typing_extensions import Unpack
 
@@ -10,17 +11,18 @@ from .._requests import RECONNECTION_DELAY, Request
 from .._sync_runtime import sleep
 from .._wire import encode, segment
 from ..errors import APIConnectionError, ServerError
+from ..events import JanuaEvent
 from .resource import List, Resource
 
 
 class Events(Resource):
     """Events of the tenant or of an organization."""
 
-    def list(self, **query: Unpack[params.EventsQuery]) -> List[models.Events, models.Event]:
+    def list(self, **query: Unpack[params.EventsQuery]) -> List[models.Events, JanuaEvent]:
         """List events after a sequence number, oldest first."""
         return self._list(models.Events, "events", "/events", encode(params.EventsQuery, query))
 
-    def stream(self, **query: Unpack[params.StreamQuery]) -> Iterator[models.Event]:
+    def stream(self, **query: Unpack[params.StreamQuery]) -> Iterator[JanuaEvent]:
         """Receive events as they happen.
 
         The stream has no end. After an interruption it continues, at another node if necessary. It omits no event and
@@ -43,7 +45,7 @@ class Events(Resource):
                         elif not line:
                             position = received
                             if data:
-                                yield models.Event.model_validate_json(data)
+                                yield cast(JanuaEvent, models.Event.model_validate_json(data))
                             data = ""
             except (APIConnectionError, ServerError):
                 if position is None:

@@ -9,7 +9,7 @@ from .. import models, params
 from .._requests import RECONNECTION_DELAY, Request
 from .._sync_runtime import sleep
 from .._wire import encode, segment
-from ..errors import APIConnectionError, AuthenticationError, ServerError
+from ..errors import APIConnectionError, AuthenticationError, ServerError, is_session_end
 from .resource import List, Resource
 from .transport import Transport
 
@@ -160,7 +160,7 @@ class Sessions(Resource):
                         if line.startswith("data: "):
                             return str(json.loads(line.removeprefix("data: "))["reason"])
             except AuthenticationError as error:
-                if error.code == "authentication_required":
+                if not is_session_end(error):
                     raise
                 return "unknown"
             except (APIConnectionError, ServerError):

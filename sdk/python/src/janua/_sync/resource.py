@@ -7,12 +7,20 @@ import httpx
 
 from .._model import Model
 from .._requests import Request
-from ..errors import NotFoundError
+from ..errors import NotFoundError, UnexpectedResponseError
 from .transport import Transport
 
 M = TypeVar("M", bound=Model)
 Page = TypeVar("Page", bound=Model)
 Item = TypeVar("Item")
+
+
+def _data(model: type[M], response: httpx.Response) -> M:
+    """Returns the `data` of a response."""
+    try:
+        return model.model_validate(response.json()["data"])
+    except (ValueError, KeyError, TypeError) as error:
+        raise UnexpectedResponseError(response) from error
 
 
 class List(Generic[Page, Item]):
@@ -48,7 +56,7 @@ class List(Generic[Page, Item]):
         is_post = self._method == "POST"
         request = Request(self._method, self._path, query=None if is_post else query, json=query if is_post else None)
         response = self._transport.send(request)
-        return self._page.model_validate(response.json()["data"])
+        return _data(self._page, response)
 
     @staticmethod
     def _next(page: Page, query: dict[str, Any], count: int) -> dict[str, Any]:
@@ -71,7 +79,7 @@ class Resource:
     ) -> M:
         """Sends a request, and returns the `data` of the response."""
         response = self._transport.send(Request(method, path, query, json))
-        return returns.model_validate(response.json()["data"])
+        return _data(returns, response)
 
     def _run(self, method: str, path: str, json: Any = None) -> None:
         """Sends a request whose response has no data."""

@@ -4,8 +4,11 @@ from typing import Protocol
 
 from .._processes import PerProcess
 from .._sync_runtime import Lock, RefreshCallback, completed
-from ..errors import AuthenticationError
+from ..errors import AuthenticationError, is_session_end
 from ..models import SessionTokens
+
+MAX_REFRESHES = 2
+"""A repeated refresh receives the access token of the lost response. If that has expired, a second refresh follows."""
 
 
 class Refresh(Protocol):
@@ -37,8 +40,10 @@ class Session:
                 try:
                     self.tokens = self._refresh(self.tokens)
                 except AuthenticationError as error:
-                    self._end = error
+                    if is_session_end(error):
+                        self._end = error
                     raise
+                # If this fails, the stored predecessor still obtains these tokens with its key.
                 if self._on_refresh:
                     self._on_refresh(self.tokens)
             return self.tokens.access_token

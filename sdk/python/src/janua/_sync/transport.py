@@ -2,41 +2,45 @@
 
 from collections.abc import Generator
 from contextlib import closing
+from dataclasses import replace
+from typing import Any
 
 import httpx
 
-from .._processes import PerProcess
 from .._requests import Nodes, Options, Request
-from .._sync_runtime import sleep
-from ..errors import APIConnectionError, AuthenticationError, JanuaError, error_of
-from .session import Session
+from .._sync_runtime import Connections, sleep
+from ..errors import APIConnectionError, AuthenticationError, JanuaError, UnexpectedResponseError, error_of
+from .session import MAX_REFRESHES, Session
 
-NEEDS_REFRESH = {"session_expired", "invalid_token"}
-"""Errors of an access token that has expired, or whose signing key was revoked."""
+REFRESHES = {"session_expired": MAX_REFRESHES, "invalid_token": 1}
+"""Refreshes after the error of an access token that has expired, or whose signing key is no longer published."""
 
 
 class Transport:
     """Connection to the server with the credentials of a client."""
 
-    def __init__(
-        self, http: PerProcess[httpx.Client], nodes: Nodes, options: Options, session: Session | None = None
-    ) -> None:
+    def __init__(self, http: Connections, nodes: Nodes, options: Options, session: Session | None = None) -> None:
         self.http = http
         self.nodes = nodes
         self.options = options
         self.session = session
 
+    def with_options(self, **options: Any) -> "Transport":
+        """Returns a transport with the same connections, other options and no session."""
+        return Transport(self.http, self.nodes, replace(self.options, **options))
+
     def send(self, request: Request) -> httpx.Response:
         """Sends a request. If the access token has ended, it refreshes the session and sends the request again."""
         if self.session is None:
             return self._send(request, self.options.token)
-        token = self.session.tokens.access_token
-        try:
-            return self._send(request, token)
-        except AuthenticationError as error:
-            if error.code not in NEEDS_REFRESH:
-                raise
-        return self._send(request, self.session.renew(token))
+        token, refreshes = self.session.tokens.access_token, 0
+        while True:
+            try:
+                return self._send(request, token)
+            except AuthenticationError as error:
+                if refreshes >= REFRESHES.get(error.code, 0):
+                    raise
+            token, refreshes = self.session.renew(token), refreshes + 1
 
     def _send(self, request: Request, token: str | None) -> httpx.Response:
         attempt = 0
@@ -56,13 +60,18 @@ class Transport:
         http, url = self.http.get(), node + request.path
         outgoing = http.build_request(request.method, url, **request.arguments(self.options, token))
         try:
-            response = http.send(outgoing, stream=request.is_stream)
+            # A redirect would send keys, passwords and refresh tokens to another server.
+            response = http.send(outgoing, stream=request.is_stream, follow_redirects=False)
             if response.is_error:
                 response.read()
-        except httpx.TransportError as error:
+        except httpx.RequestError as error:
             raise APIConnectionError(f"{node} does not respond: {error!r}") from error
         if response.is_error:
             raise error_of(response)
+        if not request.accepts(response):
+            response.close()
+            raise UnexpectedResponseError(response)
+        self.nodes.clock.observe(response)
         return response
 
     def stream(self, request: Request) -> Generator[bytes, None]:
@@ -71,7 +80,7 @@ class Transport:
         try:
             for chunk in response.iter_bytes():
                 yield chunk
-        except httpx.TransportError as error:
+        except httpx.RequestError as error:
             raise APIConnectionError(f"The response is incomplete: {error!r}") from error
         finally:
             response.close()

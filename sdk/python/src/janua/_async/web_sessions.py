@@ -1,0 +1,149 @@
+"""Requests to Janua about the sessions of the visitors of a web application."""
+
+import ipaddress
+import secrets
+import time
+from contextlib import suppress
+from dataclasses import dataclass, field
+from weakref import WeakValueDictionary
+
+from .._async_runtime import Lock
+from .._web.settings import Settings
+from .._web.values import CookieSession, SessionUser
+from ..access_tokens import claims_of, refresh_time
+from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
+from ..models import DeviceSession, SessionTokens
+from .client import AsyncJanuaClient
+
+NEEDS_LOGIN = {"account_suspended", "sso_required"}
+"""Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help."""
+
+
+@dataclass
+class Renewal:
+    """The refresh or check that parallel requests with the same cookie share."""
+
+    lock: Lock = field(default_factory=Lock)
+    is_done: bool = False
+    session: CookieSession | None = None
+    error: JanuaError | None = None
+
+
+class AsyncWebSessions:
+    """Start, renewal and end of sessions.
+
+    Invariant: this object stores no session. Requests share only the running renewal for the same tokens.
+    """
+
+    def __init__(self, settings: Settings) -> None:
+        self._settings = settings
+        self._renewals: WeakValueDictionary[tuple[str, str], Renewal] = WeakValueDictionary()
+        self.server = AsyncJanuaClient(
+            base_url=settings.base_urls,
+            api_key=settings.api_key,
+            tenant_id=settings.tenant_id,
+            timeout=settings.timeout,
+            max_retries=settings.max_retries,
+        )
+
+    def client_of(self, access_token: str | None) -> AsyncJanuaClient:
+        """Returns a client that acts as a user. Without the secret key, it has the user's rights and rate limit."""
+        client = self.server.with_options(api_key=None, token=access_token)
+        client._keys = self.server._keys
+        return client
+
+    async def start(self, code: str, code_verifier: str, address: str | None) -> CookieSession:
+        """Exchanges the code of a login."""
+        tokens = (await self._server_for(address).auth.oauth.exchange(code=code, code_verifier=code_verifier)).session
+        # The owner of another tenant chooses its addresses and permissions.
+        if tokens is None or claims_of(tokens.access_token).get("tid") != self._settings.tenant_id:
+            raise InvalidTokenError("The code is not from a login of this tenant")
+        return await self._session_of(tokens, await self._user_of(tokens.access_token, self._settings.max_retries))
+
+    async def renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
+        """Returns the session after a refresh or check that was due, or `None` if it has ended."""
+        now = time.time()
+        if abs(now - session.checked_at) < self._settings.check_interval and now < session.refresh_at:
+            return session
+        key = (session.access_token, session.refresh_key)
+        renewal = self._renewals.setdefault(key, Renewal())
+        async with renewal.lock:
+            if not renewal.is_done:
+                try:
+                    renewal.session = await self._renew(session, address)
+                except JanuaError as error:
+                    renewal.error = error
+                finally:
+                    self._renewals.pop(key, None)
+                renewal.is_done = True
+        if renewal.error:
+            raise renewal.error
+        return renewal.session
+
+    async def switch(self, session: CookieSession, organization_id: str, address: str | None) -> CookieSession:
+        """Selects the organization in which the session acts."""
+        user = self._server_for(address).with_options(token=session.access_token)
+        token = (await user.organizations.switch(organization_id)).access_token
+        return session.model_copy(update={"access_token": token, "refresh_at": await self._refresh_at(token)})
+
+    async def end(self, session: CookieSession, address: str | None) -> None:
+        """Revokes the session, and the browser's session at the hosted pages."""
+        try:
+            await self._server_for(address).auth.logout(refresh_token=session.refresh_token)
+        except APIError as error:
+            if not _has_ended(error):
+                raise
+
+    async def _renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
+        once_at_each_node = len(self._settings.base_urls) - 1
+        user = session.user
+        if time.time() < session.refresh_at:
+            try:
+                user = await self._user_of(session.access_token, once_at_each_node)
+                return session.model_copy(update={"user": user, "checked_at": time.time()})
+            except JanuaError as error:
+                # Decision: during an outage, a session lasts as long as its access token. A 429 is no outage, because
+                # visitors can cause it.
+                if not (isinstance(error, APIError) and 400 <= error.status < 500):
+                    return session.model_copy(update={"checked_at": time.time()})
+                # Only a refresh tells a revoked session from a revoked signing key.
+                if not _has_ended(error):
+                    raise
+        try:
+            server = self._server_for(address).with_options(idempotency_key=session.refresh_key)
+            tokens = await server.auth.refresh(refresh_token=session.refresh_token)
+        except APIError as error:
+            if _has_ended(error):
+                return None
+            raise
+        # The refresh has checked the session, so the previous profile can stay.
+        with suppress(JanuaError):
+            user = await self._user_of(tokens.access_token, once_at_each_node)
+        return await self._session_of(tokens, user)
+
+    def _server_for(self, address: str | None) -> AsyncJanuaClient:
+        try:
+            return self.server.with_options(client_address=str(ipaddress.ip_address(address or "")))
+        except ValueError:
+            return self.server
+
+    async def _session_of(self, tokens: SessionTokens | DeviceSession, user: SessionUser) -> CookieSession:
+        return CookieSession(
+            access_token=tokens.access_token,
+            refresh_token=tokens.refresh_token,
+            refresh_key=secrets.token_urlsafe(16),
+            refresh_at=await self._refresh_at(tokens.access_token),
+            checked_at=time.time(),
+            user=user,
+        )
+
+    async def _refresh_at(self, access_token: str) -> float:
+        return refresh_time(access_token) - await self.server.server_time() + time.time()
+
+    async def _user_of(self, access_token: str, max_retries: int) -> SessionUser:
+        profile = await self.client_of(access_token).with_options(max_retries=max_retries).users.me.get()
+        return SessionUser.model_validate(profile, from_attributes=True)
+
+
+def _has_ended(error: APIError) -> bool:
+    return is_session_end(error) or error.code in NEEDS_LOGIN

@@ -1,0 +1,206 @@
+"""Login of a web application: routes, session cookies and guards, independent of the framework."""
+
+import re
+from functools import cached_property
+from urllib.parse import urlencode
+
+from typing_extensions import Unpack
+
+from .._web.cookies import NO_STORE, Cookie, Cookies
+from .._web.messages import (
+    Reply,
+    RequestHead,
+    failure,
+    local_path,
+    redirect,
+    reject,
+    reject_anonymous,
+    reject_cross_origin,
+)
+from .._web.settings import AuthOptions, Settings
+from .._web.values import LOGIN_LIFETIME, SESSION_LIFETIME, CookieSession, PendingLogin, SessionUser
+from ..access_tokens import AccessToken, claims_of
+from ..errors import InvalidTokenError, JanuaError
+from .client import JanuaClient
+from .web_sessions import WebSessions
+
+SESSION = "session"
+LOGIN = "login-"
+MAX_LOGINS = 3
+"""Logins that a browser can have open. More cookies could exceed a server's limit for headers."""
+METHODS = {"login": "GET", "callback": "GET", "logout": "POST", "switch": "POST"}
+
+
+class Visitor:
+    """The sender of one request."""
+
+    def __init__(
+        self,
+        auth: "WebAuth",
+        request: RequestHead,
+        cookies: list[Cookie],
+        session: CookieSession | None = None,
+        error: JanuaError | None = None,
+    ) -> None:
+        self._auth = auth
+        self._request = request
+        self.cookies = cookies
+        """Cookies for the response. The middleware adds them."""
+        self.user: SessionUser | None = session.user if session else None
+        """The user, or `None` if nobody is signed in."""
+        self.access_token = session.access_token if session else None
+        """Token for requests to your other servers."""
+        # The cookie is authenticated, and its token came from Janua.
+        self.claims = AccessToken.model_validate(claims_of(session.access_token)) if session else None
+        """Claims of the access token, such as `organization_id` and `roles`."""
+        self.error = error
+        """Failure of a necessary refresh or check. The visitor then has no `user`, but keeps the cookie."""
+
+    @cached_property
+    def client(self) -> JanuaClient:
+        """Client that acts as the user during this request. It has no secret key."""
+        return self._auth._sessions.client_of(self.access_token)
+
+    def cache_control(self, given: str | None) -> str | None:
+        """Returns `Cache-Control` for the response, or `None` if the response is for everybody.
+
+        No cache may give the page or the cookie of one visitor to others. The caller also sets `Vary: Cookie`.
+        """
+        if self.cookies:
+            return NO_STORE
+        return (given or NO_STORE) if self.user else None
+
+    def has(self, permission: str, *, organization_id: str | None = None, resource_id: str | None = None) -> bool:
+        """True if the user has a permission, by default in the organization of the session.
+
+        Invariant: without `organization_id`, it is true only if the claims name an organization. The application
+        selects its data by that claim.
+        """
+        organization_id = organization_id or (self.claims.organization_id if self.claims else None)
+        if self.access_token is None or organization_id is None:
+            return False
+        return self.client._has(self.access_token, permission, organization_id, resource_id)
+
+    def guard(self, permission: str | None = None) -> Reply | None:
+        """Returns `None` for a user with the permission, and else the response that rejects the request.
+
+        That is a redirect to the login for a page, 401, 403 or 503. It also rejects changes that a page of another
+        origin requests.
+        """
+        request, settings = self._request, self._auth._settings
+        if rejection := reject_cross_origin(request, settings.origin):
+            return rejection
+        if self.error:
+            return failure(request, self.error)
+        if self.user is None:
+            if not request.is_read or not request.accepts_page:
+                return reject_anonymous(request)
+            return redirect(f"{settings.origin}{settings.base_path}/login?{urlencode({'returnTo': request.target})}")
+        try:
+            if permission is None or self.has(permission):
+                return None
+        except JanuaError as error:
+            return failure(request, error)
+        return reject(request, 403, "insufficient_permissions", f"You need the permission {permission}.")
+
+
+class WebAuth:
+    """Routes and session cookies of an application."""
+
+    def __init__(self, **options: Unpack[AuthOptions]) -> None:
+        self._settings = Settings(options)
+        self._sessions = WebSessions(self._settings)
+
+    def authenticate(self, request: RequestHead) -> Visitor:
+        """Returns the visitor of a request, and refreshes the session if necessary."""
+        cookies = Cookies(self._settings, request.headers.get("cookie", ""))
+        stored = cookies.get(SESSION, CookieSession)
+        if stored is None:
+            return Visitor(self, request, [])
+        try:
+            session = self._sessions.renew(stored, request.client_address)
+        except JanuaError as error:
+            return Visitor(self, request, [], error=error)
+        if session is None:
+            cookies.delete(SESSION)
+        elif session is not stored:
+            cookies.set(SESSION, session, SESSION_LIFETIME)
+        return Visitor(self, request, cookies.changes, session)
+
+    def handle(self, request: RequestHead) -> Reply | None:
+        """Serves the routes below `base_path`, and returns `None` for other requests.
+
+        Each route but the callback ends at the page in its parameter `returnTo`.
+
+        - `GET /auth/login`, with `page=sign-up` for the registration
+        - `GET /auth/callback`
+        - `POST /auth/logout`
+        - `POST /auth/switch?organizationId=…`
+        """
+        directory, _, route = request.path.rpartition("/")
+        if directory != self._settings.base_path or route not in METHODS:
+            return None
+        if request.method != METHODS[route]:
+            reply = reject(request, 405, "method_not_allowed", f"This address needs a {METHODS[route]} request.")
+            reply.headers["Allow"] = METHODS[route]
+            return reply
+        if rejection := reject_cross_origin(request, self._settings.origin):
+            return rejection
+        cookies = Cookies(self._settings, request.headers.get("cookie", ""))
+        routes = {"login": self._login, "callback": self._callback, "logout": self._logout, "switch": self._switch}
+        try:
+            reply = routes[route](request, cookies)
+        except InvalidTokenError as error:
+            reply = reject(request, 401, "invalid_token", str(error))
+        except JanuaError as error:
+            reply = failure(request, error)
+        reply.cookies = cookies.changes
+        return reply
+
+    def _return_to(self, request: RequestHead) -> str:
+        path = local_path(request.parameter("returnTo"), self._settings.origin)
+        # A return to the login would start the next one.
+        return "/" if path.startswith(f"{self._settings.base_path}/") else path
+
+    def _login(self, request: RequestHead, cookies: Cookies) -> Reply:
+        for name in [name for name in cookies.names() if name.startswith(LOGIN)][: 1 - MAX_LOGINS]:
+            cookies.delete(name)
+        login = PendingLogin(return_to=self._return_to(request))
+        cookies.set(LOGIN + login.state, login, LOGIN_LIFETIME)
+        page = "sign-up" if request.parameter("page") == "sign-up" else "sign-in"
+        callback = f"{self._settings.origin}{self._settings.base_path}/callback"
+        return redirect(self._sessions.server.auth.page_url(page, redirect_uri=callback, **login.query()))
+
+    def _callback(self, request: RequestHead, cookies: Cookies) -> Reply:
+        name = LOGIN + request.parameter("state")
+        login = cookies.get(name, PendingLogin)
+        if login is None or not login.is_pending:
+            return reject(request, 400, "invalid_state", "The login has expired, or was not started in this browser")
+        cookies.delete(name)
+        if not (code := request.parameter("code")):
+            error = request.parameter("error")
+            error = error if re.fullmatch("[a-z_]{1,64}", error) else "login_failed"
+            return reject(request, 400, error, f"The login has failed: {error}")
+        session = self._sessions.start(code, login.code_verifier, request.client_address)
+        cookies.set(SESSION, session, SESSION_LIFETIME)
+        return redirect(self._settings.origin + login.return_to)
+
+    def _logout(self, request: RequestHead, cookies: Cookies) -> Reply:
+        """Deletes the cookie also if Janua is unavailable. The response then reports the failure."""
+        session = cookies.get(SESSION, CookieSession)
+        cookies.delete(SESSION)
+        if session:
+            self._sessions.end(session, request.client_address)
+        return redirect(self._settings.origin + self._return_to(request))
+
+    def _switch(self, request: RequestHead, cookies: Cookies) -> Reply:
+        organization_id = request.parameter("organizationId")
+        if not re.fullmatch(r"\w+", organization_id, re.ASCII):
+            return reject(request, 400, "validation_error", "The parameter organizationId must be an id")
+        stored = cookies.get(SESSION, CookieSession)
+        session = self._sessions.renew(stored, request.client_address) if stored else None
+        if session is None:
+            return reject_anonymous(request)
+        session = self._sessions.switch(session, organization_id, request.client_address)
+        cookies.set(SESSION, session, SESSION_LIFETIME)
+        return redirect(self._settings.origin + self._return_to(request))

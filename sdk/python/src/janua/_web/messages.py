@@ -1,0 +1,104 @@
+"""Requests and responses, independent of the framework."""
+
+import json
+import logging
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from urllib.parse import parse_qsl, quote
+
+from ..errors import APIError, JanuaError
+from .cookies import NO_STORE, Cookie
+
+
+@dataclass(frozen=True)
+class RequestHead:
+    """The parts of a request that the login reads. It never reads a body."""
+
+    method: str
+    path: str
+    """Decoded path."""
+    query: str = field(repr=False)
+    headers: Mapping[str, str] = field(repr=False)
+    """Headers by their names in lower case."""
+    client_address: str | None = None
+    """IP address of the visitor, from a source that the visitor cannot forge. Janua limits logins for each address."""
+
+    @property
+    def is_read(self) -> bool:
+        return self.method in ("GET", "HEAD", "OPTIONS")
+
+    @property
+    def accepts_page(self) -> bool:
+        return "text/html" in self.headers.get("accept", "")
+
+    @property
+    def target(self) -> str:
+        return quote(self.path) + (f"?{self.query}" if self.query else "")
+
+    def parameter(self, name: str) -> str:
+        return dict(parse_qsl(self.query)).get(name, "")
+
+
+@dataclass
+class Reply:
+    """A response of the login. No cache may store it."""
+
+    status: int
+    headers: dict[str, str]
+    message: str = ""
+    body: str = ""
+    media_type: str = "text/plain; charset=utf-8"
+    cookies: list[Cookie] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        self.headers |= {"Cache-Control": NO_STORE, "X-Content-Type-Options": "nosniff"}
+
+
+def redirect(location: str) -> Reply:
+    return Reply(303, {"Location": location})
+
+
+def reject(request: RequestHead, status: int, code: str, message: str) -> Reply:
+    """Returns a text for a page that a browser opens, and else the error form of the API."""
+    if request.accepts_page:
+        return Reply(status, {}, message, message)
+    body = json.dumps({"success": False, "error": {"code": code, "message": message}})
+    return Reply(status, {}, message, body, "application/json")
+
+
+def reject_anonymous(request: RequestHead) -> Reply:
+    return reject(request, 401, "authentication_required", "Sign in to continue.")
+
+
+def failure(request: RequestHead, error: JanuaError) -> Reply:
+    """Converts the error of a request to Janua."""
+    if isinstance(error, APIError) and 400 <= error.status < 500:
+        is_from_proxy = error.code.startswith("http_")
+        if error.status != 429 and not is_from_proxy:
+            return reject(request, error.status, error.code, error.message)
+    # The message of Janua may describe the deployment, so only the log contains it.
+    logging.getLogger("janua").error("Janua is unavailable: %s", error)
+    reply = reject(request, 503, "service_unavailable", "Sign-in is unavailable. Try again in a moment.")
+    reply.headers["Retry-After"] = str(getattr(error, "retry_after", None) or 5)
+    return reply
+
+
+def reject_cross_origin(request: RequestHead, origin: str) -> Reply | None:
+    """Rejects a change that a page of another origin requests (CSRF).
+
+    `SameSite` alone would admit other subdomains. Browsers send one of the two headers with each such request.
+    """
+    site = request.headers.get("sec-fetch-site")
+    is_own = site in ("same-origin", "none") if site else request.headers.get("origin", origin) == origin
+    if is_own or request.is_read:
+        return None
+    return reject(request, 403, "cross_origin_request", "This request must come from a page of the application.")
+
+
+def local_path(address: str, origin: str) -> str:
+    """Returns the path and query of an address of the application. Every other address yields `/`."""
+    # Browsers read a backslash as a slash, and skip tabs and line breaks. The encoding removes all of them.
+    path = quote(address.removeprefix(origin), safe="/?#%&=+:@!$'()*,;")
+    # A cookie limits the length.
+    return path if re.match("/(?!/)", path) and len(path) <= 1024 else "/"

@@ -1,0 +1,99 @@
+"""Parts of the login that the examples do not use. `sdk/typescript/test/applications` runs and attacks those."""
+
+import secrets
+import time
+from collections.abc import Callable
+from typing import Annotated, Any
+
+import django
+import pytest
+from conftest import API_KEY, PASSWORD, URLS, new_address
+from django.conf import settings
+from django.http import HttpRequest, HttpResponse
+from django.test import Client
+from django.urls import path
+from django.views.decorators.cache import cache_page
+from fastapi import Depends, FastAPI, Response
+from fastapi.testclient import TestClient
+
+import janua.django
+import janua.fastapi
+from janua import JanuaClient
+from janua._sync.web_sessions import WebSessions
+from janua._web.cookies import Cookies
+from janua._web.settings import AuthOptions, Settings
+
+OPTIONS: AuthOptions = {
+    "base_url": URLS,
+    "api_key": API_KEY,
+    "app_url": "https://app.example.com",
+    "cookie_secret": secrets.token_urlsafe(32),
+}
+SERVER = JanuaClient(api_key=API_KEY, base_url=URLS)
+
+settings.configure(
+    ROOT_URLCONF=__name__, ALLOWED_HOSTS=["*"], MIDDLEWARE=["janua.django.JanuaMiddleware"], JANUA=OPTIONS
+)
+django.setup()
+
+
+def signed_in() -> tuple[str, dict[str, str]]:
+    """Returns the id of a new user, and the headers of the user's browser."""
+    tokens = SERVER.auth.register(email=new_address(), password=PASSWORD).session
+    assert tokens
+    sessions, cookies = WebSessions(Settings(OPTIONS)), Cookies(Settings(OPTIONS), "")
+    session = sessions._session_of(tokens, sessions._user_of(tokens.access_token, 0))
+    cookies.set("session", session, 60)
+    return session.user.id, {"Cookie": "; ".join(f"{one.name}={one.value}" for one in cookies.changes)}
+
+
+@cache_page(60)  # type: ignore[untyped-decorator]
+@janua.django.require_auth()
+def cached(request: HttpRequest) -> HttpResponse:
+    return HttpResponse(request.visitor.user.id)
+
+
+@janua.django.require_auth()
+async def public(request: HttpRequest) -> HttpResponse:
+    return HttpResponse(request.visitor.user.id, headers={"Cache-Control": "public"})
+
+
+urlpatterns = [path("cached", cached), path("public", public)]
+
+app = FastAPI()
+app.add_middleware(janua.fastapi.JanuaMiddleware, **OPTIONS)
+
+
+@app.api_route("/public", methods=["GET", "POST"])
+async def page(user: Annotated[janua.fastapi.SessionUser, Depends(janua.fastapi.require_auth())]) -> Response:
+    return Response(user.id, headers={"Cache-Control": "public"})
+
+
+@pytest.mark.parametrize("new_browser", [Client, lambda: TestClient(app)])
+def test_a_session_is_checked_and_its_cookie_is_never_cached(
+    new_browser: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    user, headers = signed_in()
+    response = new_browser().get("/public", headers=headers)
+    assert (response.content.decode(), response.headers["Cache-Control"]) == (user, "public")
+    assert response.headers["Vary"] == "Cookie"
+    assert new_browser().post("/public", headers={**headers, "Origin": "https://blog.example.com"}).status_code == 403
+
+    now = time.time
+    monkeypatch.setattr(time, "time", lambda: now() + 60)
+    assert new_browser().get("/public", headers=headers).headers["Cache-Control"] == "private, no-store"
+    SERVER.users.revoke_sessions(user)
+    assert new_browser().get("/public", headers=headers).status_code == 401
+
+
+def test_the_cache_of_django_stores_no_page_of_a_user() -> None:
+    for user, headers in (signed_in(), signed_in()):
+        assert Client().get("/cached", headers=headers).content.decode() == user
+    assert Client().get("/cached").status_code == 401
+
+
+def test_an_invalid_option_is_named() -> None:
+    with pytest.raises(ValueError, match="32 characters"):
+        Settings({**OPTIONS, "cookie_secret": "short"})
+    with pytest.raises(ValueError, match="JANUA_APP_URL"):
+        Settings({**OPTIONS, "app_url": ""})

@@ -1,0 +1,29 @@
+import { JanuaClient, JanuaError } from '@janua/sdk';
+import express from 'express';
+
+const janua = new JanuaClient({ baseUrl: process.env.JANUA_URL, apiKey: process.env.JANUA_API_KEY });
+
+const requireToken = (permission) => async (request, response, next) => {
+  const token = request.get('Authorization')?.replace(/^Bearer /i, '') ?? '';
+  request.claims = await janua.verifyAccessToken(token);
+  if (!permission || (request.claims.org && (await janua.withToken(token).has(permission)))) return next();
+  response.status(403).json({ error: `You need the permission ${permission}` });
+};
+
+const app = express();
+
+app.get('/orders', requireToken(), (request, response) => {
+  response.json({ orders: [], user: request.claims.sub });
+});
+
+app.get('/invoices', requireToken('billing:read'), (request, response) => {
+  response.json({ invoices: [], organization: request.claims.org });
+});
+
+app.use((error, request, response, next) => {
+  if (!(error instanceof JanuaError)) return next(error);
+  if (error.status !== 401) return response.status(503).json({ error: 'Try again later' });
+  response.status(401).set('WWW-Authenticate', 'Bearer').json({ error: error.message, code: error.code });
+});
+
+const server = app.listen(process.env.PORT ?? 4000, () => console.log(`http://localhost:${server.address().port}`));

@@ -1,0 +1,3 @@
+import { createAuth } from '@janua/sdk/server';
+
+export const auth = createAuth();

@@ -1,0 +1,172 @@
+'use client';
+
+/** React components and hooks for an application that keeps its session in the browser. */
+import { createContext, createElement, Fragment, type ReactElement, type ReactNode } from 'react';
+import { useContext, useEffect, useMemo, useState } from 'react';
+
+import { claimsOf } from './claims.js';
+import { type ClientOptions, JanuaClient } from './client.js';
+import { JanuaError } from './errors.js';
+import type { Organization, Profile } from './generated/types.gen.js';
+import type { StoredSession } from './storage.js';
+import type { AccessTokenClaims } from './tokens.js';
+
+/** Delay before a failed request for the user or the organization is repeated. */
+const RETRY_DELAY = 10_000;
+
+/** The options of a client, or a client that the application has created. */
+export type JanuaProviderProps = (ClientOptions | { client: JanuaClient }) & {
+  /** Opens the page at which a login has started. By default the browser loads it; a router can do without that. */
+  navigate?: (path: string) => void;
+  children?: ReactNode;
+};
+
+interface SessionState {
+  isLoaded: boolean;
+  session?: StoredSession;
+  /** Failure of the login with which the browser has returned. */
+  error?: Error;
+}
+
+interface Loaded<T> {
+  value?: T;
+  error?: Error;
+}
+
+interface State extends SessionState {
+  client: JanuaClient;
+  claims: Partial<AccessTokenClaims>;
+  user: Loaded<Profile>;
+  reload(): void;
+  /** Number of calls of `reload`. */
+  reloads: number;
+}
+
+const Context = createContext<State | undefined>(undefined);
+
+/** Provides the session to the hooks, and completes the login of `signInWithRedirect`. It reads its options once. */
+export function JanuaProvider({ children, navigate, ...options }: JanuaProviderProps): ReactElement {
+  const [client] = useState(() => ('client' in options ? options.client : new JanuaClient(options)));
+  const [state, setState] = useState<SessionState>({ isLoaded: false });
+  const [reloads, setReloads] = useState(0);
+
+  useEffect(() => {
+    let unsubscribe: (() => void) | undefined;
+    let isActive = true;
+    const start = async (error?: Error) => {
+      if (!isActive) return;
+      unsubscribe = client.session.onChange((session) => setState({ isLoaded: true, session }));
+      const session = await client.session.get();
+      setState((known) => (known.isLoaded ? known : { isLoaded: true, session, error }));
+    };
+    client.handleCallback().then(
+      (login) => {
+        const isElsewhere = login && login.returnTo !== location.pathname + location.search + location.hash;
+        if (isActive && isElsewhere) (navigate ?? ((path) => location.replace(path)))(login.returnTo);
+        return start();
+      },
+      // A parameter `code` of an unknown login may belong to the application.
+      (error) => start(error instanceof JanuaError && error.code === 'invalid_state' ? undefined : error),
+    );
+    return () => {
+      isActive = false;
+      unsubscribe?.();
+    };
+  }, [client]);
+
+  const claims = useMemo(() => (state.session ? claimsOf(state.session) : {}), [state.session]);
+  const user = useLoaded(claims.sub, `${claims.jti} ${reloads}`, (signal) => client.users.me.get({ signal }));
+  const value = useMemo(
+    () => ({ ...state, client, claims, user, reloads, reload: () => setReloads((count) => count + 1) }),
+    [state, client, claims, user, reloads],
+  );
+  return createElement(Context.Provider, { value }, children);
+}
+
+/** Returns the client, for example for `signInWithRedirect` and `auth.logout`. */
+export function useJanua(): JanuaClient {
+  return useProvider().client;
+}
+
+/** Returns the session with the unverified claims of its token. `getToken` returns a token for your own API. */
+export function useSession() {
+  const { client, isLoaded, session, claims, error } = useProvider();
+  const getToken = useMemo(() => () => client.session.accessToken(), [client]);
+  return { isLoaded, isSignedIn: Boolean(session), session, claims, error, getToken };
+}
+
+/** Returns the user. `reload` requests the user and the organization again, for example after a change. */
+export function useUser() {
+  const { isLoaded, session, user, reload } = useProvider();
+  const hasResult = isLoaded && (!session || Boolean(user.value));
+  return { isLoaded: hasResult, isSignedIn: Boolean(user.value), user: user.value, error: user.error, reload };
+}
+
+/** Returns the organization in which the session acts, and the user's roles there. `setActive` selects another one. */
+export function useOrganization() {
+  const { client, isLoaded, claims, reloads } = useProvider();
+  const { sub, org, jti, roles = [] } = claims;
+  const load = (signal: AbortSignal) => client.organizations.get(org!, { signal });
+  const { value, error } = useLoaded<Organization>(org && `${sub} ${org}`, `${jti} ${reloads}`, load);
+  const setActive = useMemo(() => (id: string) => client.organizations.switch(id).then(() => {}), [client]);
+  return { isLoaded: isLoaded && (!org || Boolean(value)), organization: value, roles, error, setActive };
+}
+
+/** True if the user has the permission, and `undefined` until that is known. A server must check it too. */
+export function usePermission(permission: string): boolean | undefined {
+  const { client, isLoaded, session, claims } = useProvider();
+  const key = session && `${claims.sub} ${claims.org} ${permission}`;
+  const { value } = useLoaded(key, claims.jti, () => client.has(permission));
+  return isLoaded && !session ? false : value;
+}
+
+/** Renders its children for a user who is signed in. In them, `useUser` returns the user. */
+export function SignedIn({ children }: { children?: ReactNode }): ReactElement | null {
+  return useUser().isSignedIn ? createElement(Fragment, null, children) : null;
+}
+
+/** Renders its children if nobody is signed in. */
+export function SignedOut({ children }: { children?: ReactNode }): ReactElement | null {
+  const { isLoaded, isSignedIn } = useSession();
+  return isLoaded && !isSignedIn ? createElement(Fragment, null, children) : null;
+}
+
+function useProvider(): State {
+  const state = useContext(Context);
+  if (!state) throw new Error('The hooks and components of Janua need a <JanuaProvider> above them');
+  return state;
+}
+
+const NOT_LOADED = {};
+
+/**
+ * Loads the value of a key, and again for each version.
+ *
+ * Invariant: it never returns the value of another key, such as the previous user. That of an earlier version stays.
+ */
+function useLoaded<T>(key: string | undefined, version: unknown, load: (signal: AbortSignal) => Promise<T>): Loaded<T> {
+  const [loaded, setLoaded] = useState<Loaded<T> & { key?: string }>(NOT_LOADED);
+  useEffect(() => {
+    if (!key) return setLoaded(NOT_LOADED);
+    const controller = new AbortController();
+    const { signal } = controller;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const attempt = async () => {
+      try {
+        const value = await load(signal);
+        if (!signal.aborted) setLoaded({ key, value });
+      } catch (error) {
+        if (signal.aborted) return;
+        setLoaded((known) => ({ key, value: known.key === key ? known.value : undefined, error: error as Error }));
+        const isRejected = error instanceof JanuaError && [400, 403, 404].includes(error.status);
+        if (!isRejected) timer = setTimeout(attempt, RETRY_DELAY);
+      }
+    };
+    attempt();
+    return () => {
+      controller.abort();
+      clearTimeout(timer);
+    };
+  }, [key, version]);
+  return loaded.key === key ? loaded : NOT_LOADED;
+}

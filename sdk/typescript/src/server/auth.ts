@@ -1,0 +1,177 @@
+import type { JanuaClient } from '../client.js';
+import { JanuaError } from '../errors.js';
+import { codeOf, isPending, LOGIN_LIFETIME, localPath, startLogin, unknownLogin } from '../login.js';
+import type { Awaitable } from '../storage.js';
+import type { CallOptions } from '../transport.js';
+import { Cookies } from './cookies.js';
+import { failure, redirect, reject, rejectCrossOrigin, type RequestHead, withHeaders } from './responses.js';
+import { type CookieSession, Sessions } from './sessions.js';
+import { type AuthOptions, type Settings, settingsOf } from './settings.js';
+import { Visitor } from './visitor.js';
+
+const SESSION = 'session';
+const LOGIN = 'login-';
+
+/** Longest lifetime of a cookie in browsers. Janua decides when the session ends. */
+const SESSION_LIFETIME = 400 * 86_400;
+
+/** Logins that a browser can have open. More cookies could exceed a server's limit for headers. */
+const MAX_LOGINS = 3;
+
+const METHODS = new Map([
+  ['login', 'GET'],
+  ['callback', 'GET'],
+  ['logout', 'POST'],
+  ['switch', 'POST'],
+]);
+
+export interface AuthenticateOptions {
+  /** IP address of the visitor, from a source that the visitor cannot forge. Janua limits logins for each address. */
+  clientAddress?: string;
+}
+
+/** Creates the login of an application that renders its pages on a server. */
+export function createAuth(options: AuthOptions = {}): JanuaAuth {
+  return new JanuaAuth(settingsOf(options));
+}
+
+/** Routes, session cookies and guards, on the standard `Request` and `Response`. */
+export class JanuaAuth {
+  readonly #settings: Settings;
+  readonly #sessions: Sessions;
+
+  /** @internal */
+  constructor(settings: Settings) {
+    this.#settings = settings;
+    this.#sessions = new Sessions(settings);
+  }
+
+  /** Client with the secret key, for requests of the server itself. */
+  get client(): JanuaClient {
+    return this.#sessions.server;
+  }
+
+  /** Returns a handler that serves the routes, passes other requests on with their visitor, and sets the cookies. */
+  middleware<R extends RequestHead>(
+    next: (request: R, visitor: Visitor) => Awaitable<Response>,
+    optionsOf?: (request: R) => AuthenticateOptions,
+  ): (request: R) => Promise<Response> {
+    return async (request) => {
+      const options = optionsOf?.(request);
+      const response = await this.handle(request, options);
+      if (response) return response;
+      const visitor = await this.authenticate(request, options);
+      return withHeaders(await next(request, visitor), visitor.headers);
+    };
+  }
+
+  /**
+   * Returns the visitor of a request, and refreshes the session if necessary. The response should contain
+   * `visitor.headers`. Without them the session survives, but the next request repeats the refresh.
+   */
+  async authenticate(source: RequestHead | Pick<Headers, 'get'>, options?: AuthenticateOptions): Promise<Visitor> {
+    const request = 'url' in source ? source : { method: 'GET', url: this.#settings.origin, headers: source };
+    const cookies = new Cookies(this.#settings, request.headers.get('Cookie'));
+    const visitor = (result: { session?: CookieSession; error?: JanuaError }) =>
+      new Visitor({ ...result, headers: cookies.headers }, request, this.#settings, this.#sessions);
+    const stored = (await cookies.get(SESSION)) as CookieSession | undefined;
+    if (!stored) return visitor({});
+    cookies.forbidCaching();
+    try {
+      const session = await this.#sessions.renew(stored, callOptions(options));
+      if (!session) cookies.delete(SESSION);
+      else if (session !== stored) await cookies.set(SESSION, session, SESSION_LIFETIME);
+      return visitor({ session });
+    } catch (error) {
+      if (!(error instanceof JanuaError)) throw error;
+      return visitor({ error });
+    }
+  }
+
+  /**
+   * Serves the routes below `basePath`, and returns `undefined` for other requests. Each route but the callback ends at
+   * the page in its parameter `returnTo`.
+   *
+   * - `GET /auth/login`, with `page=sign-up` for the registration
+   * - `GET /auth/callback`
+   * - `POST /auth/logout`
+   * - `POST /auth/switch?organizationId=…`
+   */
+  async handle(request: RequestHead, options?: AuthenticateOptions): Promise<Response | undefined> {
+    const { origin, basePath } = this.#settings;
+    const { pathname, searchParams } = new URL(request.url);
+    const route = pathname.startsWith(`${basePath}/`) ? pathname.slice(basePath.length + 1) : '';
+    const method = METHODS.get(route);
+    if (!method) return undefined;
+    if (request.method !== method) {
+      const response = reject(request, 405, 'method_not_allowed', `This address needs a ${method} request.`);
+      response.headers.set('Allow', method);
+      return response;
+    }
+    const crossOrigin = rejectCrossOrigin(request, origin);
+    if (crossOrigin) return crossOrigin;
+
+    const cookies = new Cookies(this.#settings, request.headers.get('Cookie'));
+    const response = await this.#run(route, searchParams, cookies, callOptions(options)).then(redirect, (error) =>
+      failure(request, error),
+    );
+    return withHeaders(response, cookies.headers);
+  }
+
+  /** Runs a route, and returns the address at which the browser continues. */
+  async #run(route: string, query: URLSearchParams, cookies: Cookies, options: CallOptions): Promise<string> {
+    const { origin, basePath } = this.#settings;
+    const path = localPath(query.get('returnTo'), origin);
+    // A return to the login would start the next one.
+    const returnTo = path.startsWith(`${basePath}/`) ? '/' : path;
+    if (route === 'login') return this.#login(query, returnTo, cookies);
+    if (route === 'callback') return origin + (await this.#callback(query, cookies, options));
+    if (route === 'logout') await this.#logout(cookies, options);
+    else await this.#switch(query.get('organizationId') ?? '', cookies, options);
+    return origin + returnTo;
+  }
+
+  async #login(parameters: URLSearchParams, returnTo: string, cookies: Cookies): Promise<string> {
+    const { origin, basePath } = this.#settings;
+    const open = cookies.names().filter((name) => name.startsWith(LOGIN));
+    for (const name of open.slice(0, 1 - MAX_LOGINS)) cookies.delete(name);
+    const { login, query } = await startLogin(returnTo);
+    await cookies.set(LOGIN + login.state, login, LOGIN_LIFETIME);
+    const page = parameters.get('page') === 'sign-up' ? 'sign-up' : 'sign-in';
+    return this.client.auth.pageUrl(page, { ...query, redirectUri: `${origin}${basePath}/callback` });
+  }
+
+  async #callback(query: URLSearchParams, cookies: Cookies, options: CallOptions): Promise<string> {
+    const name = LOGIN + query.get('state');
+    const login = await cookies.get(name);
+    if (!isPending(login)) throw unknownLogin();
+    cookies.delete(name);
+    await cookies.set(
+      SESSION,
+      await this.#sessions.start(codeOf(query), login.codeVerifier, options),
+      SESSION_LIFETIME,
+    );
+    return login.returnTo;
+  }
+
+  /** Deletes the cookie also if Janua is unavailable. The response then reports the failure. */
+  async #logout(cookies: Cookies, options: CallOptions): Promise<void> {
+    const session = (await cookies.get(SESSION)) as CookieSession | undefined;
+    cookies.delete(SESSION);
+    if (session) await this.#sessions.end(session, options);
+  }
+
+  async #switch(organizationId: string, cookies: Cookies, options: CallOptions): Promise<void> {
+    if (!/^\w+$/.test(organizationId)) {
+      throw new JanuaError('The parameter organizationId must be an id', { code: 'validation_error', status: 400 });
+    }
+    const stored = (await cookies.get(SESSION)) as CookieSession | undefined;
+    const session = stored && (await this.#sessions.renew(stored, options));
+    if (!session) throw new JanuaError('Sign in to continue.', { code: 'authentication_required', status: 401 });
+    await cookies.set(SESSION, await this.#sessions.switch(session, organizationId, options), SESSION_LIFETIME);
+  }
+}
+
+function callOptions({ clientAddress }: AuthenticateOptions = {}): CallOptions {
+  return /^[\da-f.:]+$/i.test(clientAddress ?? '') ? { headers: { 'X-Forwarded-For': clientAddress! } } : {};
+}

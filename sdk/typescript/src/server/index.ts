@@ -1,0 +1,4 @@
+export { type AuthenticateOptions, createAuth, type JanuaAuth } from './auth.js';
+export type { AuthOptions } from './settings.js';
+export type { SessionUser } from './sessions.js';
+export type { Visitor } from './visitor.js';

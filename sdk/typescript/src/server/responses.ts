@@ -1,0 +1,61 @@
+import { JanuaError } from '../errors.js';
+
+/** The parts of a `Request` that the login reads. It never reads a body. */
+export type RequestHead = Pick<Request, 'method' | 'url'> & { headers: Pick<Headers, 'get'> };
+
+export function redirect(location: string): Response {
+  return new Response(null, { status: 303, headers: { Location: location, 'Cache-Control': 'private, no-store' } });
+}
+
+/** Returns a text for a page that a browser opens, and else the error form of the API. */
+export function reject(request: RequestHead, status: number, code: string, message: string): Response {
+  const headers = { 'Cache-Control': 'private, no-store', 'X-Content-Type-Options': 'nosniff' };
+  if (acceptsPage(request)) return new Response(message, { status, headers });
+  return Response.json({ success: false, error: { code, message } }, { status, headers });
+}
+
+/** Converts the error of a request to Janua. */
+export function failure(request: RequestHead, error: unknown): Response {
+  if (!(error instanceof JanuaError)) throw error;
+  const isFromProxy = error.code.startsWith('http_');
+  if (error.status >= 400 && error.status < 500 && error.status !== 429 && !isFromProxy) {
+    return reject(request, error.status, error.code, error.message);
+  }
+  // The message of Janua may describe the deployment, so only the log contains it.
+  console.error(`Janua is unavailable: ${error.message} (${error.code})`);
+  const response = reject(request, 503, 'service_unavailable', 'Sign-in is unavailable. Try again in a moment.');
+  response.headers.set('Retry-After', String(error.retryAfter ?? 5));
+  return response;
+}
+
+export function acceptsPage({ headers }: RequestHead): boolean {
+  return headers.get('Accept')?.includes('text/html') ?? false;
+}
+
+export function isRead({ method }: RequestHead): boolean {
+  return ['GET', 'HEAD', 'OPTIONS'].includes(method);
+}
+
+/**
+ * Rejects a change that a page of another origin requests (CSRF). `SameSite` alone would admit other subdomains.
+ * Browsers send one of the two headers with each such request.
+ */
+export function rejectCrossOrigin(request: RequestHead, origin: string): Response | undefined {
+  const site = request.headers.get('Sec-Fetch-Site');
+  const isOwn = site ? ['same-origin', 'none'].includes(site) : (request.headers.get('Origin') ?? origin) === origin;
+  if (isOwn || isRead(request)) return undefined;
+  return reject(request, 403, 'cross_origin_request', 'This request must come from a page of the application.');
+}
+
+/** Adds cookies to a response. A response with cookies is never cached; others keep their own `Cache-Control`. */
+export function withHeaders(response: Response, headers: Headers): Response {
+  const caching = headers.get('Cache-Control');
+  if (!caching) return response;
+  // The headers of a redirect and of a fetched response are immutable.
+  const copy = new Response(response.body, response);
+  const cookies = headers.getSetCookie();
+  for (const cookie of cookies) copy.headers.append('Set-Cookie', cookie);
+  copy.headers.append('Vary', 'Cookie');
+  if (cookies.length > 0 || !copy.headers.has('Cache-Control')) copy.headers.set('Cache-Control', caching);
+  return copy;
+}

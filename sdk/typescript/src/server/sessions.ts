@@ -1,0 +1,144 @@
+import { randomKey } from '../base64.js';
+import { claimsOf, refreshTime } from '../claims.js';
+import { JanuaClient } from '../client.js';
+import { isSessionEnd, JanuaError } from '../errors.js';
+import type { Profile } from '../generated/types.gen.js';
+import { memoryStorage } from '../storage.js';
+import type { CallOptions } from '../transport.js';
+import type { Settings } from './settings.js';
+
+/** The fields of a user that the cookie contains. `visitor.client.users.me.get()` returns all. */
+export type SessionUser = Pick<Profile, 'id' | 'email' | 'emailVerified' | 'firstName' | 'lastName'>;
+
+/** Content of the session cookie. */
+export interface CookieSession extends Tokens {
+  user: SessionUser;
+  /** Time of the last check at Janua. */
+  checkedAt: number;
+}
+
+interface Tokens {
+  accessToken: string;
+  refreshToken: string;
+  /**
+   * `Idempotency-Key` of the next refresh. It is in the cookie from the start, so all requests and processes send the
+   * same one, also after a lost response. It is random, so a copy of the cookie gets another key and is detected.
+   */
+  refreshKey: string;
+  /** Time of the next refresh, by the clock of this server. */
+  refreshAt: number;
+}
+
+/** Codes with which Janua rejects the refresh of a session that still exists. Only a new login can help. */
+const NEEDS_LOGIN = ['account_suspended', 'sso_required'];
+
+/**
+ * Requests to Janua about the sessions of visitors.
+ *
+ * Invariant: this object stores no session. Requests share only the running renewal for the same tokens.
+ */
+export class Sessions {
+  /** Client with the secret key. It keeps no session. */
+  readonly server: JanuaClient;
+  readonly #settings: Settings;
+  readonly #renewals = new Map<string, Promise<CookieSession | undefined>>();
+
+  constructor(settings: Settings) {
+    this.#settings = settings;
+    const storage = { get: () => undefined, set: () => {} };
+    this.server = new JanuaClient({ ...settings.client, apiKey: settings.apiKey, storage });
+  }
+
+  /** Returns a client that acts as a user. Without the secret key, it has the user's rights and rate limit. */
+  clientOf(accessToken?: string): JanuaClient {
+    const storage = memoryStorage(accessToken ? { accessToken } : undefined);
+    return new JanuaClient({ ...this.#settings.client, baseUrl: this.server.baseUrls, storage });
+  }
+
+  /** Exchanges the code of a login. */
+  async start(code: string, codeVerifier: string, options: CallOptions): Promise<CookieSession> {
+    const { session } = await this.server.auth.oauth.exchange({ code, codeVerifier }, options);
+    // The owner of another tenant chooses its addresses and permissions.
+    if (!session || claimsOf(session).tid !== this.#settings.client.tenantId) {
+      throw new JanuaError('The code is not from a login of this tenant', { code: 'invalid_token', status: 401 });
+    }
+    const tokens = await this.#tokensOf(session);
+    return { ...tokens, user: await this.#userOf(tokens), checkedAt: Date.now() };
+  }
+
+  /** Returns the session after a refresh or check that was due, or `undefined` if it has ended. */
+  async renew(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
+    const isChecked = Math.abs(Date.now() - session.checkedAt) < this.#settings.checkInterval * 1000;
+    if (isChecked && Date.now() < session.refreshAt) return session;
+    const key = `${session.accessToken} ${session.refreshKey}`;
+    const renewal = this.#renewals.get(key) ?? this.#renew(session, options).finally(() => this.#renewals.delete(key));
+    this.#renewals.set(key, renewal);
+    return renewal;
+  }
+
+  /** Selects the organization in which the session acts. */
+  async switch(session: CookieSession, organizationId: string, options: CallOptions): Promise<CookieSession> {
+    const user = this.server.withToken(session.accessToken);
+    const { accessToken } = await user.organizations.switch(organizationId, options);
+    return { ...session, accessToken, refreshAt: await this.#refreshAt(accessToken) };
+  }
+
+  /** Revokes the session, and the browser's session at the hosted pages. */
+  async end({ refreshToken }: CookieSession, options: CallOptions): Promise<void> {
+    try {
+      await this.server.request('POST /auth/logout', { body: { refreshToken } }, options);
+    } catch (error) {
+      if (!hasEnded(error)) throw error;
+    }
+  }
+
+  async #renew(session: CookieSession, options: CallOptions): Promise<CookieSession | undefined> {
+    if (Date.now() < session.refreshAt) {
+      try {
+        return { ...session, user: await this.#userOf(session, this.#onceAtEachNode()), checkedAt: Date.now() };
+      } catch (error) {
+        // Decision: during an outage, a session lasts as long as its access token. A 429 is none: visitors can cause it.
+        if (isOutage(error)) return { ...session, checkedAt: Date.now() };
+        // Only a refresh tells a revoked session from a revoked signing key.
+        if (!hasEnded(error)) throw error;
+      }
+    }
+    try {
+      const { refreshToken, refreshKey: idempotencyKey } = session;
+      const tokens = await this.#tokensOf(
+        await this.server.auth.refresh({ refreshToken }, { ...options, idempotencyKey }),
+      );
+      // The refresh has checked the session, so the previous profile can stay.
+      const user = await this.#userOf(tokens, this.#onceAtEachNode()).catch(() => session.user);
+      return { ...tokens, user, checkedAt: Date.now() };
+    } catch (error) {
+      if (hasEnded(error)) return undefined;
+      throw error;
+    }
+  }
+
+  async #tokensOf({ accessToken, refreshToken }: Pick<Tokens, 'accessToken' | 'refreshToken'>): Promise<Tokens> {
+    return { accessToken, refreshToken, refreshKey: randomKey(), refreshAt: await this.#refreshAt(accessToken) };
+  }
+
+  async #refreshAt(accessToken: string): Promise<number> {
+    return Math.round(refreshTime({ accessToken }) - (await this.server.serverTime()) + Date.now());
+  }
+
+  #onceAtEachNode(): CallOptions {
+    return { maxRetries: this.#settings.client.baseUrl.length - 1 };
+  }
+
+  async #userOf({ accessToken }: Tokens, options?: CallOptions): Promise<SessionUser> {
+    const { id, email, emailVerified, firstName, lastName } = await this.clientOf(accessToken).users.me.get(options);
+    return { id, email, emailVerified, firstName, lastName };
+  }
+}
+
+function hasEnded(error: unknown): boolean {
+  return isSessionEnd(error) || (error instanceof JanuaError && NEEDS_LOGIN.includes(error.code));
+}
+
+function isOutage(error: unknown): boolean {
+  return error instanceof JanuaError && (error.status < 400 || error.status >= 500);
+}

@@ -1,0 +1,61 @@
+import type { TransportOptions } from '../transport.js';
+
+/** Options of the login of an application. An absent one comes from the environment variable in its description. */
+export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetries' | 'timeout'> {
+  /** Address of Janua, or of several nodes. Browsers must reach it too. `JANUA_URL` */
+  baseUrl?: string | string[];
+  /** Secret key of the tenant. `JANUA_API_KEY` */
+  apiKey?: string;
+  /** Id of the tenant; `default` by default. `JANUA_TENANT_ID` */
+  tenantId?: string;
+  /** Origin of the application as browsers see it, such as `https://app.example.com`. `JANUA_APP_URL` */
+  appUrl?: string;
+  /**
+   * Random secret of at least 32 characters that encrypts the cookies. Of several secrets, the first one encrypts and
+   * all decrypt. `JANUA_COOKIE_SECRET`, with commas between secrets
+   */
+  cookieSecret?: string | string[];
+  /** Start of the names of the cookies; `janua-app` by default. */
+  cookieName?: string;
+  /** Path of the routes; `/auth` by default. */
+  basePath?: string;
+  /** Seconds after which Janua checks a session again; 60 by default. With 0, a revocation applies to the next request. */
+  checkInterval?: number;
+}
+
+export type Settings = ReturnType<typeof settingsOf>;
+
+/** Completes and validates the options. */
+export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options }: AuthOptions) {
+  const environment = (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env ?? {};
+  const required = <N extends keyof typeof options>(name: N, variable: string) => {
+    const value = options[name] ?? environment[variable];
+    if (!value) throw new TypeError(`Set the option ${name} or the environment variable ${variable}`);
+    return value;
+  };
+  const list = (value: string | string[]) => (typeof value === 'string' ? value.split(',') : value);
+
+  const secrets = list(required('cookieSecret', 'JANUA_COOKIE_SECRET'));
+  if (secrets.length === 0 || secrets.some((secret) => secret.length < 32)) {
+    throw new TypeError('cookieSecret needs at least 32 characters. Create it with: openssl rand -base64 32');
+  }
+  // Decision: the origin is a setting. The header `Host` comes from the visitor, and a proxy hides the scheme.
+  const appUrl = required('appUrl', 'JANUA_APP_URL');
+  if (!/^https?:\/\/[^/?#]+\/?$/.test(appUrl)) {
+    throw new TypeError('appUrl must be an origin such as https://app.example.com. A path belongs in basePath');
+  }
+  const { cookieName = 'janua-app', basePath = '/auth', checkInterval = 60 } = options;
+  if (!/^(\/[\w.~-]+)+$/.test(basePath)) throw new TypeError('basePath must be a path such as /auth');
+  if (!/^[\w-]+$/.test(cookieName)) throw new TypeError('cookieName may contain letters, digits, - and _');
+
+  const tenantId = options.tenantId ?? (environment.JANUA_TENANT_ID || 'default');
+  return {
+    client: { baseUrl: list(required('baseUrl', 'JANUA_URL')), tenantId, fetch, maxRetries, timeout },
+    apiKey: required('apiKey', 'JANUA_API_KEY'),
+    origin: new URL(appUrl).origin,
+    secrets,
+    cookieName,
+    basePath,
+    checkInterval,
+  };
+}

@@ -1,0 +1,200 @@
+/** The same attacks and failures against the middleware of both SDKs. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { JanuaClient } from '@janua/sdk';
+
+import { Agent } from '../support/agent.js';
+import { newSecret, startExample } from '../support/applications.js';
+import { baseUrl, createTenant, operator } from '../support/node.js';
+import { startProxy } from '../support/proxy.js';
+
+/** The address that browsers would see. The processes are behind a proxy with TLS. */
+const ORIGIN = 'https://app.example.com';
+const redirectUrls = [`${ORIGIN}/auth/callback`];
+const post = (headers) => ({ method: 'POST', headers });
+
+describe('the middleware', { concurrency: true }, () => {
+  for (const name of ['express', 'fastapi', 'django'])
+    test(name, { concurrency: 1 }, (context) => attack(context, name));
+});
+
+async function attack(context, name) {
+  const tenant = await createTenant({ redirectUrls });
+  const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
+  let intercept = () => undefined;
+  const proxy = await startProxy((request) => intercept(request));
+  context.after(proxy.close);
+  const [secret, nextSecret] = [newSecret(), newSecret()];
+  const start = async (JANUA_COOKIE_SECRET) =>
+    (await startExample(context, name, tenant, { JANUA_URL: proxy.url, JANUA_APP_URL: ORIGIN, JANUA_COOKIE_SECRET }))
+      .url;
+  // Two processes during the replacement of the secret.
+  const [url, otherUrl] = [await start(`${secret},${nextSecret}`), await start(`${nextSecret},${secret}`)];
+  const statusOf = async (agent, path = '/dashboard', at = url) => (await agent.request(at + path)).status;
+  const signedIn = async () => {
+    const agent = new Agent();
+    await agent.signIn(url);
+    return agent;
+  };
+  const userOf = async ({ email }) => (await server.users.list({ email })).users[0];
+
+  await context.test('a guard redirects pages, and rejects other requests', async () => {
+    const agent = new Agent();
+    const page = await agent.request(`${url}/dashboard?tab=1`, { headers: { 'X-Forwarded-Host': 'evil.example' } });
+    assert.equal(page.location, `${ORIGIN}/auth/login?returnTo=%2Fdashboard%3Ftab%3D1`);
+    assert.equal((await agent.request(`${url}/dashboard`, { headers: { Accept: 'application/json' } })).status, 401);
+    assert.equal((await agent.request(url)).headers.get('Cache-Control'), null);
+  });
+
+  await context.test('cookies are encrypted, bound to the host, and never cached', async () => {
+    const agent = new Agent();
+    const { cookies, headers, location } = await agent.signIn(url, '/dashboard?tab=1');
+    assert.equal(location, `${ORIGIN}/dashboard?tab=1`);
+    assert.equal(headers.get('Cache-Control'), 'private, no-store');
+    assert.deepEqual(agent.names(''), ['__Host-janua-app.session.0']);
+    for (const flag of [/; HttpOnly/, /; Secure/, /; SameSite=Lax/, /; Path=\/(;|$)/]) {
+      for (const cookie of cookies) assert.match(cookie, flag);
+    }
+    assert.ok(proxy.requests.find((one) => one.url.endsWith('/exchange')).headers['x-forwarded-for']);
+    assert.ok(proxy.requests.every((one) => one.url !== '/users/me' || !one.headers['x-api-key']));
+
+    const [cookie] = agent.names('session');
+    const value = agent.cookies.get(cookie);
+    assert.doesNotMatch(Buffer.from(value.slice(2), 'base64url').toString('latin1'), /example\.com|rt_\d/);
+    const changed = value.slice(0, 40) + (value[40] === 'A' ? 'B' : 'A') + value.slice(41);
+    await agent.request(`${url}/auth/login`);
+    const login = agent.cookies.get(agent.names('login')[0]);
+    for (const forged of [changed, value.slice(0, -9), login, '0.', '9.AAAA', '1.%ff', '']) {
+      agent.cookies.set(cookie, forged);
+      assert.equal(await statusOf(agent), 303);
+    }
+    // Another subdomain can set only cookies without the prefix.
+    agent.cookies = new Map([
+      [cookie.replace('__Host-', ''), value],
+      [`\u00a0${cookie}`, value],
+    ]);
+    assert.equal(await statusOf(agent), 303);
+  });
+
+  await context.test("an attacker's login is not completed in another browser", async () => {
+    const [attacker, victim] = [new Agent(), await signedIn()];
+    const callback = new URL(await attacker.startLogin(url));
+    assert.equal((await victim.request(callback)).status, 400);
+    // The state of the victim has leaked, but the code needs the attacker's verifier.
+    const { location } = await victim.request(`${url}/auth/login`);
+    callback.searchParams.set('state', new URL(location).searchParams.get('state'));
+    assert.equal((await victim.request(callback)).status, 401);
+    assert.match((await victim.request(`${url}/dashboard`)).text, new RegExp(victim.email));
+  });
+
+  await context.test('a user of another tenant is not signed in', async () => {
+    const attacker = new Agent();
+    const page = new URL((await attacker.request(`${url}/auth/login?page=sign-up`)).location);
+    page.searchParams.set('tenant', (await createTenant({ redirectUrls })).id);
+    const { status } = await attacker.request(`${url}/auth/callback${await attacker.signInAt(page)}`);
+    assert.ok([401, 403].includes(status));
+    assert.deepEqual(attacker.names('session'), []);
+  });
+
+  await context.test('a login and a logout return only to the application', async () => {
+    const agent = await signedIn();
+    const addresses = [
+      'https://evil.example',
+      '//evil.example',
+      '/\\evil.example',
+      '/.//evil.example',
+      '/\t/evil.example',
+    ];
+    addresses.push(`${ORIGIN}.evil.example`, `${ORIGIN}@evil.example`, '@evil.example', 'javascript:alert(1)');
+    for (const returnTo of [...addresses, '/\r\nSet-Cookie: a=b', '/auth/login', `/${'a'.repeat(5000)}`]) {
+      const logout = new Agent().request(`${url}/auth/logout?${new URLSearchParams({ returnTo })}`, post());
+      for (const { location } of [await agent.signIn(url, returnTo), await logout]) {
+        assert.equal(new URL(location).origin, ORIGIN, returnTo);
+        assert.ok(location.length < 100 && !location.includes('/auth/'));
+      }
+    }
+  });
+
+  await context.test('logins in several tabs complete, and their cookies are limited', async () => {
+    const agent = await signedIn();
+    for (let count = 0; count < 10; count++) await agent.request(`${url}/auth/login`);
+    assert.equal(agent.names('login').length, 3);
+    const [first, second] = [await agent.startLogin(url, '/first'), await agent.startLogin(url, '/second')];
+    assert.equal((await agent.request(second)).location, `${ORIGIN}/second`);
+    assert.equal((await agent.request(first)).location, `${ORIGIN}/first`);
+    assert.equal((await agent.request(first)).status, 400);
+  });
+
+  await context.test('another origin cannot sign a user out', async () => {
+    const agent = await signedIn();
+    assert.equal(await statusOf(agent, '/auth/logout'), 405);
+    const origins = [{ Origin: 'https://evil.example.com' }, { Origin: 'null' }, { 'Sec-Fetch-Site': 'same-site' }];
+    for (const headers of origins) {
+      for (const route of ['logout', 'switch?organizationId=org_1']) {
+        assert.equal((await agent.request(`${url}/auth/${route}`, post(headers))).status, 403);
+      }
+    }
+    assert.equal(await statusOf(agent), 200);
+    assert.equal((await agent.request(`${url}/auth/logout`, post({ Origin: ORIGIN }))).location, `${ORIGIN}/`);
+    assert.deepEqual(agent.names('session'), []);
+  });
+
+  await context.test('a long token is split, and permissions that it omits are requested', async () => {
+    const agent = await signedIn();
+    const organization = await server.organizations.create({ name: 'Acme', ownerId: (await userOf(agent)).id });
+    let count = 0;
+    const selectWith = async (further) => {
+      const define = () => server.permissions.create({ id: `${'long_name_'.repeat(3)}${count++}:read`, name: 'Read' });
+      await Promise.all(Array.from({ length: further }, define));
+      const { status, cookies } = await agent.request(`${url}/auth/switch?organizationId=${organization.id}`, post());
+      assert.equal(status, 303);
+      assert.ok(cookies.every((cookie) => cookie.length < 4096));
+      assert.equal(await statusOf(agent, '/billing'), 200);
+      return [agent.names('session').length, proxy.requests.some((one) => one.url.endsWith('/check'))];
+    };
+    assert.equal(await statusOf(agent, '/billing'), 403);
+    proxy.requests.length = 0;
+    assert.deepEqual(await selectWith(85), [3, false]);
+    assert.deepEqual(await selectWith(20), [1, true]);
+  });
+
+  await operator.admin.tenants.update(tenant.id, { settings: { tokens: { accessTtl: 10 } } });
+  const [parallel, lost, victim, revoked, waiting] = await Promise.all(Array.from({ length: 5 }, signedIn));
+  const thief = victim.copy();
+  await server.users.revokeSessions((await userOf(revoked)).id);
+  // The access tokens need a refresh.
+  await sleep(7_500);
+
+  await context.test('a revoked session ends', async () => {
+    assert.equal(await statusOf(revoked), 303);
+    assert.deepEqual(revoked.names('session'), []);
+  });
+
+  await context.test('a session survives an outage and the responses of a proxy', async () => {
+    const page = { status: 200, headers: { 'Content-Type': 'text/html' }, body: '<h1>Maintenance</h1>' };
+    for (const response of [page, { status: 308, headers: { Location: baseUrl } }, { status: 401 }, { status: 500 }]) {
+      intercept = () => response;
+      assert.equal(await statusOf(waiting), 503);
+      assert.equal(await statusOf(waiting, '/'), 200);
+    }
+    intercept = () => undefined;
+    assert.equal(await statusOf(waiting), 200);
+  });
+
+  await context.test('parallel and lost refreshes keep the session, and a stolen cookie ends it', async () => {
+    const requests = Array.from({ length: 20 }, (_, index) =>
+      statusOf(parallel, '/dashboard', index % 2 ? url : otherUrl),
+    );
+    assert.deepEqual(new Set(await Promise.all(requests)), new Set([200]));
+    for (const agent of [lost.copy(), victim, thief]) assert.equal(await statusOf(agent), 200);
+    // The server accepts the previous refresh token with any key for 10 seconds.
+    await sleep(10_500);
+    for (const agent of [parallel, lost, victim]) assert.equal(await statusOf(agent, '/dashboard', otherUrl), 200);
+    await sleep(10_500);
+    assert.equal(await statusOf(thief), 303);
+    assert.equal(await statusOf(victim), 303);
+    for (const agent of [parallel, lost]) assert.equal(await statusOf(agent), 200);
+  });
+}

@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { JanuaClient } from '@janua/sdk';
+
+import { Agent } from '../support/agent.js';
+import { launchBrowser, newPage, signUpOn, startExample, until } from '../support/applications.js';
+import { baseUrl, createTenant, newEmail, operator, password } from '../support/node.js';
+
+const SERVERS = ['express', 'nextjs', 'fastapi', 'django'];
+
+test('the example applications', { concurrency: true }, async (context) => {
+  // The server accepts any port of a loopback address.
+  const redirectUrls = ['http://localhost/auth/callback', 'http://localhost/'];
+  const tenant = await createTenant({ redirectUrls, tokens: { accessTtl: 10 } });
+  const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
+  const browser = await launchBrowser();
+  context.after(() => browser.close());
+  const starts = ['react', ...SERVERS].map(async (name) => [name, await startExample(context, name, tenant)]);
+  await Promise.allSettled(starts);
+  const applications = Object.fromEntries(await Promise.all(starts));
+  await operator.admin.tenants.update(tenant.id, { settings: { allowedOrigins: [applications.react.url] } });
+
+  const journeys = Object.entries(applications).map(([name, { url }]) =>
+    context.test(`${name}: sign up, protected page, refresh and logout in Chromium`, async (context) => {
+      const page = await newPage(context, browser);
+      const email = newEmail(name);
+      const greeting = page.getByRole('heading', { name: `Hello ${email}` });
+      const stored = async () => {
+        if (name === 'react')
+          return page.evaluate(() => JSON.parse(localStorage['janua.session'] ?? '{}').refreshToken);
+        return (await page.context().cookies()).find((one) => one.name === 'janua-app.session.0')?.value;
+      };
+      const openDashboard = async () => {
+        await page.goto(`${url}/dashboard`);
+        if (name === 'react') await page.getByRole('button', { name: 'Sign in' }).click();
+        await page.waitForURL(/\/ui\/sign-in/);
+      };
+
+      await openDashboard();
+      await signUpOn(page, email, password);
+      await page.waitForURL(`${url}/dashboard`);
+      await greeting.waitFor();
+      assert.doesNotMatch(await page.evaluate(() => document.cookie), /janua-app/);
+
+      const first = await stored();
+      // The access token expires.
+      await sleep(11_000);
+      await page.reload();
+      await greeting.waitFor();
+      assert.ok(first && (await stored()) !== first);
+
+      await page.getByRole('button', { name: 'Sign out' }).click();
+      await page.getByRole('heading', { name: 'Home' }).waitFor();
+      assert.equal(await stored(), undefined);
+      const [user] = (await server.users.list({ email })).users;
+      assert.deepEqual((await server.users.sessions(user.id)).sessions, []);
+      await openDashboard();
+    }),
+  );
+  await Promise.all(journeys);
+
+  const visitors = Array.from({ length: 200 }, () => new Agent());
+  for (const name of SERVERS) {
+    await context.test(`${name}: no response of 200 parallel visitors belongs to another one`, async () => {
+      const { url } = applications[name];
+      // The tenant's hashing and the listening socket have queues of a limited length.
+      const waiting = visitors.values();
+      const signIn = async () => {
+        for (const visitor of waiting) await visitor.signIn(url);
+      };
+      await Promise.all([signIn(), signIn(), signIn()]);
+
+      const visit = async (visitor) => {
+        // A process that is this busy may miss its time limit for Janua. It says so, and keeps the cookie.
+        let response;
+        await until(async () => (response = await visitor.request(`${url}/dashboard`)).status !== 503);
+        assert.deepEqual([...new Set(response.text.match(/user-[\d-]+@example\.com/g))], [visitor.email]);
+        assert.match(response.headers.get('Cache-Control'), /no-store/);
+        return response.cookies.length > 0;
+      };
+      // All access tokens need a refresh.
+      await sleep(7_500);
+      const refreshed = await Promise.all(visitors.map((one) => Promise.all([visit(one), visit(one)])));
+      assert.ok(refreshed.flat().every(Boolean));
+      // The new cookies belong to their visitors too.
+      await Promise.all(visitors.map(visit));
+      assert.notEqual((await new Agent().request(`${url}/dashboard`)).status, 200);
+      assert.equal((await visitors[0].request(`${url}/billing`)).status, 403);
+    });
+  }
+});
+
+for (const name of ['webhooks.js', 'webhooks.py']) {
+  test(`${name} receives the events of a node`, async (context) => {
+    const tenant = await createTenant();
+    const server = new JanuaClient({ baseUrl, apiKey: tenant.secretKey });
+    const secret = 'whsec_c2VjcmV0IG9mIHRoZSBleGFtcGxlIHdlYmhvb2s=';
+    const application = await startExample(context, name, tenant, { JANUA_WEBHOOK_SECRET: secret });
+    const url = `${application.url.replace('localhost', '127.0.0.1')}/webhooks`;
+    await server.webhooks.create({ url, secret, events: ['user.created', 'user.deleted'] });
+    const user = await server.users.create({ email: newEmail() });
+    await until(() => application.output.includes(`Welcome ${user.email}`));
+    await server.users.delete(user.id);
+    await until(() => application.output.includes(`Delete the data of ${user.id}`));
+    const forged = await fetch(url, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' });
+    assert.equal(forged.status, 400);
+  });
+}

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import test from 'node:test';
+
+import { JanuaClient } from '@janua/sdk';
+
+import { baseUrl, createTenant, signUp } from './support/node.js';
+
+const GUIDES = '../../docs/guides';
+
+/** The guides with the files of their applications. */
+const LOGINS = {
+  react: ['examples/react'],
+  nextjs: ['examples/nextjs'],
+  express: ['examples/express'],
+  fastapi: ['../python/examples/fastapi_app.py'],
+  django: ['../python/examples/mysite/settings.py', '../python/examples/mysite/urls.py'],
+};
+
+/** Returns the blocks of code of a guide. The last link to an example before a block names its file. */
+async function blocksOf(guide) {
+  const text = await readFile(`${GUIDES}/${guide}.md`, 'utf8');
+  return [...text.matchAll(/^```(jsx?|python|sh)\n(.*?)^```$/gms)].map(({ 1: language, 2: code, index }) => {
+    const link = [...text.slice(0, index).matchAll(/]\((\.\.\/\.\.\/sdk\/\w+\/examples\/[^)]+)\)/g)].at(-1);
+    return { language, code, file: link && join(GUIDES, link[1]) };
+  });
+}
+
+test('the code of the guides is that of the examples', async () => {
+  for (const guide of [...Object.keys(LOGINS), 'protect-an-api', 'organizations', 'webhooks']) {
+    const blocks = (await blocksOf(guide)).filter(({ language }) => language !== 'sh');
+    assert.ok(blocks.length > 0);
+    for (const { code, file } of blocks) assert.ok((await readFile(file, 'utf8')).includes(code), `${guide}: ${code}`);
+  }
+});
+
+test('each application has at most 15 lines about login, and its guide shows all', async () => {
+  for (const [guide, paths] of Object.entries(LOGINS)) {
+    const within = async (path) => (await readdir(path, { recursive: true })).map((name) => join(path, name));
+    const files = (await Promise.all(paths.map((path) => (path.endsWith('.py') ? [path] : within(path))))).flat();
+    const texts = await Promise.all(
+      files.filter((file) => /\.(jsx?|py)$/.test(file)).map((file) => readFile(file, 'utf8')),
+    );
+    const lines = texts
+      .flatMap((text) => text.split('\n'))
+      .filter((line) => /janua|auth|sign|user|visitor/i.test(line));
+    console.log(`${guide} has ${lines.length} lines about login`);
+    assert.ok(lines.length <= 15);
+    const shown = (await blocksOf(guide)).map(({ code }) => code).join('');
+    assert.deepEqual(
+      lines.filter((line) => !shown.includes(line)),
+      [],
+    );
+  }
+});
+
+test('the commands of the guides configure a tenant', async () => {
+  const expected = { react: 'http://localhost:4000/', webhooks: undefined };
+  for (const guide of [...Object.keys(LOGINS), 'webhooks']) {
+    const tenant = await createTenant();
+    const { code } = (await blocksOf(guide)).find((block) => block.code.startsWith('curl'));
+    const command = code.replace('http://localhost:3000', baseUrl).replace('tenants/default', `tenants/${tenant.id}`);
+    const env = { ...process.env, JANUA_API_KEY: tenant.secretKey };
+    const { success, data } = JSON.parse(execFileSync('sh', ['-c', command], { env, stdio: 'pipe' }));
+    assert.ok(success, guide);
+    assert.equal(
+      data.settings?.redirectUrls[0],
+      guide in expected ? expected[guide] : 'http://localhost:4000/auth/callback',
+    );
+  }
+});
+
+test('the steps of the guide about organizations work', async () => {
+  const tenant = await createTenant();
+  process.env.JANUA_API_KEY = tenant.secretKey;
+  const guide = await import('../examples/organizations.js');
+  const [owner, member] = [
+    await signUp({ apiKey: tenant.publishableKey }),
+    await signUp({ apiKey: tenant.publishableKey }),
+  ];
+  await guide.definePermissions();
+  const { id } = await guide.createCompany(owner.janua, 'Acme');
+  assert.deepEqual(await guide.projectActions(owner.janua), { canRead: true, canDelete: true });
+
+  await guide.invite(owner.janua, id, member.user.email);
+  const outbox = new JanuaClient({ baseUrl, tenantId: tenant.id }).withToken(process.env.JANUA_OPERATOR_TOKEN).admin;
+  let link;
+  while (!link) {
+    const { mails } = await outbox.outbox({ to: member.user.email });
+    link = mails.flatMap(({ links }) => links).find((one) => one.includes('/invitation'));
+  }
+  await member.janua.organizations.invites.accept({ token: new URL(link).searchParams.get('token') });
+  await member.janua.organizations.switch(id);
+  assert.deepEqual(await guide.projectActions(member.janua), { canRead: true, canDelete: false });
+
+  await guide.makeProjectManager(id, member.user.id);
+  await member.janua.organizations.switch(id);
+  assert.deepEqual(await guide.projectActions(member.janua), { canRead: true, canDelete: true });
+  assert.match(await guide.offerSingleSignOn(id), /\/ui\/setup/);
+});

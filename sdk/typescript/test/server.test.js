@@ -1,0 +1,89 @@
+/** `@janua/sdk/server` without a framework. `applications/attacks.test.js` attacks it with one. */
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import { createAuth } from '@janua/sdk/server';
+
+import { Agent } from './support/agent.js';
+import { baseUrl, createTenant, operator } from './support/node.js';
+
+const appUrl = 'https://app.example.com';
+const tenant = await createTenant({ redirectUrls: [`${appUrl}/auth/callback`] });
+const settings = { baseUrl, apiKey: tenant.secretKey, tenantId: tenant.id, appUrl, cookieSecret: 'x'.repeat(32) };
+
+/** Returns an application whose pages allow shared caches, and an agent who is signed in there. */
+async function signedIn(options) {
+  const auth = createAuth({ ...settings, ...options });
+  const headers = { 'Cache-Control': 'public, max-age=60' };
+  const handler = auth.middleware(async (_, visitor) => (await visitor.guard()) ?? Response.json(visitor, { headers }));
+  const agent = new Agent((request) => (request.url.startsWith(appUrl) ? handler(request) : fetch(request)));
+  await agent.signIn(appUrl);
+  return { auth, agent, open: (init) => agent.request(`${appUrl}/dashboard`, init) };
+}
+
+test('a revocation applies at the next check', async (context) => {
+  const { auth, open } = await signedIn();
+  const { user } = JSON.parse((await open()).text);
+  await auth.client.users.revokeSessions(user.id);
+  assert.equal((await open()).status, 200);
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
+  assert.equal((await open()).status, 303);
+});
+
+test('a copy of the cookie ends with the logout', async () => {
+  const { agent } = await signedIn({ checkInterval: 0 });
+  const copy = agent.copy();
+  await agent.request(`${appUrl}/auth/logout`, { method: 'POST' });
+  assert.equal((await copy.request(`${appUrl}/dashboard`)).status, 303);
+});
+
+test('a check passes during an outage, but not at a rate limit', async (context) => {
+  context.mock.method(console, 'error', () => {});
+  let status;
+  const failingFetch = async (url, init) => (status ? new Response(null, { status }) : fetch(url, init));
+  const { open } = await signedIn({ checkInterval: 0, fetch: failingFetch });
+  status = 502;
+  assert.equal((await open()).status, 200);
+  status = 429;
+  assert.equal((await open()).status, 503);
+});
+
+test('parallel requests share one refresh after the signing keys were revoked', async () => {
+  let refreshes = 0;
+  const countingFetch = (url, init) => ((refreshes += url.endsWith('/refresh')), fetch(url, init));
+  const { open } = await signedIn({ checkInterval: 0, fetch: countingFetch });
+  await operator.admin.tenants.revokeSigningKeys(tenant.id);
+  const responses = await Promise.all(Array.from({ length: 10 }, () => open()));
+  assert.ok(responses.every(({ status }) => status === 200));
+  assert.ok(refreshes >= 1 && refreshes < 10);
+});
+
+test('no cache shares a page or a cookie, and a serialized visitor has no token', async (context) => {
+  const { open } = await signedIn();
+  const { headers, text } = await open();
+  assert.deepEqual([headers.get('Cache-Control'), headers.get('Vary')], ['public, max-age=60', 'Cookie']);
+  assert.doesNotMatch(text, /eyJ|rt_\d|jsk_/);
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
+  assert.equal((await open()).headers.get('Cache-Control'), 'private, no-store');
+});
+
+test('a guard rejects a change from another origin', async () => {
+  const { open } = await signedIn();
+  assert.equal((await open({ method: 'POST', headers: { Origin: 'https://blog.example.com' } })).status, 403);
+  assert.equal((await open({ method: 'POST', headers: { Origin: appUrl } })).status, 200);
+});
+
+test('a cookie is valid only with its secret, application and tenant', async () => {
+  const { agent } = await signedIn();
+  const headers = new Headers({ Cookie: [...agent.cookies].map((pair) => pair.join('=')).join('; ') });
+  assert.equal((await createAuth(settings).authenticate(headers)).user.email, agent.email);
+  for (const other of [{ cookieSecret: 'y'.repeat(32) }, { appUrl: 'https://example.com' }, { tenantId: 'default' }]) {
+    assert.equal((await createAuth({ ...settings, ...other }).authenticate(headers)).user, undefined);
+  }
+});
+
+test('an invalid option is named', () => {
+  assert.throws(() => createAuth({ ...settings, cookieSecret: undefined }), /JANUA_COOKIE_SECRET/);
+  assert.throws(() => createAuth({ ...settings, cookieSecret: 'short' }), /32 characters/);
+  assert.throws(() => createAuth({ ...settings, appUrl: `${appUrl}/shop` }), /basePath/);
+});

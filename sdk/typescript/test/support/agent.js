@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+
+import { baseUrl, newEmail, password } from './node.js';
+
+/** A browser without scripts. Its cookies go to every server, as those of `localhost` do. */
+export class Agent {
+  email = newEmail();
+  cookies = new Map();
+
+  /** @param send Sends a `Request`. */
+  constructor(send = fetch) {
+    this.send = send;
+  }
+
+  /** Returns an agent with a copy of the cookies. */
+  copy() {
+    return Object.assign(new Agent(this.send), { email: this.email, cookies: new Map(this.cookies) });
+  }
+
+  /** Returns the names of the application's cookies that contain a text. */
+  names(text) {
+    return [...this.cookies.keys()].filter((name) => name.includes(`janua-app.${text}`));
+  }
+
+  async request(url, { headers, ...init } = {}) {
+    const cookie = [...this.cookies].map((pair) => pair.join('=')).join('; ');
+    const all = { Accept: 'text/html', Cookie: cookie, ...headers };
+    const response = await this.send(new Request(url, { redirect: 'manual', headers: all, ...init }));
+    const cookies = response.headers.getSetCookie();
+    for (const line of cookies) {
+      const [, name, value] = line.match(/^([^=]+)=([^;]*)/);
+      if (/Max-Age=0\b/i.test(line)) this.cookies.delete(name);
+      else this.cookies.set(name, value);
+    }
+    const { status } = response;
+    return {
+      status,
+      cookies,
+      headers: response.headers,
+      location: response.headers.get('Location'),
+      text: await response.text(),
+    };
+  }
+
+  /** Submits the form of a hosted page, and returns the query with which the browser returns to the application. */
+  async signInAt(location) {
+    const { pathname, search } = new URL(location);
+    const { text } = await this.request(baseUrl + pathname + search);
+    const path = pathname.endsWith('sign-up') ? 'sign-up' : 'continue';
+    const [, action, form] = text.match(new RegExp(`<form[^>]* action="(/ui/${path}[^"]*)"(.*?)</form>`, 's'));
+    const formToken = form.match(/name="formToken" value="([^"]*)"/)[1];
+    const body = new URLSearchParams({ formToken, ...(path === 'sign-up' && { email: this.email, password }) });
+    const response = await this.request(baseUrl + action.replace(/&(amp|#38);/g, '&'), { method: 'POST', body });
+    this.hasAccount = true;
+    return new URL(response.location ?? response.headers.get('Refresh').replace(/^.*?url=/i, '')).search;
+  }
+
+  /** Starts a login at an application, and returns the address of its callback. */
+  async startLogin(application, returnTo = '/dashboard') {
+    const query = new URLSearchParams({ returnTo, page: this.hasAccount ? 'sign-in' : 'sign-up' });
+    const { location } = await this.request(`${application}/auth/login?${query}`);
+    return `${application}/auth/callback${await this.signInAt(location)}`;
+  }
+
+  /** Signs in at an application. The first login creates the account. */
+  async signIn(application, returnTo) {
+    const response = await this.request(await this.startLogin(application, returnTo));
+    assert.equal(response.status, 303, response.text);
+    return response;
+  }
+}

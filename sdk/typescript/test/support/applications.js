@@ -1,0 +1,119 @@
+/** Starts the example applications with their real frameworks, which `tests/peers/install` provides. */
+import { execFile, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { cp, mkdtemp, rm } from 'node:fs/promises';
+import net from 'node:net';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+
+import { chromium } from 'playwright-core';
+
+import { baseUrl } from './node.js';
+
+export const FRAMEWORKS = resolve('../../target/peers/frameworks');
+const PYTHON = resolve('../../target/peers/python/venv/bin/python');
+const NEXT = join(FRAMEWORKS, 'node_modules/next/dist/bin/next');
+const VITE = join(FRAMEWORKS, 'node_modules/vite/bin/vite.js');
+
+export const newSecret = () => randomBytes(32).toString('base64');
+
+/** The commands of each example. All listen at the port in `PORT`. */
+const EXAMPLES = {
+  react: { build: [VITE, 'build'], start: (port) => ['node', VITE, 'preview', '--port', port] },
+  nextjs: { build: [NEXT, 'build'], start: () => ['node', NEXT, 'start'] },
+  express: { start: () => ['node', 'server.js'] },
+  fastapi: { start: (port) => [PYTHON, '-m', 'uvicorn', 'fastapi_app:app', '--port', port] },
+  django: { start: (port) => [PYTHON, '-m', 'django', 'runserver', '--noreload', '--settings=mysite.settings', port] },
+  'webhooks.js': { start: () => ['node', resolve('examples/webhooks.js')] },
+  'webhooks.py': { start: (port) => [PYTHON, '-m', 'uvicorn', 'webhooks:app', '--port', port] },
+};
+
+/** Starts an example for a tenant. It ends with the test. */
+export async function startExample(context, name, tenant, variables = {}) {
+  const port = await freePort();
+  const url = `http://localhost:${port}`;
+  const env = {
+    ...process.env,
+    PORT: port,
+    JANUA_API_KEY: tenant.secretKey,
+    JANUA_TENANT_ID: tenant.id,
+    JANUA_APP_URL: url,
+    JANUA_COOKIE_SECRET: newSecret(),
+    VITE_JANUA_URL: baseUrl,
+    VITE_JANUA_TENANT_ID: tenant.id,
+    NEXT_TELEMETRY_DISABLED: '1',
+    PYTHONPATH: resolve('../python/src'),
+    PYTHONUNBUFFERED: '1',
+    ...variables,
+  };
+  const { build, start } = EXAMPLES[name];
+  const [program, ...parameters] = start(port);
+  const isCopied = ['react', 'nextjs', 'express'].includes(name);
+  const cwd = isCopied ? await mkdtemp(join(FRAMEWORKS, `${name}-`)) : '../python/examples';
+  let child;
+  context.after(async () => {
+    if (child?.kill('SIGKILL')) await once(child, 'exit');
+    if (isCopied) await rm(cwd, { recursive: true, maxRetries: 5 });
+  });
+  if (isCopied) {
+    // The copy has the SDK as an installed package, and finds the frameworks in its parent directory.
+    await cp(`examples/${name}`, cwd, { recursive: true });
+    for (const part of ['package.json', 'dist']) {
+      await cp(part, join(cwd, 'node_modules/@janua/sdk', part), { recursive: true });
+    }
+  }
+  if (build) await promisify(execFile)('node', build, { cwd, env });
+
+  child = spawn(program, parameters, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
+  const application = { url, output: '' };
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (application.output += text));
+  await until(() => {
+    if (child.exitCode !== null) throw new Error(`${name} has ended: ${application.output}`);
+    return fetch(url).then(
+      (response) => response.arrayBuffer(),
+      () => false,
+    );
+  });
+  return application;
+}
+
+export async function launchBrowser() {
+  const { stdout } = await promisify(execFile)('sh', ['-c', 'command -v chromium']);
+  return chromium.launch({ executablePath: stdout.trim() });
+}
+
+/** Opens a page in a profile of its own. */
+export async function newPage(context, browser) {
+  const profile = await browser.newContext();
+  context.after(() => profile.close());
+  profile.setDefaultTimeout(90_000);
+  return profile.newPage();
+}
+
+/** Registers on the hosted pages, from the sign-in page. */
+export async function signUpOn(page, email, password) {
+  await page.locator('a[href^="/ui/sign-up"]').first().click();
+  await page.waitForURL(/\/ui\/sign-up/);
+  await page.locator('[name=email]').fill(email);
+  await page.locator('[name=password]').fill(password);
+  await page.locator('[name=password]').press('Enter');
+}
+
+/** Waits until a condition is true. */
+export async function until(condition, interval = 100) {
+  const deadline = Date.now() + 120_000;
+  while (!(await condition())) {
+    if (Date.now() > deadline) throw new Error(`Still false: ${condition}`);
+    await sleep(interval);
+  }
+}
+
+async function freePort() {
+  const server = net.createServer().listen(0);
+  await once(server, 'listening');
+  const { port } = server.address();
+  await once(server.close(), 'close');
+  return String(port);
+}
