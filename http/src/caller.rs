@@ -9,6 +9,7 @@ mod browser;
 mod claims;
 mod client;
 mod console;
+mod operator;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -229,10 +230,10 @@ async fn authenticate(
     match access {
         Access::Service => Ok(Caller::without_credentials()),
         _ if access.tenant_permission().is_some() && claims.operator_token().is_some() => {
-            operator_for_tenant(app, &claims, credentials).await
+            operator::for_tenant(app, &claims, credentials).await
         }
         Access::Operator | Access::OperatorOr(_) | Access::Administrator => {
-            operator(app, &claims, credentials).await
+            operator::authenticate(app, &claims, credentials).await
         }
         Access::Session
         | Access::Permission(_)
@@ -294,41 +295,6 @@ pub fn access_token(headers: &HeaderMap) -> Option<&str> {
 /// True if a request has a header that can name a tenant, valid or not.
 pub fn has_tenant_header(headers: &HeaderMap) -> bool {
     [&AUTHORIZATION, &API_KEY, &TENANT_ID].into_iter().any(|name| headers.contains_key(name))
-}
-
-async fn operator(
-    app: &App,
-    claims: &Claims<'_>,
-    credentials: VerifiedCredentials,
-) -> Result<Caller, Error> {
-    let mut caller = Caller::without_credentials();
-    if let Some(token) = claims.operator_token() {
-        if !credentials.operator && !app.runtime()?.is_operator(&Secret::given(token)).await? {
-            return Err(Error::invalid_token());
-        }
-        caller.credential = Credential::Operator;
-    } else if claims.bearer.is_some() || claims.api_key.is_some() {
-        return Err(Error::operator_required());
-    }
-    Ok(caller)
-}
-
-/// Authenticates the operator on behalf of the tenant that the request names. An API key only names
-/// the tenant and grants nothing.
-async fn operator_for_tenant(
-    app: &App,
-    claims: &Claims<'_>,
-    credentials: VerifiedCredentials,
-) -> Result<Caller, Error> {
-    let mut caller = operator(app, claims, credentials).await?;
-    let by_key = api_key(app, claims).await?.map(|caller| caller.tenant);
-    require_same_tenant([by_key.as_ref().map(TenantRef::id), claims.tenant.as_ref(), None])?;
-    caller.named_tenant = by_key.is_some() || claims.tenant.is_some();
-    caller.tenant = match by_key {
-        Some(tenant) => Some(tenant),
-        None => tenant(app, claims, None).await?,
-    };
-    Ok(caller)
 }
 
 async fn session(

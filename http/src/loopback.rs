@@ -17,8 +17,10 @@ use crate::request_head::RequestHead;
 /// the navigation of a browser is redirected.
 pub(crate) fn redirect(app: &App, endpoint: &Endpoint, request: &RequestHead) -> Option<Response> {
     let headers = &request.headers;
+    let is_file = endpoint.access == Access::Service
+        && (!endpoint.is_of_console() || endpoint.path.starts_with("/console/assets/"));
     let is_page = endpoint.protocol.serves_pages()
-        && endpoint.access != Access::Service
+        && !is_file
         && request.listener == Listener::Public
         && [Method::GET, Method::HEAD].contains(&request.method);
     // A proxy may have replaced the host.

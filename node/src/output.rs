@@ -78,6 +78,7 @@ impl Output {
         admin: Option<SocketAddr>,
         tls: bool,
         public_url: &str,
+        console_url: &str,
     ) {
         let scheme = if tls { "https" } else { "http" };
         let shown = write(&match self {
@@ -85,8 +86,8 @@ impl Output {
                 let admin = admin.map(|admin| format!("admin and metrics at {scheme}://{admin}\n"));
                 let admin = admin.unwrap_or_default();
                 format!(
-                    "janua serves {public_url} (listening on {api})\nsign-in page at {public_url}/ui/sign-in\n\
-                     API documentation at {public_url}/docs\n{admin}"
+                    "janua serves {public_url} (listening on {api})\nconsole at {console_url}/console/\n\
+                     sign-in page at {public_url}/ui/sign-in\nAPI documentation at {public_url}/docs\n{admin}"
                 )
             }
             Self::Json => line(&json!({

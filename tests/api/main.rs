@@ -1,5 +1,6 @@
 //! Black-box tests of every endpoint.
 
+mod administrators;
 mod api_keys;
 mod audit;
 mod backups;

@@ -1,5 +1,6 @@
 //! Tests of several nodes as one cluster: joining, failing, leaving.
 
+mod administrators;
 mod backups;
 mod chaos;
 mod copies;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use janua_http::endpoint::{Access, Endpoint};
 use janua_state::permission::Permission;
+use janua_tests::administrators::Administrator;
 use janua_tests::node::answer;
 use janua_tests::{Node, Response, endpoints};
 use reqwest::{Method, RequestBuilder};
@@ -152,6 +153,76 @@ async fn each_party_reaches_exactly_what_the_declarations_say() {
             let (method, path) = (&endpoint.method, &endpoint.path);
             assert_ne!(is_refused, is_admitted, "{party:?} {method} {path}: {}", answer.text);
         }
+    }
+}
+
+/// The roles of administrators, from the lowest to the highest.
+const ROLES: [&str; 4] = ["viewer", "support", "admin", "operator"];
+
+/// True if an administrator with this role in the tenant has access.
+fn admits(access: Access, role: &str) -> bool {
+    let rank = |name: &str| ROLES.iter().position(|known| *known == name);
+    let lowest = match (access, access.tenant_permission().map(Permission::as_str)) {
+        (Access::Administrator, _) => "viewer",
+        (Access::Operator, _) => "operator",
+        (Access::OperatorOr(lowest), _) => lowest.name(),
+        (_, Some(permission)) if permission.ends_with(":read") => "viewer",
+        (_, Some("users:support")) => "support",
+        (_, Some(_)) => "admin",
+        (_, None) => return false,
+    };
+    rank(role) >= rank(lowest)
+}
+
+/// Calls every protected endpoint with every role.
+async fn check_roles(node: &Node, has_recent_login: bool) {
+    let sms = json!({ "webhookUrl": "http://127.0.0.1:9/sms", "secret": "whsec_text-messages" });
+    node.configure(json!({ "sms": sms })).await;
+    let mut all = endpoints::with_api_credentials();
+    all.retain(|endpoint| !matches!(endpoint.access, Access::Public | Access::Service));
+    all.sort_by_key(|endpoint| endpoint.path == "/admin/me/session");
+    for role in ROLES {
+        let administrator = Administrator::with_role(node, role).await;
+        for endpoint in &all {
+            let is_admitted = admits(endpoint.access, role);
+            // An operator could stop the cluster. Without a recent login, the request ends after the check of the role.
+            let is_risky = endpoint.access == Access::Operator && endpoint.needs_recent_login;
+            if is_admitted && is_risky && has_recent_login {
+                continue;
+            }
+            let answer = answer(administrator.authorize(request(node, endpoint))).await;
+            let case = format!("{role} {} {}: {}", endpoint.method, endpoint.path, answer.text);
+            let is_stale = is_admitted && endpoint.needs_recent_login && !has_recent_login;
+            assert_eq!(answer.code() == "reauthentication_required", is_stale, "{case}");
+            assert_eq!(matches!(answer.status, 401 | 403), !is_admitted || is_stale, "{case}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn each_role_of_administrators_reaches_exactly_what_the_declarations_say() {
+    check_roles(&Node::with("webhooks.allow_private_addresses", true).start().await, true).await;
+}
+
+#[tokio::test]
+async fn an_administrator_without_a_recent_login_makes_no_sensitive_change() {
+    let setup = Node::with("webhooks.allow_private_addresses", true).with("console.fresh", "1ms");
+    check_roles(&setup.start().await, false).await;
+    for endpoint in endpoints::all() {
+        let deletes = endpoint.method.as_str() == "DELETE" && endpoint.path != "/admin/me/session";
+        assert!(!deletes || endpoint.needs_recent_login, "{}", endpoint.path);
+    }
+}
+
+#[tokio::test]
+async fn an_administrator_reaches_no_endpoint_of_another_tenant() {
+    let node = Node::start().await;
+    let grants = json!([{ "role": "admin", "tenantId": node.create_tenant("acme").await }]);
+    let administrator = Administrator::create(&node, grants).await;
+    for endpoint in endpoints::all().into_iter().filter(Endpoint::is_tenant_scoped) {
+        let request = administrator.authorize(request(&node, &endpoint));
+        let answer = answer(request.header("X-Tenant-ID", "default")).await;
+        assert_eq!(answer.status, 404, "{} {}: {}", endpoint.method, endpoint.path, answer.text);
     }
 }
 

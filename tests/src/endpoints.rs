@@ -31,7 +31,7 @@ pub fn with_api_credentials() -> Vec<Endpoint> {
     all().into_iter().filter(|endpoint| !is_oauth(endpoint)).collect()
 }
 
-/// True if the endpoint is a hosted page.
+/// True if the endpoint is a hosted page or a page of the console.
 pub fn is_page(endpoint: &Endpoint) -> bool {
-    endpoint.protocol.name() == PageProtocol.name()
+    endpoint.protocol.name() == PageProtocol.name() || endpoint.is_of_console()
 }

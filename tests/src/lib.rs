@@ -12,6 +12,7 @@
 //! No test waits for a fixed time. Every wait is for a condition, and has a deadline that fails the
 //! test.
 
+pub mod administrators;
 pub mod audit;
 #[cfg(feature = "browser")]
 pub mod authenticator;

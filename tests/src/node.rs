@@ -258,6 +258,11 @@ impl Api {
         Self { base: self.base.clone(), http: client() }
     }
 
+    /// Returns a client for another listener without TLS.
+    pub fn at(&self, address: &str) -> Self {
+        Self { base: Arc::new(format!("http://{address}").into()), http: self.http.clone() }
+    }
+
     /// Creates a request.
     pub fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
         self.http.request(method, format!("{}{path}", self.base()))

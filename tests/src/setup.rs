@@ -12,7 +12,7 @@ use crate::program;
 
 /// Default settings of tests. Password hashing is fast. Limits are active but high, unless a test
 /// sets them.
-const TEST_SETTINGS: [(&str, &str); 12] = [
+const TEST_SETTINGS: [(&str, &str); 13] = [
     ("http.listen", "127.0.0.1:0"),
     ("http.shutdown_delay", "0"),
     ("cluster.listen", "127.0.0.1:0"),
@@ -20,6 +20,7 @@ const TEST_SETTINGS: [(&str, &str); 12] = [
     ("passwords.iterations", "1"),
     ("limits.authentication", "1000000/min"),
     ("limits.api", "1000000/hour"),
+    ("limits.console", "1000000/hour"),
     ("limits.password_reset", "1000000/hour"),
     ("limits.email_verification", "1000000/hour"),
     ("limits.magic_link", "1000000/hour"),

@@ -27,9 +27,17 @@ impl Visitor {
 
     /// Opens a page in another language.
     pub async fn speaking(language: &str, node: &Node, path: &str) -> Self {
-        let api = node.api.clone();
+        Self::start(language, &node.api, path).await
+    }
+
+    /// Opens a page of a listener.
+    pub async fn of(api: &Api, path: &str) -> Self {
+        Self::start("en", api, path).await
+    }
+
+    async fn start(language: &str, api: &Api, path: &str) -> Self {
         let page = api.get("/health/live").await;
-        let language = language.to_owned();
+        let (api, language) = (api.clone(), language.to_owned());
         let mut visitor = Self { api, cookies: BTreeMap::new(), language, page };
         visitor.go_to(path).await;
         visitor
@@ -77,7 +85,9 @@ impl Visitor {
         self.page = answer(request).await;
         for line in self.page.headers.get_all(SET_COOKIE) {
             let line = line.to_str().expect("plain text");
-            assert!(line.contains("HttpOnly") && line.contains("SameSite=Lax"), "{line}");
+            let is_strict = line.starts_with("janua-console=");
+            let same_site = if is_strict { "SameSite=Strict" } else { "SameSite=Lax" };
+            assert!(line.contains("HttpOnly") && line.contains(same_site), "{line}");
             let pair = line.split(';').next().expect("a pair");
             let (name, value) = pair.split_once('=').expect("a pair");
             if value.is_empty() {
@@ -151,6 +161,9 @@ impl Visitor {
         let forms = self.page.text.split("<form ").skip(1);
         let mut forms = forms.filter_map(|form| {
             let address = unescaped(attribute(form, "action")?);
+            // Only the console has relative addresses.
+            let relative = address.strip_prefix("./").map(|page| format!("/console/{page}"));
+            let address = relative.unwrap_or(address);
             let is_posted = attribute(form, "method") == Some("post");
             let is_it = is_posted && address.split('?').next() == Some(action);
             is_it.then(|| (address, form.split("</form>").next().unwrap_or_default()))

@@ -26,6 +26,10 @@ impl Protocol for ConsoleProtocol {
         Some(CONSOLE_PREFIX)
     }
 
+    fn serves_pages(&self) -> bool {
+        true
+    }
+
     fn allows_cross_origin(&self) -> bool {
         false
     }

@@ -74,7 +74,7 @@ impl Access {
 
     /// True if a change with this access concerns administrators, keys, settings or the cluster.
     pub(super) fn is_sensitive(self) -> bool {
-        let sensitive = ["api_keys:write", "settings:write", "tenant:write"];
+        let sensitive = ["api_keys:write", "clients:write", "settings:write", "tenant:write"];
         matches!(self, Self::Operator | Self::OperatorOr(_))
             || self.tenant_permission().is_some_and(|one| sensitive.contains(&one.as_str()))
     }

@@ -137,6 +137,7 @@ async fn serve(
         addresses.1.transpose().map_err(failed)?,
         tls,
         &app.settings.public_url,
+        app.settings.console_url(),
     );
     let served = tokio::select! {
         served = &mut server => served.map_err(serve_failure),

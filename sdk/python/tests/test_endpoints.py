@@ -15,6 +15,12 @@ from janua._sync.resource import List, Resource
 
 # Endpoints for browsers, and endpoints that do the same as another one.
 WITHOUT_METHOD = {
+    "GET /admin/me",
+    "GET /admin/me/passkeys",
+    "GET /admin/me/sessions",
+    "DELETE /admin/me/passkeys/{credentialId}",
+    "DELETE /admin/me/session",
+    "DELETE /admin/me/sessions/{sessionId}",
     "GET /docs",
     "GET /docs/{file}",
     "PUT /organizations/{orgId}",

@@ -8,6 +8,7 @@ import { server } from './support/node.js';
 /** Operations without a method. `request` can still send them. */
 const WITHOUT_METHOD = {
   'the method `update` sends the equivalent PATCH request': ['PUT /organizations/{orgId}', 'PUT /webhooks/{webhookId}'],
+  'only the console has the cookie of an administrator': [/ \/admin\/me\b/],
   'only browsers load the interactive documentation': [/^GET \/docs\b/],
 };
 

@@ -1,9 +1,11 @@
 import type { Body, Query } from '../api.js';
 import type { CallOptions } from '../transport.js';
+import { Administrators } from './administrators.js';
 import { Resource } from './resource.js';
 
 /** For operators of the cluster. Requires the operator token: `janua.withToken('jop_…').admin`. */
 export class Admin extends Resource {
+  readonly administrators = new Administrators(this.client);
   readonly tenants = new Tenants(this.client);
   readonly cluster = new Cluster(this.client);
 

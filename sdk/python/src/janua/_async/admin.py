@@ -7,6 +7,7 @@ from typing_extensions import Unpack
 from .. import models, params
 from .._requests import Request
 from .._wire import encode, segment
+from .administrators import AsyncAdministrators
 from .resource import AsyncList, AsyncResource
 from .transport import AsyncTransport
 
@@ -16,6 +17,7 @@ class AsyncAdmin(AsyncResource):
 
     def __init__(self, transport: AsyncTransport) -> None:
         super().__init__(transport)
+        self.administrators = AsyncAdministrators(transport)
         self.tenants = AsyncTenants(transport)
         self.cluster = AsyncCluster(transport)
 

@@ -1,6 +1,7 @@
 //! The effect of commands on records, one proposal at a time.
 
 mod accounts;
+mod administrators;
 mod api_keys;
 mod browser_sessions;
 mod cluster;

@@ -1,0 +1,94 @@
+//! Configuration of the actors of a node.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use janua_base::rate::Rate;
+use janua_services::hashing::Cost;
+use janua_services::outbound::OutboundSettings;
+use janua_services::upstream::DeploymentProvider;
+
+use crate::backup::Schedule;
+use crate::capability::administrators::ConsoleOptions;
+use crate::extension::ExtensionFactory;
+use crate::mail::{self, MailLimits};
+use crate::settings::Settings;
+
+/// Configuration of the actors.
+pub struct Options {
+    /// Default settings of tenants.
+    pub defaults: Settings,
+    /// Links and sessions of administrators.
+    pub console: ConsoleOptions,
+    /// Cost of password hashes.
+    pub cost: Cost,
+    /// `iss` of access tokens.
+    pub issuer: String,
+    /// Mail delivery.
+    pub mail: mail::Options,
+    /// Limits for the mails that one address receives.
+    pub mail_limits: MailLimits,
+    /// Identity providers by name.
+    pub providers: BTreeMap<String, DeploymentProvider>,
+    /// Maximum number of active sessions of a user.
+    pub sessions_per_user: u32,
+    /// Maximum number of open event streams of a session at one node.
+    pub streams_per_session: u32,
+    /// Maximum number of session actors without watchers.
+    pub session_actors: u32,
+    /// Maximum number of session actors with watchers.
+    pub watched_sessions: u32,
+    /// Maximum size of the cache of verified access tokens.
+    pub token_cache_bytes: usize,
+    /// Age at which a signing key is replaced by a new one.
+    pub signing_key_ttl: Duration,
+    /// Maximum age of a login that permits changes of login methods without a password.
+    pub fresh_for: Duration,
+    /// Base URL of the breached password service, without a trailing slash.
+    pub breaches: String,
+    /// The addresses that the URLs of tenants may reach, and the proxy.
+    pub outbound: OutboundSettings,
+    /// Limit for the codes that one phone number receives.
+    pub phone_rate: Rate,
+    /// The actors of extensions, with their own configuration.
+    pub extensions: Vec<ExtensionFactory>,
+    /// Path of a geolocation database in MaxMind's format.
+    pub geoip: Option<PathBuf>,
+    /// Name server for the verification of domains; `None` for those of the system.
+    pub dns: Option<SocketAddr>,
+    /// Scheduled backups, if they are configured.
+    pub backups: Option<Schedule>,
+    /// True for a command that opens a data directory. It runs no background job, and therefore sends nothing.
+    pub is_offline: bool,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            defaults: Settings::default(),
+            console: ConsoleOptions::default(),
+            cost: Cost::default(),
+            issuer: "http://localhost:3000".into(),
+            mail: mail::Options::default(),
+            mail_limits: MailLimits::default(),
+            providers: BTreeMap::new(),
+            sessions_per_user: 200,
+            streams_per_session: 10,
+            session_actors: 10_000,
+            watched_sessions: 100_000,
+            token_cache_bytes: 8 * 1024 * 1024,
+            signing_key_ttl: Duration::from_secs(90 * 24 * 3600),
+            fresh_for: Duration::from_secs(600),
+            breaches: "https://api.pwnedpasswords.com/range".into(),
+            outbound: OutboundSettings::default(),
+            phone_rate: Rate::new(5, Duration::from_secs(3600)),
+            extensions: Vec::new(),
+            geoip: None,
+            dns: None,
+            backups: None,
+            is_offline: false,
+        }
+    }
+}

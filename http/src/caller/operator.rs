@@ -1,0 +1,45 @@
+//! The operator: a caller with the operator token.
+
+use janua_actors::error::VerifiedCredentials;
+use janua_actors::tenant::TenantRef;
+use janua_base::secret::Secret;
+
+use super::{Caller, Claims, Credential, api_key, require_same_tenant, tenant};
+use crate::app::App;
+use crate::error::Error;
+
+/// Authenticates the operator, if the request has a token.
+pub(super) async fn authenticate(
+    app: &App,
+    claims: &Claims<'_>,
+    credentials: VerifiedCredentials,
+) -> Result<Caller, Error> {
+    let mut caller = Caller::without_credentials();
+    if let Some(token) = claims.operator_token() {
+        if !credentials.operator && !app.runtime()?.is_operator(&Secret::given(token)).await? {
+            return Err(Error::invalid_token());
+        }
+        caller.credential = Credential::Operator;
+    } else if claims.bearer.is_some() || claims.api_key.is_some() {
+        return Err(Error::operator_required());
+    }
+    Ok(caller)
+}
+
+/// Authenticates the operator on behalf of the tenant that the request names. An API key only names
+/// the tenant and grants nothing.
+pub(super) async fn for_tenant(
+    app: &App,
+    claims: &Claims<'_>,
+    credentials: VerifiedCredentials,
+) -> Result<Caller, Error> {
+    let mut caller = authenticate(app, claims, credentials).await?;
+    let by_key = api_key(app, claims).await?.map(|caller| caller.tenant);
+    require_same_tenant([by_key.as_ref().map(TenantRef::id), claims.tenant.as_ref(), None])?;
+    caller.named_tenant = by_key.is_some() || claims.tenant.is_some();
+    caller.tenant = match by_key {
+        Some(tenant) => Some(tenant),
+        None => tenant(app, claims, None).await?,
+    };
+    Ok(caller)
+}

@@ -1,0 +1,45 @@
+"""Administrators of the console."""
+
+from typing_extensions import Unpack
+
+from .. import models, params
+from .._wire import encode, segment
+from .resource import AsyncList, AsyncResource
+
+_PATH = "/admin/administrators"
+
+
+class AsyncAdministrators(AsyncResource):
+    """The accounts of the console."""
+
+    def list(
+        self, **query: Unpack[params.AdministratorsQuery]
+    ) -> AsyncList[models.Administrators, models.Administrator]:
+        """List the administrators."""
+        return self._list(models.Administrators, "administrators", _PATH, encode(params.AdministratorsQuery, query))
+
+    async def invite(self, **fields: Unpack[params.InviteAdministratorRequest]) -> models.InvitedAdministrator:
+        """Invite an administrator, or add roles to the account of an address."""
+        body = encode(params.InviteAdministratorRequest, fields)
+        return await self._call(models.InvitedAdministrator, "POST", _PATH, body)
+
+    async def update(
+        self, administrator_id: str, **fields: Unpack[params.UpdateAdministratorRequest]
+    ) -> models.Administrator:
+        """Change the name or the roles of an administrator."""
+        body = encode(params.UpdateAdministratorRequest, fields)
+        return await self._call(models.Administrator, "PATCH", f"{_PATH}/{segment(administrator_id)}", body)
+
+    async def delete(self, administrator_id: str) -> None:
+        """Delete the account of an administrator."""
+        await self._run("DELETE", f"{_PATH}/{segment(administrator_id)}")
+
+    async def create_link(self, administrator_id: str) -> models.AdministratorLink:
+        """Create a link that replaces the login methods of an administrator."""
+        return await self._call(models.AdministratorLink, "POST", f"{_PATH}/{segment(administrator_id)}/link")
+
+    def events(self, **fields: Unpack[params.AuditQuery]) -> AsyncList[models.AuditEvents, models.AuditEvent]:
+        """Find events about administrators, tenants and the cluster, newest first."""
+        return self._list(
+            models.AuditEvents, "events", "/admin/audit/events", encode(params.AuditQuery, fields), method="POST"
+        )

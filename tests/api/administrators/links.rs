@@ -1,0 +1,126 @@
+//! Setup links: the first run, invitations and recovery.
+
+use janua_tests::administrators::{app_on, cookie_of, path_of};
+use janua_tests::command::Janua;
+
+use super::*;
+
+const ENDED: &str = "link";
+
+async fn expect_ended(node: &Node, link: &str) {
+    let visitor = Visitor::open(node, path_of(link)).await;
+    assert!((400..500).contains(&visitor.page.status), "{}", visitor.page.text);
+    assert!(!visitor.page.text.contains("<form"), "{}", visitor.page.text);
+    visitor.expect_text(ENDED);
+}
+
+async fn link_by_command(node: &Node, arguments: &[&str]) -> String {
+    let command = Janua::command(["admin", "link", "--json"].iter().chain(arguments));
+    let done = command.against(node).run().await.expect_success();
+    done.json()["url"].as_str().expect("a link").to_owned()
+}
+
+#[tokio::test]
+async fn the_first_start_prints_a_link_that_creates_one_operator() {
+    let node = Node::start().await;
+    let first = printed_link(&node).expect("a link");
+    assert!(first.starts_with("http://localhost:3000/console/setup?token=adl_"), "{first}");
+    assert!(!node.log.text().contains("adl_"), "the log has no link");
+
+    node.restart().await;
+    node.output().wait_for("setupLink").await;
+    let second = printed_link(&node).expect("a link");
+    let ada = Administrator::redeem(&node.api, &second, "Ada@Example.com").await;
+    let me = ada.me().await.expect_ok(200);
+    assert_eq!(me.text_of("email"), "ada@example.com");
+    assert_eq!(me.data()["grants"], json!([{ "role": "operator", "tenantId": null }]));
+    assert_eq!(me.data()["methods"], json!(["password", "totp"]));
+    expect_ended(&node, &second).await;
+    expect_ended(&node, &first).await;
+
+    node.restart().await;
+    ada.me().await.expect_ok(200);
+    assert_eq!(printed_link(&node), None);
+}
+
+#[tokio::test]
+async fn a_public_server_prints_the_link_only_at_its_first_start() {
+    let node = Node::with("http.public_url", "http://id.example.com").start().await;
+    let link = printed_link(&node).expect("a link");
+    assert!(link.starts_with("http://id.example.com/console/"), "{link}");
+    node.restart().await;
+    Administrator::with_role(&node, "viewer").await;
+    assert_eq!(printed_link(&node), None);
+}
+
+#[tokio::test]
+async fn a_password_alone_creates_no_account() {
+    let node = Node::start().await;
+    let mut visitor = Visitor::open(&node, path_of(&printed_link(&node).expect("a link"))).await;
+    let fields = |password| [("name", "Ada"), ("email", "ada@example.com"), ("password", password)];
+    visitor.post_form("/console/setup", &fields("short")).await;
+    assert!(!visitor.page.text.contains("otpauth://"), "{}", visitor.page.text);
+    visitor.post_form("/console/setup", &fields(PASSWORD)).await;
+    let mut app = app_on(&visitor);
+    visitor.post_form("/console/setup-code", &[("code", &app.wrong_code())]).await;
+    assert!(visitor.page.status >= 400, "{}", visitor.page.text);
+    let listed = node.operator(Method::GET, ADMINISTRATORS, None).await.expect_ok(200);
+    assert_eq!(listed.data()["administrators"], json!([]));
+
+    visitor.post_form("/console/setup-code", &[("code", &app.code().await)]).await;
+    cookie_of(&visitor);
+    let cookie = visitor.page.header("set-cookie");
+    assert!(cookie.contains("SameSite=Strict") && cookie.contains("Max-Age=43"), "{cookie}");
+}
+
+#[tokio::test]
+async fn a_link_for_an_account_replaces_its_login_methods_and_sessions() {
+    let node = Node::start().await;
+    let link = link_by_command(&node, &["sam@example.com", "--role", "support"]).await;
+    let mut before = Administrator::redeem(&node.api, &link, "sam@example.com").await;
+
+    let outdated = link_by_command(&node, &["sam@example.com"]).await;
+    let link = link_by_command(&node, &["sam@example.com"]).await;
+    expect_ended(&node, &outdated).await;
+    before.me().await.expect_ok(200);
+
+    let mut after = Administrator::redeem(&node.api, &link, "other@example.com").await;
+    assert_eq!(before.me().await.status, 401);
+    let me = after.me().await.expect_ok(200);
+    assert_eq!((me.text_of("id"), me.text_of("email")), (before.id, before.email.clone()));
+    assert_eq!(me.data()["grants"], json!([grant("support", "default")]));
+
+    let mut visitor = Visitor::open(&node, "/console/sign-in").await;
+    let fields = [("email", before.email.as_str()), ("password", PASSWORD)];
+    visitor.post_form("/console/sign-in", &fields).await;
+    visitor.post_form("/console/sign-in-code", &[("code", &before.app.code().await)]).await;
+    assert_eq!(visitor.cookie("janua-console"), None, "the earlier app");
+    after.email = before.email;
+    after.sign_in().await;
+}
+
+#[tokio::test]
+async fn a_link_ends_with_the_role_of_the_operator_who_has_seen_it() {
+    let node = Node::start().await;
+    let staying = Administrator::with_role(&node, "operator").await;
+    let leaving = Administrator::with_role(&node, "operator").await;
+    let link = leaving.send(Method::POST, &format!("{}/link", staying.path()), json!({})).await;
+    staying.delete(&leaving.path()).await.expect_ok(200);
+    expect_ended(&node, &link.expect_ok(201).text_of("url")).await;
+}
+
+#[tokio::test]
+async fn the_admin_of_a_tenant_invites_by_mail_and_receives_no_link() {
+    let node = Node::start().await;
+    let admin = Administrator::with_role(&node, "admin").await;
+    let body = json!({ "email": "vic@example.com", "grants": [grant("viewer", "default")] });
+    let invited = admin.send(Method::POST, ADMINISTRATORS, body).await.expect_ok(201);
+    assert!(!invited.text.contains("adl_"), "{}", invited.text);
+    assert_eq!(invited.text_of("status"), "invited");
+    let path = format!("{ADMINISTRATORS}/{}/link", invited.text_of("id"));
+    admin.send(Method::POST, &path, json!({})).await.expect_error(403, "insufficient_permissions");
+
+    let link = node.mail_to("vic@example.com").await.link;
+    Administrator::redeem(&node.api, &link, "vic@example.com").await;
+    assert!(!node.log.text().contains("adl_"), "the log has no link");
+}

@@ -1,0 +1,137 @@
+//! Logins and sessions of administrators, and the cookie as a credential.
+
+use std::time::Duration;
+
+use janua_tests::administrators::COOKIE_NAME;
+use janua_tests::wait;
+
+use super::*;
+
+#[tokio::test]
+async fn the_api_accepts_the_cookie_only_from_the_console() {
+    let node = Node::start().await;
+    let ada = Administrator::with_role(&node, "operator").await;
+    for path in ["/admin/me", "/admin/tenants", "/users"] {
+        let request = node.api.request(Method::GET, path);
+        let request = request.header("Cookie", format!("{COOKIE_NAME}={}", ada.cookie));
+        answer(request).await.expect_error(401, "authentication_required");
+        let with = |name, value| answer(ada.request(Method::GET, path).header(name, value));
+        with("Sec-Fetch-Site", "same-origin").await.expect_ok(200);
+        for (name, value) in [
+            ("Sec-Fetch-Site", "same-site"),
+            ("Sec-Fetch-Site", "cross-site"),
+            ("Origin", "http://localhost:8080"),
+        ] {
+            with(name, value).await.expect_error(403, "insufficient_permissions");
+        }
+    }
+    assert_eq!(node.api.me(&ada.cookie).await.status, 401, "the cookie is no token");
+    let by_token = node.operator(Method::GET, "/admin/me", None).await;
+    by_token.expect_error(403, "insufficient_permissions");
+}
+
+#[tokio::test]
+async fn an_administrator_lists_and_ends_the_own_sessions() {
+    let node = Node::start().await;
+    let other = Administrator::with_role(&node, "operator").await;
+    let mut ada = Administrator::with_role(&node, "viewer").await;
+    let first = ada.cookie.clone();
+    ada.sign_in().await;
+    let listed = ada.get("/admin/me/sessions").await.expect_ok(200);
+    let [older, _] = column(&listed, "sessions", "id")[..] else { panic!("{}", listed.text) };
+    let path = format!("/admin/me/sessions/{older}");
+    other.delete(&path).await.expect_error(404, "resource_not_found");
+    ada.delete(&path).await.expect_ok(200);
+
+    let ended = ada.delete("/admin/me/session").await.expect_ok(200);
+    assert!(ended.header("set-cookie").contains("Max-Age=0"), "{:?}", ended.headers);
+    assert_eq!(ada.me().await.status, 401);
+    ada.cookie = first;
+    assert_eq!(ada.me().await.status, 401);
+}
+
+#[tokio::test]
+async fn requests_keep_a_session_alive_but_polling_does_not() {
+    let node = Node::with("console.idle_timeout", "3s").start().await;
+    let working = Administrator::with_role(&node, "viewer").await;
+    let watching = Administrator::with_role(&node, "viewer").await;
+    wait::until("the idle session has ended", async || {
+        working.get("/users").await.expect_ok(200);
+        let poll = watching.request(Method::GET, "/users").header("X-Janua-Poll", "1");
+        (answer(poll).await.status == 401).then_some(())
+    })
+    .await;
+    working.me().await.expect_ok(200);
+    assert_eq!(watching.me().await.status, 401);
+}
+
+#[tokio::test]
+async fn an_active_session_ends_with_its_lifetime() {
+    let node = Node::with("console.session_ttl", "2s").start().await;
+    let ada = Administrator::with_role(&node, "viewer").await;
+    wait::until("it has ended", async || (ada.me().await.status == 401).then_some(())).await;
+}
+
+#[tokio::test]
+async fn a_sensitive_change_needs_a_recent_login() {
+    let node = Node::with("console.fresh", "2s").start().await;
+    let mut ada = Administrator::with_role(&node, "operator").await;
+    let alice = node.register("alice").await;
+    // The login must become older than `console.fresh`.
+    tokio::time::sleep(Duration::from_millis(2100)).await;
+    let key = json!({ "name": "Server", "type": "publishable" });
+    let user = format!("/users/{}", alice.id);
+    for refused in [
+        ada.send(Method::POST, "/api-keys", key.clone()).await,
+        ada.send(Method::PATCH, "/tenant", json!({ "name": "Other" })).await,
+        ada.send(Method::PATCH, &ada.path(), json!({ "name": "Other" })).await,
+        ada.delete(&user).await,
+    ] {
+        refused.expect_error(403, "reauthentication_required");
+    }
+    ada.send(Method::POST, &format!("{user}/suspend"), json!({})).await.expect_ok(200);
+    ada.sign_in().await;
+    ada.send(Method::POST, "/api-keys", key).await.expect_ok(201);
+}
+
+#[tokio::test]
+async fn wrong_passwords_lock_the_account() {
+    let node = Node::start().await;
+    let ada = Administrator::with_role(&node, "viewer").await;
+    let mut visitor = Visitor::open(&node, "/console/sign-in").await;
+    for password in ["wrong"; 10].into_iter().chain([PASSWORD]) {
+        let fields = [("email", ada.email.as_str()), ("password", password)];
+        visitor.post_form("/console/sign-in", &fields).await;
+        assert!(visitor.page.status >= 400, "{}", visitor.page.text);
+    }
+}
+
+#[tokio::test]
+async fn a_form_of_another_browser_is_rejected() {
+    let node = Node::start().await;
+    let ada = Administrator::with_role(&node, "viewer").await;
+    let mut visitor = Visitor::open(&node, "/console/sign-in").await;
+    visitor.forget();
+    let fields = [("email", ada.email.as_str()), ("password", PASSWORD)];
+    visitor.post_form("/console/sign-in", &fields).await;
+    assert_eq!(visitor.page.status, 403, "{}", visitor.page.text);
+}
+
+#[tokio::test]
+async fn with_an_admin_listener_console_and_cookie_work_only_there() {
+    let setup = Node::with("http.admin_listen", "127.0.0.1:0");
+    let node = setup.with("http.admin_url", "http://admin.example.com").start().await;
+    let listening = node.output().event("listening").expect("an event");
+    let inner = node.api.at(listening["adminAddress"].as_str().expect("an address"));
+    let link = printed_link(&node).expect("a link");
+    assert!(link.starts_with("http://admin.example.com/console/"), "{link}");
+    let mut ada = Administrator::redeem(&inner, &link, "ada@example.com").await;
+    ada.get("/users").await.expect_ok(200);
+    inner.get("/console/").await.expect_status(200);
+
+    ada.switch_to(&node.api);
+    ada.get("/users").await.expect_error(401, "invalid_token");
+    for path in ["/admin/me", "/console/", "/console/sign-in"] {
+        ada.get(path).await.expect_status(404);
+    }
+}
