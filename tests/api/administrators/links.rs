@@ -1,17 +1,15 @@
 //! Setup links: the first run, invitations and recovery.
 
 use janua_tests::administrators::{app_on, cookie_of, path_of};
-use janua_tests::command::Janua;
+use janua_tests::command::{Backup, Janua};
 
 use super::*;
-
-const ENDED: &str = "link";
 
 async fn expect_ended(node: &Node, link: &str) {
     let visitor = Visitor::open(node, path_of(link)).await;
     assert!((400..500).contains(&visitor.page.status), "{}", visitor.page.text);
     assert!(!visitor.page.text.contains("<form"), "{}", visitor.page.text);
-    visitor.expect_text(ENDED);
+    visitor.expect_heading("This link is no longer valid");
 }
 
 async fn link_by_command(node: &Node, arguments: &[&str]) -> String {
@@ -123,4 +121,21 @@ async fn the_admin_of_a_tenant_invites_by_mail_and_receives_no_link() {
     let link = node.mail_to("vic@example.com").await.link;
     Administrator::redeem(&node.api, &link, "vic@example.com").await;
     assert!(!node.log.text().contains("adl_"), "the log has no link");
+}
+
+#[tokio::test]
+async fn a_restore_keeps_the_accounts_and_ends_their_sessions_and_links() {
+    let original = Node::start().await;
+    let mut ada = Administrator::with_role(&original, "operator").await;
+    let link = link_by_command(&original, &[&ada.email]).await;
+    let data_dir = original.directory().join("copy");
+    let backup = Backup::of(&original, original.directory()).await;
+    backup.restore(&data_dir).run().await.expect_success();
+
+    let copy = Node::prepare().with_data_in(data_dir).start().await;
+    ada.switch_to(&copy.api);
+    assert_eq!(ada.me().await.status, 401);
+    expect_ended(&copy, &link).await;
+    ada.sign_in().await;
+    ada.get("/users").await.expect_ok(200);
 }

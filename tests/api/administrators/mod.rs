@@ -4,6 +4,7 @@ mod audit;
 mod files;
 mod isolation;
 mod links;
+mod passkeys;
 mod roles;
 mod sessions;
 
