@@ -148,7 +148,7 @@ fn any_command_beyond_the_limit_is_rejected() {
     let (session, seen) = (session(1), world.now);
     let activity = (0..5100).map(|number| Activity { user: employee(number), session, seen });
     let command = RecordActivity { activity: activity.collect() };
-    assert_eq!(world.propose_as(Principal::System, command), Err(Rejection::TooManyChanges));
+    assert_eq!(world.propose_as(Principal::Operator, command), Err(Rejection::TooManyChanges));
 }
 
 #[test]
