@@ -8,6 +8,7 @@ use clap_complete::Shell;
 use crate::administrators::AdminCommand;
 use crate::audit_verify::AuditCommand;
 use crate::backup::Backup;
+use crate::client::ClientCommand;
 use crate::cluster::ClusterCommand;
 use crate::config::{self, Config, Flags};
 use crate::demo::Demo;
@@ -54,6 +55,9 @@ pub enum Command {
     /// Create API keys
     #[command(subcommand)]
     Key(KeyCommand),
+    /// Manage the OAuth clients of a tenant
+    #[command(subcommand)]
+    Client(ClientCommand),
     /// Import users
     #[command(subcommand)]
     Users(UsersCommand),

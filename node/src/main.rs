@@ -5,6 +5,7 @@ mod administrators;
 mod audit_verify;
 mod backup;
 mod cli;
+mod client;
 mod cluster;
 mod cluster_health;
 mod config;
@@ -55,6 +56,7 @@ fn main() -> ExitCode {
         Command::Admin(admin) => administrators::run(&admin),
         Command::Tenant(tenant) => tenant::run(&tenant),
         Command::Key(key) => tenant::run_key(&key),
+        Command::Client(client) => client::run(&client),
         Command::Users(users) => import::run(&users),
         Command::OperatorToken(token) => operator_token::run(&token),
         Command::Audit(audit) => audit_verify::run(&audit),

@@ -55,6 +55,8 @@ enum Row {
     Me,
     /// POST /auth/refresh, against puts into a single etcd
     Refresh,
+    /// Introspection and userinfo, against oidc-provider; new tokens, against bare signatures
+    Openid,
     /// Start on an empty directory until ready
     Start,
     /// Resident memory when idle
@@ -152,6 +154,7 @@ async fn measure(row: Row, effort: Effort, table: &mut Table) {
         Row::Isolation => rows::isolation::measure(effort, table).await,
         Row::Me => rows::me::measure(effort, table).await,
         Row::Refresh => rows::refresh::measure(effort, table).await,
+        Row::Openid => rows::openid::measure(effort, table).await,
         Row::Start => rows::start::measure(effort, table).await,
         Row::Memory => rows::memory::measure(effort, table).await,
         Row::Many => rows::many::measure(effort, table).await,

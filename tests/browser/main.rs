@@ -10,6 +10,7 @@ mod journeys;
 mod mail;
 mod member_limit;
 mod one_login;
+mod openid_clients;
 mod organizations;
 mod other_browser;
 mod ownership;

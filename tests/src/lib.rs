@@ -49,6 +49,7 @@ pub mod reference;
 pub mod requirements;
 pub mod response;
 pub mod seaweedfs;
+pub mod script;
 pub mod second_factors;
 pub mod server;
 pub mod setup;

@@ -23,6 +23,8 @@ pub enum Requirement {
     Pip,
     /// The S3-compatible server SeaweedFS.
     SeaweedFs,
+    /// The program `oauth2-proxy`.
+    OAuth2Proxy,
     /// The privilege and the tools to create network namespaces and filter their packets.
     Namespaces,
     /// The privilege to mount a file system.

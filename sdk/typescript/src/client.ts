@@ -6,6 +6,7 @@ import { type Jwk, KeyCache } from './keys.js';
 import { type CompletedRedirect, type RedirectOptions, Redirects } from './redirect.js';
 import { Admin } from './resources/admin.js';
 import { ApiKeys } from './resources/api-keys.js';
+import { Clients, ResourceServers } from './resources/clients.js';
 import { Auth } from './resources/auth.js';
 import { Audit, Events } from './resources/events.js';
 import { Passkeys } from './resources/me.js';
@@ -52,6 +53,8 @@ export class JanuaClient {
   readonly roles = new Roles(this);
   readonly permissions = new Permissions(this);
   readonly apiKeys = new ApiKeys(this);
+  readonly clients = new Clients(this);
+  readonly resourceServers = new ResourceServers(this);
   readonly webhooks = new Webhooks(this);
   readonly events = new Events(this);
   readonly audit = new Audit(this);

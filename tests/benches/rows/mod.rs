@@ -11,6 +11,7 @@ pub mod many;
 pub mod me;
 pub mod members;
 pub mod memory;
+pub mod openid;
 pub mod overload;
 pub mod refresh;
 pub mod restart;

@@ -1,11 +1,13 @@
 import type { Body, Query } from '../api.js';
 import type { CallOptions } from '../transport.js';
+import { OwnGrants } from './clients.js';
 import { Resource } from './resource.js';
 
 /** The user who is signed in. */
 export class CurrentUser extends Resource {
   readonly mfa = new SecondFactors(this.client);
   readonly identities = new Identities(this.client);
+  readonly grants = new OwnGrants(this.client);
 
   get(options?: CallOptions) {
     return this.request('GET /users/me', {}, options);

@@ -1,12 +1,14 @@
 import type { Body, Query } from '../api.js';
 import type { ImportLine } from '../generated/types.gen.js';
 import type { CallOptions } from '../transport.js';
+import { Grants } from './clients.js';
 import { CurrentUser } from './me.js';
 import { Resource } from './resource.js';
 
 /** Users of the tenant. Requires a secret key, except for `me`. */
 export class Users extends Resource {
   readonly me = new CurrentUser(this.client);
+  readonly grants = new Grants(this.client);
 
   list(query: Query<'GET /users'> = {}, options?: CallOptions) {
     return this.items('GET /users', 'users', { query }, options);
@@ -28,9 +30,10 @@ export class Users extends Resource {
     return this.request('DELETE /users/{userId}', { path: { userId } }, options);
   }
 
-  /** Imports users with the password hashes of another system. */
-  import(users: ImportLine[], options?: CallOptions) {
-    return this.request('POST /users/import', { body: users.map((user) => JSON.stringify(user)).join('\n') }, options);
+  /** Imports or updates users of another system, with their password hashes. */
+  import(users: ImportLine[], query: Query<'POST /users/import'> = {}, options?: CallOptions) {
+    const body = users.map((user) => JSON.stringify(user)).join('\n');
+    return this.request('POST /users/import', { body, query }, options);
   }
 
   /** Suspends a user and revokes all sessions. */

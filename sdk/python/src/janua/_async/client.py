@@ -21,6 +21,7 @@ from .auth import AsyncAuth
 from .events import AsyncEvents, AsyncWebhooks
 from .keys import AsyncKeys
 from .me import AsyncPasskeys, AsyncSessions
+from .oauth_clients import AsyncClients, AsyncResourceServers
 from .organizations import AsyncOrganizations
 from .roles import AsyncPermissions, AsyncRoles
 from .scim import AsyncScim
@@ -80,6 +81,8 @@ class AsyncJanuaClient:
         self.roles = AsyncRoles(transport)
         self.permissions = AsyncPermissions(transport)
         self.api_keys = AsyncApiKeys(transport)
+        self.clients = AsyncClients(transport)
+        self.resource_servers = AsyncResourceServers(transport)
         self.webhooks = AsyncWebhooks(transport)
         self.events = AsyncEvents(transport)
         self.audit = AsyncAudit(transport)

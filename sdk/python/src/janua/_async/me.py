@@ -10,6 +10,7 @@ from .._async_runtime import sleep
 from .._requests import RECONNECTION_DELAY, Request
 from .._wire import encode, segment
 from ..errors import APIConnectionError, AuthenticationError, ServerError, is_session_end
+from .oauth_clients import AsyncOwnGrants
 from .resource import AsyncList, AsyncResource
 from .transport import AsyncTransport
 
@@ -19,6 +20,7 @@ class AsyncCurrentUser(AsyncResource):
 
     def __init__(self, transport: AsyncTransport) -> None:
         super().__init__(transport)
+        self.grants = AsyncOwnGrants(transport)
         self.identities = AsyncIdentities(transport)
         self.mfa = AsyncSecondFactors(transport)
 

@@ -9,6 +9,7 @@ from .. import models, params
 from .._requests import Request
 from .._wire import encode, segment
 from .me import AsyncCurrentUser
+from .oauth_clients import AsyncGrants
 from .resource import AsyncList, AsyncResource
 from .transport import AsyncTransport
 
@@ -19,6 +20,7 @@ class AsyncUsers(AsyncResource):
     def __init__(self, transport: AsyncTransport) -> None:
         super().__init__(transport)
         self.me = AsyncCurrentUser(transport)
+        self.grants = AsyncGrants(transport)
 
     def list(self, **query: Unpack[params.UsersQuery]) -> AsyncList[models.Users, models.ManagedUser]:
         """List or search users, ordered by creation time."""
@@ -80,10 +82,13 @@ class AsyncUsers(AsyncResource):
             encode(params.CheckPermissionsRequest, fields),
         )
 
-    async def import_users(self, users: Iterable[params.ImportLine]) -> models.Imported:
-        """Import users with their password hashes."""
+    async def import_users(
+        self, users: Iterable[params.ImportLine], **query: Unpack[params.ImportQuery]
+    ) -> models.Imported:
+        """Import or update users of another system, with their password hashes."""
         lines = [json.dumps(encode(params.ImportLine, user)) for user in users]
         headers = {"Content-Type": "application/x-ndjson"}
-        request = Request("POST", "/users/import", content="\n".join(lines).encode(), headers=headers)
+        content, options = "\n".join(lines).encode(), encode(params.ImportQuery, query)
+        request = Request("POST", "/users/import", query=options, content=content, headers=headers)
         response = await self._transport.send(request)
         return models.Imported.model_validate(response.json()["data"])

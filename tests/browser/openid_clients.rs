@@ -1,0 +1,32 @@
+//! The OpenID provider with independent clients. Each test runs a script of `tests/peers/openid`, which starts its own node.
+
+use janua_tests::requirements::{Requirement, require};
+use janua_tests::script::pass;
+
+#[test]
+fn openid_client_completes_every_flow() {
+    pass("openid", "openid-client.test.mjs");
+}
+
+#[test]
+fn authlib_completes_its_flow() {
+    require(Requirement::Pip);
+    pass("openid", "authlib.test.mjs");
+}
+
+#[test]
+fn an_mcp_client_signs_in_with_both_kinds_of_registration() {
+    pass("openid", "mcp.test.mjs");
+}
+
+#[test]
+fn oauth2_proxy_admits_a_user_in_chromium() {
+    require(Requirement::Chromium);
+    require(Requirement::OAuth2Proxy);
+    pass("openid", "oauth2-proxy.test.mjs");
+}
+
+#[test]
+fn every_difference_from_oidc_provider_is_explained() {
+    pass("openid", "differential.test.mjs");
+}

@@ -1,0 +1,16 @@
+//! Tests that are written in JavaScript, because their counterparts are.
+
+use std::process::Command;
+
+use crate::program::{janua, workspace};
+use crate::requirements::{Requirement, require};
+
+/// Runs a script of a directory in `tests/peers`, which must succeed. `JANUA_PROGRAM` names the program under test.
+pub fn pass(peer: &str, script: &str) {
+    require(Requirement::Npm);
+    let mut node = Command::new("node");
+    node.arg(script).current_dir(workspace().join("target/peers").join(peer));
+    let output = node.env("JANUA_PROGRAM", janua()).output().expect("Node.js starts");
+    let text = [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
+    assert!(output.status.success(), "{}", text.concat());
+}
