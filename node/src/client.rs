@@ -97,15 +97,18 @@ pub fn run(command: &ClientCommand) -> Result<(), Failure> {
     | ClientCommand::List { target }
     | ClientCommand::Delete { target, .. }) = command;
     let node = target.remote.node()?;
-    let request = |method, path: &str| node.request(method, path).header("X-Tenant-ID", &target.tenant);
+    let request =
+        |method, path: &str| node.request(method, path).header("X-Tenant-ID", &target.tenant);
     let (object, text) = block_on(async {
         match command {
             ClientCommand::Create { client, .. } => {
-                let discovery = format!("/tenants/{}/.well-known/openid-configuration", target.tenant);
+                let discovery =
+                    format!("/tenants/{}/.well-known/openid-configuration", target.tenant);
                 let mut created = node.data(request(Method::POST, "/clients").json(client)).await?;
                 // The secret must be printed, also if the issuer is not available.
                 let metadata = node.data(request(Method::GET, &discovery)).await;
-                created["issuer"] = metadata.map_or(Value::Null, |mut metadata| metadata["issuer"].take());
+                created["issuer"] =
+                    metadata.map_or(Value::Null, |mut metadata| metadata["issuer"].take());
                 let text = describe(&created);
                 Ok((created, text))
             }
@@ -123,7 +126,10 @@ pub fn run(command: &ClientCommand) -> Result<(), Failure> {
 }
 
 /// Reads all pages.
-async fn list(node: &OperatorClient, get: impl Fn(&str) -> RequestBuilder) -> Result<Vec<Value>, Failure> {
+async fn list(
+    node: &OperatorClient,
+    get: impl Fn(&str) -> RequestBuilder,
+) -> Result<Vec<Value>, Failure> {
     let (mut clients, mut path) = (Vec::new(), "/clients?limit=100".to_owned());
     loop {
         let page = node.data(get(&path)).await?;
@@ -136,9 +142,12 @@ async fn list(node: &OperatorClient, get: impl Fn(&str) -> RequestBuilder) -> Re
 }
 
 fn describe(client: &Value) -> String {
-    let note = if client["secret"].is_string() { " Store its secret; it is shown only once:" } else { "" };
+    let note =
+        if client["secret"].is_string() { " Store its secret; it is shown only once:" } else { "" };
     let rows = [("issuer", "issuer"), ("client id", "id"), ("client secret", "secret")];
-    let rows = rows.iter().filter_map(|(label, name)| Some(format!("  {label:<15}{}\n", client[name].as_str()?)));
+    let rows = rows
+        .iter()
+        .filter_map(|(label, name)| Some(format!("  {label:<15}{}\n", client[name].as_str()?)));
     format!("Created a client.{note}\n\n{}\n", rows.collect::<String>())
 }
 
@@ -146,7 +155,9 @@ fn table(clients: &[Value]) -> String {
     if clients.is_empty() {
         return "The tenant has no clients. Create one with `janua client create`.\n".into();
     }
-    let line = |[id, method, source, status, name]: [&str; 5]| format!("{id:<32}{method:<21}{source:<14}{status:<10}{name}\n");
+    let line = |[id, method, source, status, name]: [&str; 5]| {
+        format!("{id:<32}{method:<21}{source:<14}{status:<10}{name}\n")
+    };
     let rows = clients.iter().map(|client| {
         let text = |name: &str| client[name].as_str().unwrap_or_default();
         let status = if client["enabled"] == true { "enabled" } else { "disabled" };
@@ -156,7 +167,9 @@ fn table(clients: &[Value]) -> String {
 }
 
 fn client_id(text: &str) -> Result<String, &'static str> {
-    text.parse::<janua_openid_state::ClientId>().map(|id| id.to_string()).map_err(|_| "must be cli_…")
+    text.parse::<janua_openid_state::ClientId>()
+        .map(|id| id.to_string())
+        .map_err(|_| "must be cli_…")
 }
 
 fn grant_type(name: &str) -> Result<String, std::convert::Infallible> {

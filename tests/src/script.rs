@@ -11,6 +11,7 @@ pub fn pass(peer: &str, script: &str) {
     let mut node = Command::new("node");
     node.arg(script).current_dir(workspace().join("target/peers").join(peer));
     let output = node.env("JANUA_PROGRAM", janua()).output().expect("Node.js starts");
-    let text = [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
+    let text =
+        [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
     assert!(output.status.success(), "{}", text.concat());
 }

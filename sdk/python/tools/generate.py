@@ -156,7 +156,8 @@ def queries(document: dict[str, Any]) -> dict[str, Any]:
     """Returns a schema for the query of each operation: `UsersQuery` for `/users`."""
     schemas: dict[str, Any] = {}
     for path, operations in document["paths"].items():
-        parameters = [one for one in operations.get("get", {}).get("parameters", []) if one["in"] == "query"]
+        method = "get" if "get" in operations else "post"
+        parameters = [one for one in operations.get(method, {}).get("parameters", []) if one["in"] == "query"]
         if parameters:
             noun = [part for part in path.split("/") if "{" not in part][-1]
             name = ("Scim" if path.startswith("/scim/") else "") + noun.title().replace("-", "") + "Query"
@@ -164,7 +165,7 @@ def queries(document: dict[str, Any]) -> dict[str, Any]:
                 name,
                 {
                     "type": "object",
-                    "description": f"Parameters of `GET {path}`.",
+                    "description": f"Parameters of `{method.upper()} {path}`.",
                     "properties": {one["name"]: one["schema"] for one in parameters},
                     "required": [one["name"] for one in parameters if one.get("required")],
                 },

@@ -91,7 +91,10 @@ pub async fn measure(effort: Effort, table: &mut Table) {
     for user in users(&node, CONNECTIONS).await {
         let tokens = client.tokens(&mut node.signed_in(&user).await, "openid email profile").await;
         token = tokens.member("access_token").into();
-        families.push(Rotate { credentials: credentials.clone(), token: tokens.member("refresh_token").into() });
+        families.push(Rotate {
+            credentials: credentials.clone(),
+            token: tokens.member("refresh_token").into(),
+        });
     }
     let ours = checks([&path("introspect"), &path("userinfo")], &credentials, &token);
     compare_checks(effort, &node, ours, table).await;
@@ -108,12 +111,17 @@ async fn compare_checks(effort: Effort, node: &Node, ours: [Repeat; 2], table: &
     command.env("NODE_ENV", "production").stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut reference = command.stderr(Stdio::null()).spawn().expect("Node.js starts");
     let output = BufReader::new(reference.stdout.as_mut().expect("standard output is piped"));
-    let started = output.lines().map_while(Result::ok).find_map(|line| serde_json::from_str::<Value>(&line).ok());
+    let started = output
+        .lines()
+        .map_while(Result::ok)
+        .find_map(|line| serde_json::from_str::<Value>(&line).ok());
     let started = started.expect("the address of the reference");
     let address = format!("127.0.0.1:{}", started["port"]);
     let token = started["accessToken"].as_str().expect("a token");
     let theirs = checks(["/token/introspection", "/me"], "client:secret", token);
-    for (name, (ours, theirs)) in ["introspection", "userinfo"].into_iter().zip(ours.into_iter().zip(theirs)) {
+    for (name, (ours, theirs)) in
+        ["introspection", "userinfo"].into_iter().zip(ours.into_iter().zip(theirs))
+    {
         let (mut ratios, mut texts) = (vec![], (String::new(), String::new()));
         for _ in 0..effort.rounds {
             let clients = vec![theirs.clone(); CONNECTIONS];
@@ -123,7 +131,13 @@ async fn compare_checks(effort: Effort, node: &Node, ours: [Repeat; 2], table: &
             ratios.push(own.cpu_each() / other.cpu_each());
             texts = (own.summary(), format!("oidc-provider: {}", other.summary()));
         }
-        table.add(&format!("CPU time of {name}"), texts.0, texts.1, spread(&ratios), "at most 0.33");
+        table.add(
+            &format!("CPU time of {name}"),
+            texts.0,
+            texts.1,
+            spread(&ratios),
+            "at most 0.33",
+        );
     }
     reference.kill().and_then(|()| reference.wait()).expect("the reference ends");
 }
@@ -145,7 +159,13 @@ async fn compare_signatures<C: Client>(
         ratios.push(measured.rate() * f64::from(signatures) / bare);
         texts = (measured.summary(), format!("bare RS256: {bare:.0}/s on {} cores", cores()));
     }
-    table.add(&format!("signatures per second of {name}"), texts.0, texts.1, spread(&ratios), "0.8");
+    table.add(
+        &format!("signatures per second of {name}"),
+        texts.0,
+        texts.1,
+        spread(&ratios),
+        "0.8",
+    );
 }
 
 /// Returns the RS256 signatures per second when every core does nothing else.
@@ -154,7 +174,8 @@ fn bare_signatures(key: &KeyPair, time: Duration) -> f64 {
     let sign = || {
         let (mut signature, mut count) = ([0; 256], 0_u32);
         while begun.elapsed() < time {
-            key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), &[0; 600], &mut signature).expect("a signature");
+            key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), &[0; 600], &mut signature)
+                .expect("a signature");
             count += 1;
         }
         count
