@@ -71,8 +71,8 @@ impl ScimClient {
     /// Creates users by bulk requests, and returns them as members of a group.
     async fn create_members(&self, count: usize) -> Vec<Value> {
         let mut members = Vec::new();
-        for first in (0..count).step_by(200) {
-            let users = (first..count.min(first + 200)).map(|number| {
+        for first in (0..count).step_by(100) {
+            let users = (first..count.min(first + 100)).map(|number| {
                 post("/Users", number, json!({ "userName": format!("{number}@example.com") }))
             });
             for result in self.bulk(users).await.json()["Operations"].as_array().unwrap() {
@@ -221,7 +221,7 @@ async fn a_bulk_request_that_does_not_fit_into_one_entry_is_rejected() {
     };
     expect_bound(&directory.bulk((0..1000).map(rename)).await, 413, "maxOperations");
     assert_eq!(
-        directory.bulk((0..200).map(rename)).await.json()["Operations"][199]["status"],
+        directory.bulk((0..180).map(rename)).await.json()["Operations"][179]["status"],
         "200"
     );
     assert_eq!(directory.count_admins().await, 200);

@@ -23,7 +23,7 @@ use crate::runtime::SessionCaller;
 use crate::tenant::TenantRef;
 
 /// Validity of a verification token.
-const TTL: Duration = Duration::from_secs(48 * 3600);
+pub(crate) const TTL: Duration = Duration::from_secs(48 * 3600);
 
 /// Time in which the reader of an old address can undo its change.
 const UNDO_TTL: Duration = Duration::from_secs(7 * 24 * 3600);

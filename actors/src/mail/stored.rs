@@ -64,6 +64,18 @@ impl Selection {
 }
 
 impl Runtime {
+    /// Finds a stored mail of a tenant.
+    pub async fn stored_mail(
+        &self,
+        tenant: &TenantRef,
+        id: MessageId,
+    ) -> Result<Option<StoredMail>, RequestError> {
+        // The newest mail before the first position behind the id.
+        let request = PageRequest { cursor: Some(Cursor::at((id, 0_u8))), offset: 0, limit: 1 };
+        let page = self.stored_mails(Some(tenant), &request).await?;
+        Ok(page.items.into_iter().find(|mail| mail.id == id))
+    }
+
     /// Lists stored mails of one tenant or of all, newest first.
     pub async fn stored_mails(
         &self,

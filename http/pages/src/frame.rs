@@ -99,6 +99,8 @@ pub struct Frame {
     pub images: Vec<String>,
     /// `light` or `dark`, in place of the visitor's preference.
     pub scheme: Option<&'static str>,
+    /// The style sheet of a preview, which loads no file and takes no focus.
+    pub preview_style: Option<String>,
 }
 
 impl PageBranding {
@@ -145,6 +147,7 @@ impl Frame {
             navigation: Vec::new(),
             images: Vec::new(),
             scheme: None,
+            preview_style: None,
         }
     }
 

@@ -37,7 +37,7 @@ mod password_reset;
 pub mod person;
 mod protocol;
 mod setup;
-mod sign_in;
+pub mod sign_in;
 mod sign_up;
 pub mod texts;
 pub mod time;

@@ -6,16 +6,21 @@ use http::StatusCode;
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::passwords::Credentials;
 use janua_actors::context::DeviceInfo;
+use janua_actors::settings::Settings;
+use janua_actors::tenant::TenantRef;
+use janua_actors::theme::Colour;
 use janua_base::ids::ConnectionId;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::{Email, FieldValue, Password};
 use janua_http::input::{self, Empty, Form};
+use janua_http::language::Language;
 use janua_http::output::Raw;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use super::assets::STYLE_SHEET;
 use super::frame::Frame;
 use super::page::Page;
 use super::texts::fill;
@@ -147,4 +152,23 @@ pub async fn render(
     let (frame, t) = (&page.frame, page.frame.t);
     let lead = if is_first { frame.branded(t.sign_in_lead) } else { t.sign_in_again.into() };
     page.show(status, &SignIn { page: frame, lead, email, signed_in, providers })
+}
+
+/// Renders the login page of a tenant with other settings, as one document without a script.
+pub async fn preview(
+    call: &Call,
+    tenant: TenantRef,
+    settings: &Settings,
+    language: Option<&str>,
+    scheme: Option<&'static str>,
+) -> Result<String, Error> {
+    let mut page = Page::of_tenant(call, tenant, "", None).await?;
+    let language = language.and_then(Language::of_tag).unwrap_or(page.frame.language);
+    let theme = settings.branding.colour().map(Colour::style_sheet).unwrap_or_default();
+    let preview_style = Some(format!("{STYLE_SHEET}{theme}"));
+    page.frame = Frame { scheme, preview_style, ..Frame::of(settings, language) };
+    let (frame, providers) = (&page.frame, provider_buttons(&page).await?);
+    let lead = frame.branded(frame.t.sign_in_lead);
+    let template = SignIn { page: frame, lead, email: "", signed_in: None, providers };
+    template.render().map_err(|_| Error::internal())
 }

@@ -15,6 +15,7 @@ import { Permissions, Roles } from './resources/roles.js';
 import { Scim } from './resources/scim.js';
 import { Service } from './resources/service.js';
 import { Sessions } from './resources/sessions.js';
+import { CurrentTenant } from './resources/tenant.js';
 import { Users } from './resources/users.js';
 import { Webhooks } from './resources/webhooks.js';
 import { CurrentSession, MAX_REFRESHES } from './session.js';
@@ -59,6 +60,7 @@ export class JanuaClient {
   readonly events = new Events(this);
   readonly audit = new Audit(this);
   readonly scim = new Scim(this);
+  readonly tenant = new CurrentTenant(this);
   readonly admin = new Admin(this);
   readonly service = new Service(this);
 

@@ -100,6 +100,7 @@ impl Document {
     fn has_format(&self, schema: &Value, text: &str) -> bool {
         match schema["format"].as_str() {
             Some("date-time") => self.matches(DATE_TIME, text),
+            Some("date") => self.matches(DATE_TIME, &format!("{text}T00:00:00Z")),
             Some("password") | None => true,
             Some(format) => panic!("the format {format} needs a check here"),
         }

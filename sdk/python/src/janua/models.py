@@ -61,6 +61,16 @@ class BackupCodes(Model):
     """Single-use codes."""
 
 
+class BackupSchedule(Model):
+    """Configuration of scheduled backups."""
+
+    interval_seconds: int = Field(..., alias="intervalSeconds")
+    keep: int
+    """Number of backups that are kept."""
+    location: str
+    """Directory or bucket."""
+
+
 class CheckedPermission(Model):
     """Result for one permission."""
 
@@ -96,6 +106,16 @@ class ConsistencyProof(Model):
     """The hashes of the proof, base64url."""
     to: int
     to_root_hash: str = Field(..., alias="toRootHash")
+
+
+class DayStats(Model):
+    """The counts of one day in UTC."""
+
+    date: str
+    failed_logins: int = Field(..., alias="failedLogins")
+    logins: int
+    sign_ups: int = Field(..., alias="signUps")
+    """New accounts, without imported ones."""
 
 
 class DefinedPermission(Model):
@@ -174,6 +194,7 @@ class Data(Model):
 class Event(Model):
     api_version: str = Field(..., alias="apiVersion")
     data: Data
+    epoch: int
     id: str
     organization_id: str | None = Field(..., alias="organizationId")
     sequence: int
@@ -183,6 +204,19 @@ class Event(Model):
             "api_key.created",
             "api_key.updated",
             "api_key.revoked",
+            "backup.started",
+            "backup.completed",
+            "backup.failed",
+            "backup.recovery_key_set",
+            "cluster.node_joined",
+            "cluster.node_draining",
+            "cluster.node_removed",
+            "cluster.replicas_changed",
+            "cluster.rebalanced",
+            "cluster.time_set",
+            "cluster.deliveries_paused",
+            "cluster.deliveries_resumed",
+            "cluster.operator_token_reset",
             "user.email_verified",
             "auth.password_reset",
             "user.password_changed",
@@ -265,6 +299,8 @@ class EventProof(Model):
 class Events(Model):
     """Consecutive events."""
 
+    epoch: int
+    """Present epoch of the log. It increases with a restore; a copy must then be loaded again."""
     events: list[Event]
     has_more: bool = Field(..., alias="hasMore")
     """True if there are more events now."""
@@ -286,6 +322,15 @@ class ExportedIdentity(Model):
     linked_at: AwareDatetime = Field(..., alias="linkedAt")
     provider: str
     subject: str
+
+
+class FailedLogin(Model):
+    """A failed login."""
+
+    at: AwareDatetime
+    method: str
+    reason: str | None = Field(...)
+    """The reason, unless it was a wrong password or code."""
 
 
 class FederatedUser(Model):
@@ -310,21 +355,19 @@ class ImportError(Model):
     line: int
     """Line number, starting at 1."""
     message: str
+    """The reason. It begins with the name of the field if the user was imported without it."""
 
 
-class Imported(Model):
-    """
-    Result of an import. If the API key expires or is revoked during the import, the request fails
-    with 401. Users that were imported before remain.
-    """
+class ImportedLine(Model):
+    """Result of one line."""
 
     errors: list[ImportError]
-    """
-    Errors of the lines; at most 1,000. A user with an invalid optional field is imported without
-    this field.
-    """
-    failed: int
-    imported: int
+    """All errors of the line."""
+    id: str | None = Field(...)
+    """Id of the user. It is null for a failed line, and for a user whom a dry run would create."""
+    line: int
+    """Line number, starting at 1."""
+    result: Literal["created", "updated", "unchanged", "failed"] | str
 
 
 class InvitingOrganization(Model):
@@ -396,6 +439,21 @@ class LoggedInUser(Model):
     mfa_enabled: bool = Field(..., alias="mfaEnabled")
 
 
+class MailDelivery(Model):
+    """State of mail delivery."""
+
+    failing_since: AwareDatetime | None = Field(..., alias="failingSince")
+    """Time of the first failure since the last accepted mail."""
+    from_: str = Field(..., alias="from")
+    """Sender of tenants that have no other one."""
+    host: str | None = Field(...)
+    """Host of the mail server; null if mails are stored in the outbox."""
+    last_error: str | None = Field(..., alias="lastError")
+    """Text of the last of these failures."""
+    waiting: int
+    """Number of mails that the server has not accepted yet."""
+
+
 class Member(Model):
     """A member of an organization."""
 
@@ -412,6 +470,20 @@ class Member(Model):
     """Main role: `owner`, `admin`, `member`, `viewer` or the id of a custom role."""
     status: Literal["active", "suspended"] | str
     """Status of an account."""
+
+
+class MetricsPoint(Model):
+    """Load of a node during one step. A percentile of no values is 0."""
+
+    at: AwareDatetime
+    """End of the step."""
+    errors: int
+    """Number of responses with a status from 500."""
+    log_sync_p99_ms: float = Field(..., alias="logSyncP99Ms")
+    p50_ms: float = Field(..., alias="p50Ms")
+    p99_ms: float = Field(..., alias="p99Ms")
+    requests: int
+    """Number of requests that the node has received from clients."""
 
 
 class NewScimToken(Model):
@@ -436,6 +508,24 @@ class NewUser(Model):
     id: str
     last_active_at: AwareDatetime = Field(..., alias="lastActiveAt")
     last_name: str | None = Field(..., alias="lastName")
+
+
+class NodeMetrics(Model):
+    """Load of one node."""
+
+    id: int
+    points: list[MetricsPoint]
+    """Points since the start of the node, oldest first; none if it does not respond."""
+
+
+class ObservedNode(Model):
+    """A node, as the answering node observes it."""
+
+    id: int
+    last_seen_at: AwareDatetime | None = Field(..., alias="lastSeenAt")
+    """Last time at which it was reachable; null if it never was since the start of the answering node."""
+    name: str
+    reachable: bool
 
 
 class OrganizationSettings(Model):
@@ -633,6 +723,20 @@ class Roles(Model):
     roles: list[Role]
 
 
+class ScimState(Model):
+    """State of the directory of an organization."""
+
+    groups: int
+    last_request_at: AwareDatetime | None = Field(..., alias="lastRequestAt")
+    """Time of the last request with a token, accurate to a minute."""
+    token_issued_at: AwareDatetime | None = Field(..., alias="tokenIssuedAt")
+    """Time at which the present token was issued; `null` if there is none."""
+    url: str
+    """URL of the SCIM service, for the configuration of the directory."""
+    users: int
+    """Number of members that were provisioned by SCIM."""
+
+
 class SentInvitation(Model):
     """An invitation that was sent."""
 
@@ -734,6 +838,19 @@ class SwitchedSession(Model):
     """Expiry time of the access token."""
 
 
+class TenantProvider(Model):
+    """An identity provider that the tenant can use."""
+
+    callback_url: str = Field(..., alias="callbackUrl")
+    """The redirect URI to register at the provider."""
+    enabled: bool
+    """True if users can sign in with it."""
+    id: str
+    name: str
+    source: Literal["cluster", "tenant"] | str | None = Field(...)
+    """Origin of the client id of a provider."""
+
+
 class Branding(Model):
     logo_url: str = Field(..., alias="logoUrl")
     primary_color: str = Field(..., alias="primaryColor")
@@ -806,6 +923,15 @@ class TenantSettings(Model):
     webauthn: Webauthn
 
 
+class TenantStats(Model):
+    """Statistics of a tenant."""
+
+    days: list[DayStats]
+    """Every day of the period, oldest first."""
+    organizations: int
+    users: int
+
+
 class TenantWithKeys(Model):
     """A newly created tenant with its first API keys."""
 
@@ -820,6 +946,15 @@ class TenantWithKeys(Model):
     """Secret API key for servers. Returned only in this response."""
     settings: TenantSettings
     slug: str
+
+
+class TestMailResult(Model):
+    """Result of a test mail."""
+
+    delivered: bool
+    """True if the mail server has accepted the mail."""
+    reply: str
+    """Reply of the mail server, or the reason why there is none."""
 
 
 class TotpEnrolment(Model):
@@ -886,6 +1021,8 @@ class AuditEvents(PageInfo):
     """A page of events."""
 
     events: list[AuditEvent]
+    names: dict[str, str]
+    """Present names of the users, actors and organizations of these events, by id. Deleted ones are absent."""
 
 
 class AuthenticatorSelection(Model):
@@ -902,15 +1039,82 @@ class AuthenticatorSelection(Model):
     """Level of a requirement."""
 
 
+class Backup(Model):
+    """A backup."""
+
+    actor: str
+    """`schedule`, `operator`, or the id of an administrator."""
+    bytes: int
+    """Size of a complete backup; otherwise 0."""
+    error: str | None = Field(...)
+    """Reason of a failure."""
+    finished_at: AwareDatetime | None = Field(..., alias="finishedAt")
+    id: str
+    key_fingerprint: str = Field(..., alias="keyFingerprint")
+    """Fingerprint of the recovery key."""
+    location: str | None = Field(...)
+    """File or object of a scheduled backup, which may have been removed since; null for a download."""
+    node: int
+    """Id of the node that wrote the backup."""
+    sha256: str | None = Field(...)
+    """Checksum of a complete backup."""
+    started_at: AwareDatetime = Field(..., alias="startedAt")
+    status: Literal["running", "complete", "failed"] | str
+    """State of a backup."""
+
+
+class Backups(PageInfo):
+    """A page of backups."""
+
+    backups: list[Backup]
+    schedule: BackupSchedule | None = Field(...)
+
+
+class ClusterElection(Model):
+    """A change of the leader of a shard."""
+
+    at: AwareDatetime
+    cause: Literal["start", "failure", "transfer"] | str
+    """Cause of an election."""
+    from_: int | None = Field(..., alias="from")
+    """Id of the former leader."""
+    shard: int
+    to: int
+    """Id of the new leader."""
+
+
+class ClusterMetrics(Model):
+    """Load of the nodes in the last hour."""
+
+    nodes: list[NodeMetrics]
+    step_seconds: int = Field(..., alias="stepSeconds")
+    """Time that one point covers."""
+
+
 class ClusterNode(Model):
     """A node of the cluster."""
 
+    certificate_expires_at: AwareDatetime | None = Field(..., alias="certificateExpiresAt")
+    """End of the certificate for clients; null without TLS."""
     cluster_address: str = Field(..., alias="clusterAddress")
+    disk_bytes: int | None = Field(..., alias="diskBytes")
+    """Size of the log and of the state."""
+    disk_capacity_bytes: int | None = Field(..., alias="diskCapacityBytes")
+    """Size of that file system."""
+    disk_free_bytes: int | None = Field(..., alias="diskFreeBytes")
+    """Free space in the file system of the data directory."""
     http_address: str = Field(..., alias="httpAddress")
     id: int
+    last_seen_at: AwareDatetime | None = Field(..., alias="lastSeenAt")
+    """Last time at which it was reachable."""
     leads: list[int]
     """Shards that this node leads."""
     name: str
+    program_version: str = Field(..., alias="programVersion")
+    reachable: bool
+    """True if the answering node has a working connection to this one."""
+    started_at: AwareDatetime | None = Field(..., alias="startedAt")
+    """Start of the process. This field and the following ones are null if the node does not respond."""
     state: Literal["joining", "member", "draining", "removed"] | str
     """Membership state of a node."""
     version: ClusterVersion
@@ -939,6 +1143,16 @@ class ClusterShard(Model):
     tenants: int
     """Number of tenants in the shard."""
     term: int | None = Field(...)
+
+
+class ClusterView(Model):
+    """The cluster as one node observes it."""
+
+    node: int
+    """Id of the answering node."""
+    nodes: list[ObservedNode]
+    shards_without_quorum: list[int] = Field(..., alias="shardsWithoutQuorum")
+    """Shards of which the node reaches no majority of voters."""
 
 
 class CompletedLogIn(Model):
@@ -1090,6 +1304,24 @@ class IdentityList(Model):
     identities: list[LinkedIdentity]
 
 
+class Imported(Model):
+    """
+    Result of an import. If the API key expires or is revoked during the import, the request fails
+    with 401. Users that were imported before remain.
+    """
+
+    errors: list[ImportError]
+    """
+    Errors of the lines; at most 1,000. A user with an invalid field of the profile is imported
+    without this field.
+    """
+    failed: int
+    imported: int
+    """Number of users who were created, updated, or imported before."""
+    results: list[ImportedLine] | None = None
+    """The result of each line, with `report`."""
+
+
 class Invitation(SentInvitation):
     """An invitation in a list."""
 
@@ -1164,6 +1396,8 @@ class LogIn(Model):
 
 
 class ManagedUser(Profile):
+    app_metadata: dict[str, Any] = Field(..., alias="appMetadata")
+    """Custom data that only servers change."""
     device_count: int = Field(..., alias="deviceCount")
     external_id: str | None = Field(..., alias="externalId")
     """Id in another system."""
@@ -1171,6 +1405,8 @@ class ManagedUser(Profile):
     locked_until: AwareDatetime | None = Field(..., alias="lockedUntil")
     """End of the lockout after too many wrong passwords. Until then every password is rejected."""
     passkey_count: int = Field(..., alias="passkeyCount")
+    providers: list[str]
+    """The providers and connections at which an account is linked."""
     session_count: int = Field(..., alias="sessionCount")
     status: Literal["active", "suspended"] | str
     """Status of an account."""
@@ -1297,16 +1533,37 @@ class Sessions(PageInfo, OwnSessions):
 class Tenant(Model):
     """A tenant with its settings."""
 
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    etag: str
+    """Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one."""
     id: str
     name: str
     settings: TenantSettings
+    shard: int
+    """The shard that contains its data."""
     slug: str
+    users: int
+    """Number of its users."""
 
 
 class Tenants(PageInfo):
     """A page of tenants."""
 
     tenants: list[Tenant]
+
+
+class UserOverview(Model):
+    """A user with everything that affects their logins."""
+
+    codes_locked_until: AwareDatetime | None = Field(..., alias="codesLockedUntil")
+    """End of the lock after too many wrong codes of a second factor."""
+    identities: list[LinkedIdentity]
+    last_failed_login: FailedLogin | None = Field(..., alias="lastFailedLogin")
+    mfa: SecondFactorStatus
+    organizations: list[OrganizationSummary]
+    passkeys: list[Passkey]
+    sessions: list[Session]
+    user: ManagedUser
 
 
 class Users(PageInfo):
@@ -1319,14 +1576,20 @@ class Webhook(Model):
     """A webhook."""
 
     active: bool
+    backlog: int
+    """Number of its events that have had no attempt yet."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
     description: str | None = None
     disabled_at: AwareDatetime | None = Field(None, alias="disabledAt")
     """Time at which it was switched off, because all deliveries had failed for five days."""
     events: list[str]
+    failing_since: AwareDatetime | None = Field(..., alias="failingSince")
+    """Time of the first failed attempt after the last successful one."""
     header_names: list[str] | None = Field(None, alias="headerNames")
     """Names of the further headers of deliveries. Absent if there are none."""
     id: str
+    last_success_at: AwareDatetime | None = Field(..., alias="lastSuccessAt")
+    """Time of the last successful attempt."""
     ordering: Literal["strict", "window", "none"] | str
     """Rule for the events after a failed delivery."""
     organization_id: str | None = Field(None, alias="organizationId")
@@ -1346,6 +1609,12 @@ class Cluster(Model):
     agreed_version: int = Field(..., alias="agreedVersion")
     """Version of commands and records that all nodes have agreed on."""
     cluster_id: str = Field(..., alias="clusterId")
+    deliveries_paused_at: AwareDatetime | None = Field(..., alias="deliveriesPausedAt")
+    """Time of the restore since which webhooks, mail and other deliveries are paused."""
+    elections: list[ClusterElection]
+    """The last 50 elections that running nodes have observed, newest first."""
+    health: Literal["healthy", "degraded", "unavailable"] | str
+    """Verdict about the cluster."""
     nodes: list[ClusterNode]
     replicas: int
     """
@@ -1353,6 +1622,10 @@ class Cluster(Model):
     each.
     """
     shards: list[ClusterShard]
+    tolerated_failures: int = Field(..., alias="toleratedFailures")
+    """Number of further nodes that may fail, whichever they are."""
+    warnings: list[str]
+    """Problems that the operator has to correct."""
 
 
 class CreatedWebhook(Webhook):
@@ -1360,6 +1633,19 @@ class CreatedWebhook(Webhook):
 
     secret: str | None = None
     """The generated secret, returned only in this response."""
+
+
+class CurrentTenant(Tenant):
+    """The tenant of the request, with the context of its settings."""
+
+    defaults: TenantSettings
+    mail_server: Literal["none", "working", "failing"] | str = Field(..., alias="mailServer")
+    """State of the deployment's mail server."""
+    overrides: list[str]
+    """Paths of the settings that the tenant has set, including secrets. All others have their default."""
+    providers: list[TenantProvider]
+    public_url: str = Field(..., alias="publicUrl")
+    """Base URL of the API and of the hosted pages."""
 
 
 class Deliveries(PageInfo):

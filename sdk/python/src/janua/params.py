@@ -59,6 +59,8 @@ class AttestedCredential(TypedDict):
 class AuditQuery(TypedDict):
     """Conditions that events must meet, all together."""
 
+    actor: NotRequired[str | None]
+    """The party that has caused the events, as `details.actor` names it."""
     cursor: NotRequired[str | None]
     """The `nextCursor` of the previous page. Unlike an offset, it repeats no event if others have arrived meanwhile."""
     end_date: NotRequired[datetime | None]
@@ -255,6 +257,8 @@ class CreateRoleRequest(TypedDict):
 class CreateUserRequest(TypedDict):
     """Request to create a user."""
 
+    app_metadata: NotRequired[dict[str, Any] | None]
+    """Custom data that users cannot change."""
     avatar: NotRequired[str | None]
     email: str
     """Email address"""
@@ -285,6 +289,8 @@ class CreateWebhookRequest(TypedDict):
             "*",
             "api_key.*",
             "auth.*",
+            "backup.*",
+            "cluster.*",
             "group.*",
             "organization.*",
             "permission.*",
@@ -296,6 +302,19 @@ class CreateWebhookRequest(TypedDict):
             "api_key.created",
             "api_key.updated",
             "api_key.revoked",
+            "backup.started",
+            "backup.completed",
+            "backup.failed",
+            "backup.recovery_key_set",
+            "cluster.node_joined",
+            "cluster.node_draining",
+            "cluster.node_removed",
+            "cluster.replicas_changed",
+            "cluster.rebalanced",
+            "cluster.time_set",
+            "cluster.deliveries_paused",
+            "cluster.deliveries_resumed",
+            "cluster.operator_token_reset",
             "user.email_verified",
             "auth.password_reset",
             "user.password_changed",
@@ -455,30 +474,13 @@ class GrantResourceRequest(TypedDict):
     """They replace the previous ones."""
 
 
-class ImportLine(TypedDict):
-    """A user to be imported."""
+class ImportedIdentity(TypedDict):
+    """An account at a provider."""
 
-    avatar: NotRequired[str | None]
-    created_at: NotRequired[datetime | None]
-    """Time of creation in the former system."""
-    email: str
-    """Email address"""
-    email_verified: NotRequired[bool | None]
-    external_id: NotRequired[str | int | None]
-    first_name: NotRequired[str | None]
-    id: NotRequired[str | int | None]
-    last_name: NotRequired[str | None]
-    metadata: NotRequired[dict[str, Any] | None]
-    """Custom data; at most 16 KiB as JSON."""
-    password_hash: NotRequired[str | None]
-    """
-    Password hash: bcrypt, scrypt, PBKDF2, Argon2 or SHA-crypt. Accepted formats are PHC, modular
-    crypt, Django, passlib, Werkzeug, WordPress, ASP.NET Identity, and Firebase as
-    `$fbscrypt$v=1,n=14,r=8,p=1,ss=…,sk=…$salt$hash`. The first login with the password replaces
-    the hash with Argon2id.
-    """
-    phone_number: NotRequired[str | None]
-    phone_verified: NotRequired[bool | None]
+    provider: str
+    """A built-in provider, or one that the tenant has configured."""
+    subject: str
+    """The permanent id of the account at the provider (`sub`)."""
 
 
 class InviteRequest(TypedDict):
@@ -770,6 +772,13 @@ class TenantSettingsRequest(TypedDict):
     webauthn: NotRequired[Webauthn | None]
 
 
+class TestMailRequest(TypedDict):
+    """Request for a test mail."""
+
+    to: str
+    """Email address"""
+
+
 class TransferRequest(TypedDict):
     """Request to make another member the owner."""
 
@@ -904,6 +913,8 @@ class UpdateRoleRequest(TypedDict):
 class UpdateUserRequest(TypedDict):
     """Changes to a user: absent fields stay unchanged, `null` clears a field, `metadata` is replaced."""
 
+    app_metadata: NotRequired[dict[str, Any] | None]
+    """Custom data that users cannot change. It is replaced."""
     avatar: NotRequired[str | None]
     email: NotRequired[str | None]
     """New email address. It is unverified unless `emailVerified` is true."""
@@ -934,6 +945,8 @@ class UpdateWebhookRequest(TypedDict):
                 "*",
                 "api_key.*",
                 "auth.*",
+                "backup.*",
+                "cluster.*",
                 "group.*",
                 "organization.*",
                 "permission.*",
@@ -945,6 +958,19 @@ class UpdateWebhookRequest(TypedDict):
                 "api_key.created",
                 "api_key.updated",
                 "api_key.revoked",
+                "backup.started",
+                "backup.completed",
+                "backup.failed",
+                "backup.recovery_key_set",
+                "cluster.node_joined",
+                "cluster.node_draining",
+                "cluster.node_removed",
+                "cluster.replicas_changed",
+                "cluster.rebalanced",
+                "cluster.time_set",
+                "cluster.deliveries_paused",
+                "cluster.deliveries_resumed",
+                "cluster.operator_token_reset",
                 "user.email_verified",
                 "auth.password_reset",
                 "user.password_changed",
@@ -1053,6 +1079,20 @@ class VerifyWebhookRequest(TypedDict):
     """The webhook that has received it."""
 
 
+class BackupsQuery(TypedDict):
+    """Parameters of `GET /admin/backups`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
+
+
 class OutboxQuery(TypedDict):
     """Parameters of `GET /admin/outbox`."""
 
@@ -1081,6 +1121,8 @@ class TenantsQuery(TypedDict):
     """Maximum number of items; 50 by default."""
     offset: NotRequired[int]
     """Number of items to skip."""
+    search: NotRequired[str]
+    """Part of the name, slug or id, regardless of case."""
 
 
 class ApiKeysQuery(TypedDict):
@@ -1342,6 +1384,13 @@ class ScimUsersQuery(TypedDict):
     """Position of the first resource, from 1."""
 
 
+class StatsQuery(TypedDict):
+    """Parameters of `GET /tenant/stats`."""
+
+    days: NotRequired[int]
+    """Number of days up to today; 30 by default."""
+
+
 class UsersQuery(TypedDict):
     """Parameters of `GET /users`."""
 
@@ -1363,6 +1412,10 @@ class UsersQuery(TypedDict):
     """Maximum number of items; 50 by default."""
     offset: NotRequired[int]
     """Number of items to skip."""
+    order: NotRequired[Literal["newest", "oldest"] | str]
+    """Order by creation time; `oldest` first by default."""
+    prefix: NotRequired[str]
+    """Beginning of the email address, first name or last name, regardless of case, or the user's id. Unlike `search`, it uses an index."""
     search: NotRequired[str]
     """Part of the email address, name or phone number, regardless of case, or the user's id. A user's whole address finds only that user."""
     status: NotRequired[Literal["active", "suspended"] | str]
@@ -1490,6 +1543,49 @@ class CreateTenantRequest(TypedDict):
     """Name of the tenant; the slug by default."""
     settings: NotRequired[TenantSettingsRequest | None]
     slug: str
+
+
+class ImportLine(TypedDict):
+    """A user to be imported. A line with an unknown field fails. An absent field removes nothing."""
+
+    app_metadata: NotRequired[dict[str, Any] | None]
+    """Custom data that users cannot change."""
+    avatar: NotRequired[str | None]
+    created_at: NotRequired[datetime | None]
+    """Time of creation in the former system."""
+    email: str
+    """Email address"""
+    email_verified: NotRequired[bool | None]
+    external_id: NotRequired[str | int | None]
+    first_name: NotRequired[str | None]
+    id: NotRequired[str | int | None]
+    identities: NotRequired[list[ImportedIdentity] | None]
+    """Accounts at providers with which the user signs in; at most one for each provider."""
+    last_name: NotRequired[str | None]
+    metadata: NotRequired[dict[str, Any] | None]
+    """Custom data; at most 16 KiB as JSON."""
+    organization_ids: NotRequired[list[str] | None]
+    """Organizations in which the user becomes a `member`. A secret key needs `members:write` for them."""
+    password_hash: NotRequired[str | None]
+    """
+    Password hash: bcrypt, scrypt, PBKDF2, Argon2 or SHA-crypt. Accepted formats are PHC, modular
+    crypt, Django, passlib, Werkzeug, WordPress, ASP.NET Identity, and Firebase as
+    `$fbscrypt$v=1,n=14,r=8,p=1,ss=…,sk=…$salt$hash`. The first login with the password replaces
+    the hash with Argon2id.
+    """
+    phone_number: NotRequired[str | None]
+    phone_verified: NotRequired[bool | None]
+    suspended: NotRequired[bool | None]
+    """True if the user cannot sign in."""
+    totp_secret: NotRequired[str | None]
+    """Secret of an authenticator app (RFC 6238 with SHA-1, 6 digits and 30 seconds): Base32 of at least 80 bits."""
+
+
+class SendMailRequest(TypedDict):
+    """Request to send a mail to a user."""
+
+    kind: Literal["password_reset", "verification", "magic_link"] | str
+    """Purpose of a mail to a user."""
 
 
 class SignedCredential(TypedDict):

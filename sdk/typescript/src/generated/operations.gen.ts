@@ -26,14 +26,20 @@ export interface Operations {
   'DELETE /users/me/identities/{provider}': { input: types.DeleteUsersMeIdentitiesProviderData; output: types.DeleteUsersMeIdentitiesProviderResponse };
   'DELETE /users/me/mfa/totp': { input: types.DeleteUsersMeMfaTotpData; output: types.DeleteUsersMeMfaTotpResponse };
   'DELETE /users/{userId}': { input: types.DeleteUsersUserIdData; output: types.DeleteUsersUserIdResponse };
+  'DELETE /users/{userId}/identities/{provider}': { input: types.DeleteUsersUserIdIdentitiesProviderData; output: types.DeleteUsersUserIdIdentitiesProviderResponse };
   'DELETE /users/{userId}/mfa': { input: types.DeleteUsersUserIdMfaData; output: types.DeleteUsersUserIdMfaResponse };
+  'DELETE /users/{userId}/passkeys/{credentialId}': { input: types.DeleteUsersUserIdPasskeysCredentialIdData; output: types.DeleteUsersUserIdPasskeysCredentialIdResponse };
   'DELETE /users/{userId}/sessions': { input: types.DeleteUsersUserIdSessionsData; output: types.DeleteUsersUserIdSessionsResponse };
+  'DELETE /users/{userId}/sessions/{sessionId}': { input: types.DeleteUsersUserIdSessionsSessionIdData; output: types.DeleteUsersUserIdSessionsSessionIdResponse };
   'DELETE /webhooks/{webhookId}': { input: types.DeleteWebhooksWebhookIdData; output: types.DeleteWebhooksWebhookIdResponse };
   'GET /.well-known/audit-keys.json': { input: types.GetWellKnownAuditKeysJsonData; output: types.GetWellKnownAuditKeysJsonResponse };
   'GET /.well-known/jwks.json': { input: types.GetWellKnownJwksJsonData; output: types.GetWellKnownJwksJsonResponse };
   'GET /admin/backup': { input: types.GetAdminBackupData; output: types.GetAdminBackupResponse };
   'GET /admin/backup/recovery-key': { input: types.GetAdminBackupRecoveryKeyData; output: types.GetAdminBackupRecoveryKeyResponse };
+  'GET /admin/backups': { input: types.GetAdminBackupsData; output: types.GetAdminBackupsResponse };
   'GET /admin/cluster': { input: types.GetAdminClusterData; output: types.GetAdminClusterResponse };
+  'GET /admin/cluster/metrics': { input: types.GetAdminClusterMetricsData; output: types.GetAdminClusterMetricsResponse };
+  'GET /admin/mail': { input: types.GetAdminMailData; output: types.GetAdminMailResponse };
   'GET /admin/outbox': { input: types.GetAdminOutboxData; output: types.GetAdminOutboxResponse };
   'GET /admin/tenants': { input: types.GetAdminTenantsData; output: types.GetAdminTenantsResponse };
   'GET /admin/tenants/{tenantId}': { input: types.GetAdminTenantsTenantIdData; output: types.GetAdminTenantsTenantIdResponse };
@@ -53,6 +59,7 @@ export interface Operations {
   'GET /docs/{file}': { input: types.GetDocsFileData; output: types.GetDocsFileResponse };
   'GET /events': { input: types.GetEventsData; output: types.GetEventsResponse };
   'GET /events/stream': { input: types.GetEventsStreamData; output: types.GetEventsStreamResponse };
+  'GET /health/cluster': { input: types.GetHealthClusterData; output: types.GetHealthClusterResponse };
   'GET /health/live': { input: types.GetHealthLiveData; output: types.GetHealthLiveResponse };
   'GET /health/ready': { input: types.GetHealthReadyData; output: types.GetHealthReadyResponse };
   'GET /metrics': { input: types.GetMetricsData; output: types.GetMetricsResponse };
@@ -68,6 +75,7 @@ export interface Operations {
   'GET /organizations/{orgId}/members': { input: types.GetOrganizationsOrgIdMembersData; output: types.GetOrganizationsOrgIdMembersResponse };
   'GET /organizations/{orgId}/members/{userId}': { input: types.GetOrganizationsOrgIdMembersUserIdData; output: types.GetOrganizationsOrgIdMembersUserIdResponse };
   'GET /organizations/{orgId}/members/{userId}/resources': { input: types.GetOrganizationsOrgIdMembersUserIdResourcesData; output: types.GetOrganizationsOrgIdMembersUserIdResourcesResponse };
+  'GET /organizations/{orgId}/scim': { input: types.GetOrganizationsOrgIdScimData; output: types.GetOrganizationsOrgIdScimResponse };
   'GET /passkeys': { input: types.GetPasskeysData; output: types.GetPasskeysResponse };
   'GET /permissions': { input: types.GetPermissionsData; output: types.GetPermissionsResponse };
   'GET /postman/collection.json': { input: types.GetPostmanCollectionJsonData; output: types.GetPostmanCollectionJsonResponse };
@@ -84,6 +92,8 @@ export interface Operations {
   'GET /scim/v2/Users/{userId}': { input: types.GetScimV2UsersUserIdData; output: types.GetScimV2UsersUserIdResponse };
   'GET /sessions': { input: types.GetSessionsData; output: types.GetSessionsResponse };
   'GET /sessions/current/stream': { input: types.GetSessionsCurrentStreamData; output: types.GetSessionsCurrentStreamResponse };
+  'GET /tenant': { input: types.GetTenantData; output: types.GetTenantResponse };
+  'GET /tenant/stats': { input: types.GetTenantStatsData; output: types.GetTenantStatsResponse };
   'GET /tenants/{tenantId}/.well-known/jwks.json': { input: types.GetTenantsTenantIdWellKnownJwksJsonData; output: types.GetTenantsTenantIdWellKnownJwksJsonResponse };
   'GET /users': { input: types.GetUsersData; output: types.GetUsersResponse };
   'GET /users/me': { input: types.GetUsersMeData; output: types.GetUsersMeResponse };
@@ -92,6 +102,11 @@ export interface Operations {
   'GET /users/me/invitations': { input: types.GetUsersMeInvitationsData; output: types.GetUsersMeInvitationsResponse };
   'GET /users/me/mfa': { input: types.GetUsersMeMfaData; output: types.GetUsersMeMfaResponse };
   'GET /users/{userId}': { input: types.GetUsersUserIdData; output: types.GetUsersUserIdResponse };
+  'GET /users/{userId}/identities': { input: types.GetUsersUserIdIdentitiesData; output: types.GetUsersUserIdIdentitiesResponse };
+  'GET /users/{userId}/mfa': { input: types.GetUsersUserIdMfaData; output: types.GetUsersUserIdMfaResponse };
+  'GET /users/{userId}/organizations': { input: types.GetUsersUserIdOrganizationsData; output: types.GetUsersUserIdOrganizationsResponse };
+  'GET /users/{userId}/overview': { input: types.GetUsersUserIdOverviewData; output: types.GetUsersUserIdOverviewResponse };
+  'GET /users/{userId}/passkeys': { input: types.GetUsersUserIdPasskeysData; output: types.GetUsersUserIdPasskeysResponse };
   'GET /users/{userId}/sessions': { input: types.GetUsersUserIdSessionsData; output: types.GetUsersUserIdSessionsResponse };
   'GET /webhooks': { input: types.GetWebhooksData; output: types.GetWebhooksResponse };
   'GET /webhooks/event-types': { input: types.GetWebhooksEventTypesData; output: types.GetWebhooksEventTypesResponse };
@@ -107,10 +122,13 @@ export interface Operations {
   'PATCH /roles/{roleId}': { input: types.PatchRolesRoleIdData; output: types.PatchRolesRoleIdResponse };
   'PATCH /scim/v2/Groups/{groupId}': { input: types.PatchScimV2GroupsGroupIdData; output: types.PatchScimV2GroupsGroupIdResponse };
   'PATCH /scim/v2/Users/{userId}': { input: types.PatchScimV2UsersUserIdData; output: types.PatchScimV2UsersUserIdResponse };
+  'PATCH /tenant': { input: types.PatchTenantData; output: types.PatchTenantResponse };
   'PATCH /users/{userId}': { input: types.PatchUsersUserIdData; output: types.PatchUsersUserIdResponse };
   'PATCH /webhooks/{webhookId}': { input: types.PatchWebhooksWebhookIdData; output: types.PatchWebhooksWebhookIdResponse };
   'POST /admin/cluster/rebalance': { input: types.PostAdminClusterRebalanceData; output: types.PostAdminClusterRebalanceResponse };
+  'POST /admin/cluster/resume': { input: types.PostAdminClusterResumeData; output: types.PostAdminClusterResumeResponse };
   'POST /admin/cluster/time': { input: types.PostAdminClusterTimeData; output: types.PostAdminClusterTimeResponse };
+  'POST /admin/mail/test': { input: types.PostAdminMailTestData; output: types.PostAdminMailTestResponse };
   'POST /admin/tenants': { input: types.PostAdminTenantsData; output: types.PostAdminTenantsResponse };
   'POST /admin/tenants/{tenantId}/signing-keys/revoke': { input: types.PostAdminTenantsTenantIdSigningKeysRevokeData; output: types.PostAdminTenantsTenantIdSigningKeysRevokeResponse };
   'POST /admin/tenants/{tenantId}/signing-keys/rotate': { input: types.PostAdminTenantsTenantIdSigningKeysRotateData; output: types.PostAdminTenantsTenantIdSigningKeysRotateResponse };
@@ -160,6 +178,7 @@ export interface Operations {
   'POST /scim/v2/Groups/.search': { input: types.PostScimV2GroupsSearchData; output: types.PostScimV2GroupsSearchResponse };
   'POST /scim/v2/Users': { input: types.PostScimV2UsersData; output: types.PostScimV2UsersResponse };
   'POST /scim/v2/Users/.search': { input: types.PostScimV2UsersSearchData; output: types.PostScimV2UsersSearchResponse };
+  'POST /tenant/signing-keys/rotate': { input: types.PostTenantSigningKeysRotateData; output: types.PostTenantSigningKeysRotateResponse };
   'POST /users': { input: types.PostUsersData; output: types.PostUsersResponse };
   'POST /users/import': { input: types.PostUsersImportData; output: types.PostUsersImportResponse };
   'POST /users/me/change-password': { input: types.PostUsersMeChangePasswordData; output: types.PostUsersMeChangePasswordResponse };
@@ -171,6 +190,7 @@ export interface Operations {
   'POST /users/me/verify-email/send': { input: types.PostUsersMeVerifyEmailSendData; output: types.PostUsersMeVerifyEmailSendResponse };
   'POST /users/me/verify-phone/confirm': { input: types.PostUsersMeVerifyPhoneConfirmData; output: types.PostUsersMeVerifyPhoneConfirmResponse };
   'POST /users/me/verify-phone/send': { input: types.PostUsersMeVerifyPhoneSendData; output: types.PostUsersMeVerifyPhoneSendResponse };
+  'POST /users/{userId}/mails': { input: types.PostUsersUserIdMailsData; output: types.PostUsersUserIdMailsResponse };
   'POST /users/{userId}/permissions/check': { input: types.PostUsersUserIdPermissionsCheckData; output: types.PostUsersUserIdPermissionsCheckResponse };
   'POST /users/{userId}/reactivate': { input: types.PostUsersUserIdReactivateData; output: types.PostUsersUserIdReactivateResponse };
   'POST /users/{userId}/suspend': { input: types.PostUsersUserIdSuspendData; output: types.PostUsersUserIdSuspendResponse };

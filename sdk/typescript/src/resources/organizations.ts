@@ -15,6 +15,11 @@ export class Organizations extends Resource {
     return this.items('GET /organizations', 'organizations', { query }, options);
   }
 
+  /** The state of the organization's directory: its token, last request, users and groups. */
+  scimState(orgId: string, options?: CallOptions) {
+    return this.request('GET /organizations/{orgId}/scim', { path: { orgId } }, options);
+  }
+
   create(organization: Body<'POST /organizations'>, options?: CallOptions) {
     return this.request('POST /organizations', { body: organization }, options);
   }

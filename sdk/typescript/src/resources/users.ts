@@ -63,6 +63,44 @@ export class Users extends Resource {
     return this.request('DELETE /users/{userId}/sessions', { path: { userId } }, options);
   }
 
+  revokeSession(userId: string, sessionId: string, options?: CallOptions) {
+    return this.request('DELETE /users/{userId}/sessions/{sessionId}', { path: { userId, sessionId } }, options);
+  }
+
+  /** A user with login methods, sessions, organizations and the last failed login. */
+  overview(userId: string, options?: CallOptions) {
+    return this.request('GET /users/{userId}/overview', { path: { userId } }, options);
+  }
+
+  mfa(userId: string, options?: CallOptions) {
+    return this.request('GET /users/{userId}/mfa', { path: { userId } }, options);
+  }
+
+  passkeys(userId: string, options?: CallOptions) {
+    return this.items('GET /users/{userId}/passkeys', 'passkeys', { path: { userId } }, options);
+  }
+
+  deletePasskey(userId: string, credentialId: string, options?: CallOptions) {
+    return this.request('DELETE /users/{userId}/passkeys/{credentialId}', { path: { userId, credentialId } }, options);
+  }
+
+  identities(userId: string, options?: CallOptions) {
+    return this.items('GET /users/{userId}/identities', 'identities', { path: { userId } }, options);
+  }
+
+  unlinkIdentity(userId: string, provider: string, options?: CallOptions) {
+    return this.request('DELETE /users/{userId}/identities/{provider}', { path: { userId, provider } }, options);
+  }
+
+  organizations(userId: string, options?: CallOptions) {
+    return this.items('GET /users/{userId}/organizations', 'organizations', { path: { userId } }, options);
+  }
+
+  /** Sends a password reset, a verification or a magic link to a user. */
+  sendMail(userId: string, mail: Body<'POST /users/{userId}/mails'>, options?: CallOptions) {
+    return this.request('POST /users/{userId}/mails', { path: { userId }, body: mail }, options);
+  }
+
   /** Checks permissions of a user. Users can check their own ones. */
   checkPermissions(userId: string, check: Body<'POST /users/{userId}/permissions/check'>, options?: CallOptions) {
     return this.request('POST /users/{userId}/permissions/check', { path: { userId }, body: check }, options);

@@ -27,6 +27,7 @@ from .roles import AsyncPermissions, AsyncRoles
 from .scim import AsyncScim
 from .service import AsyncService
 from .session import MAX_REFRESHES, AsyncSession
+from .tenant import AsyncCurrentTenant
 from .transport import AsyncTransport
 from .users import AsyncUsers
 
@@ -87,6 +88,7 @@ class AsyncJanuaClient:
         self.events = AsyncEvents(transport)
         self.audit = AsyncAudit(transport)
         self.scim = AsyncScim(transport)
+        self.tenant = AsyncCurrentTenant(transport)
         self.admin = AsyncAdmin(transport)
         self.service = AsyncService(transport)
 

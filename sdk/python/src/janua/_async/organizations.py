@@ -54,6 +54,10 @@ class AsyncOrganizations(AsyncResource):
         """Delete an organization; its members keep their accounts."""
         await self._run("DELETE", f"/organizations/{segment(organization_id)}")
 
+    async def scim_state(self, organization_id: str) -> models.ScimState:
+        """Get the state of an organization's directory."""
+        return await self._call(models.ScimState, "GET", f"/organizations/{segment(organization_id)}/scim")
+
     async def leave(self, organization_id: str) -> None:
         """End the current user's membership."""
         await self._run("POST", f"/organizations/{segment(organization_id)}/leave")

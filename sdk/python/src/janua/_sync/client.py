@@ -26,6 +26,7 @@ from .roles import Permissions, Roles
 from .scim import Scim
 from .service import Service
 from .session import MAX_REFRESHES, Session
+from .tenant import CurrentTenant
 from .transport import Transport
 from .users import Users
 
@@ -84,6 +85,7 @@ class JanuaClient:
         self.events = Events(transport)
         self.audit = Audit(transport)
         self.scim = Scim(transport)
+        self.tenant = CurrentTenant(transport)
         self.admin = Admin(transport)
         self.service = Service(transport)
 

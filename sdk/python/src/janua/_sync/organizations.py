@@ -52,6 +52,10 @@ class Organizations(Resource):
         """Delete an organization; its members keep their accounts."""
         self._run("DELETE", f"/organizations/{segment(organization_id)}")
 
+    def scim_state(self, organization_id: str) -> models.ScimState:
+        """Get the state of an organization's directory."""
+        return self._call(models.ScimState, "GET", f"/organizations/{segment(organization_id)}/scim")
+
     def leave(self, organization_id: str) -> None:
         """End the current user's membership."""
         self._run("POST", f"/organizations/{segment(organization_id)}/leave")

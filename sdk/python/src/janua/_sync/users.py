@@ -67,6 +67,45 @@ class Users(Resource):
         """Revoke all sessions of a user."""
         return self._call(models.Revoked, "DELETE", f"/users/{segment(user_id)}/sessions")
 
+    def revoke_session(self, user_id: str, session_id: str) -> None:
+        """Revoke one session of a user."""
+        self._run("DELETE", f"/users/{segment(user_id)}/sessions/{segment(session_id)}")
+
+    def overview(self, user_id: str) -> models.UserOverview:
+        """Get a user with login methods, sessions, organizations and the last failed login."""
+        return self._call(models.UserOverview, "GET", f"/users/{segment(user_id)}/overview")
+
+    def mfa(self, user_id: str) -> models.SecondFactorStatus:
+        """Get the second factors of a user."""
+        return self._call(models.SecondFactorStatus, "GET", f"/users/{segment(user_id)}/mfa")
+
+    def passkeys(self, user_id: str) -> List[models.Passkeys, models.Passkey]:
+        """List the passkeys of a user."""
+        return self._list(models.Passkeys, "passkeys", f"/users/{segment(user_id)}/passkeys")
+
+    def delete_passkey(self, user_id: str, credential_id: str) -> None:
+        """Remove a passkey of a user, unless it is the last login method."""
+        self._run("DELETE", f"/users/{segment(user_id)}/passkeys/{segment(credential_id)}")
+
+    def identities(self, user_id: str) -> List[models.IdentityList, models.LinkedIdentity]:
+        """List the linked provider accounts of a user."""
+        return self._list(models.IdentityList, "identities", f"/users/{segment(user_id)}/identities")
+
+    def unlink_identity(self, user_id: str, provider: str) -> None:
+        """Unlink a provider account of a user, unless it is the last login method."""
+        self._run("DELETE", f"/users/{segment(user_id)}/identities/{segment(provider)}")
+
+    def organizations(
+        self, user_id: str, **query: Unpack[params.SessionsQuery]
+    ) -> List[models.Organizations, models.OrganizationSummary]:
+        """List the organizations of a user."""
+        path = f"/users/{segment(user_id)}/organizations"
+        return self._list(models.Organizations, "organizations", path, encode(params.SessionsQuery, query))
+
+    def send_mail(self, user_id: str, **fields: Unpack[params.SendMailRequest]) -> None:
+        """Send a password reset, a verification or a magic link to a user."""
+        self._run("POST", f"/users/{segment(user_id)}/mails", encode(params.SendMailRequest, fields))
+
     def check_permissions(
         self, user_id: str, **fields: Unpack[params.CheckPermissionsRequest]
     ) -> models.CheckedPermissions:

@@ -1,0 +1,25 @@
+import type { Body, Query } from '../api.js';
+import type { CallOptions } from '../transport.js';
+import { Resource } from './resource.js';
+
+/** The tenant of the secret key. */
+export class CurrentTenant extends Resource {
+  /** The settings with their defaults, and the providers with their callback URLs. */
+  get(options?: CallOptions) {
+    return this.request('GET /tenant', {}, options);
+  }
+
+  /** Changes the name and the given settings. With `headers: { 'If-Match': etag }`, it overwrites no other change. */
+  update(changes: Body<'PATCH /tenant'>, options?: CallOptions) {
+    return this.request('PATCH /tenant', { body: changes }, options);
+  }
+
+  /** The numbers of users and organizations, and sign-ups and logins by day. */
+  stats(query: Query<'GET /tenant/stats'> = {}, options?: CallOptions) {
+    return this.request('GET /tenant/stats', { query }, options);
+  }
+
+  rotateSigningKey(options?: CallOptions) {
+    return this.request('POST /tenant/signing-keys/rotate', {}, options);
+  }
+}
