@@ -19,8 +19,13 @@ pub use self::protocol::ConsoleProtocol;
 
 /// Returns the endpoints of the console. They are for browsers, so the API documents omit them.
 pub fn capability() -> Capability {
-    let all =
-        [assets::endpoints(), sign_in::endpoints(), setup::endpoints(), passkeys::endpoints(), preview::endpoints()];
+    let all = [
+        assets::endpoints(),
+        sign_in::endpoints(),
+        setup::endpoints(),
+        passkeys::endpoints(),
+        preview::endpoints(),
+    ];
     let all = all.into_iter().flatten().map(|endpoint| endpoint.with_protocol(&ConsoleProtocol));
     Capability::new(all.collect()).undocumented()
 }

@@ -5,6 +5,7 @@ mod files;
 mod isolation;
 mod links;
 mod passkeys;
+mod preview;
 mod roles;
 mod sessions;
 
