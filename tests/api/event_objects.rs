@@ -217,10 +217,12 @@ async fn the_events_of_a_tenant_contain_its_resources_without_secrets() {
         ("/webhooks", "webhook", webhook, "secret", json!({ "ordering": "strict" })),
     ] {
         let created = call(&node, "", Method::POST, list, body).await;
-        expect_object(&node, &format!("{kind}.created"), &created, &[secret]).await;
+        let absent = [secret, "backlog", "lastSuccessAt", "failingSince"];
+        expect_object(&node, &format!("{kind}.created"), &created, &absent).await;
         let path = format!("{list}/{}", id(&created));
         call(&node, "", Method::PATCH, &path, changes).await;
-        expect_object(&node, &format!("{kind}.updated"), &get(&node, "", &path).await, &[]).await;
+        expect_object(&node, &format!("{kind}.updated"), &get(&node, "", &path).await, &absent)
+            .await;
     }
     assert!(!Value::from(events(&node, "*").await).to_string().contains("of-the-receiver"));
     let permission = json!({ "id": "invoices:read", "name": "Read invoices", "roles": ["member"] });

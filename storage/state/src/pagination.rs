@@ -170,9 +170,9 @@ impl<'r, T> PageBuilder<'r, T> {
         }
     }
 
-    /// Sets the number of all items, which therefore need not be counted.
+    /// Sets the number of all items, which therefore need not be counted. Later pages keep that of the first one.
     pub fn with_total(self, total: u32) -> Self {
-        Self { total: Some(total), ..self }
+        Self { total: self.total.or(Some(total)), ..self }
     }
 
     /// Adds the next record; `None` for one that is not in the list. Breaks when nothing more has to be read.

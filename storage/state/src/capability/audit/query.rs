@@ -10,7 +10,7 @@ use super::candidates::Candidates;
 use super::index::first_position;
 use super::{Head, Visibility, chain_hash};
 use crate::event::{ACTOR, Event, EventType};
-use crate::pagination::{Cursor, MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
+use crate::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use crate::view::View;
 
 /// Maximum number of events that one read of a stream, a count or the search for the last event inspects.
@@ -82,8 +82,7 @@ impl View<'_> {
         let mut page = PageBuilder::new(request, MAX_RECORDS_READ);
         if candidates.is_exact {
             let count = u32::try_from(candidates.count()).unwrap_or(u32::MAX);
-            let total = request.cursor.as_ref().and_then(Cursor::total).unwrap_or(count);
-            page = PageBuilder::new(&without_offset, usize::MAX).with_total(total);
+            page = PageBuilder::new(&without_offset, usize::MAX).with_total(count);
             candidates.skip(request.offset as u64)?;
         }
         while let Some(sequence) = candidates.pop()? {
