@@ -57,6 +57,8 @@ impl Record for ClientUser {
 pub struct GrantInfo {
     pub grant: Grant,
     pub client: Client,
+    /// The address of the user, in the list of a client's grants.
+    pub email: Option<String>,
 }
 
 /// The scopes of a request, each with the resource server that defines it.
@@ -100,7 +102,7 @@ impl Grant {
     ) -> Result<Page<GrantInfo>, StorageError> {
         let mut all = Vec::new();
         for grant in view.list::<Self>(user)? {
-            all.extend(grant.read_client(view)?.map(|client| GrantInfo { grant, client }));
+            all.extend(grant.read_client(view)?.map(|client| GrantInfo { grant, client, email: None }));
         }
         all.sort_by_key(|info| info.grant.id);
         Ok(Page::of(all, request, |info| info.grant.id))
@@ -115,7 +117,8 @@ impl Grant {
         let users = view.page(client.id, request, |_: &ClientUser| ControlFlow::Continue(true))?;
         users.try_filter_map(|ClientUser(user)| {
             let grant = view.get::<Self>((user, client.id))?;
-            Ok(grant.map(|grant| GrantInfo { grant, client: client.clone() }))
+            let email = view.get::<User>(user)?.map(|user| user.profile.email);
+            Ok(grant.map(|grant| GrantInfo { grant, client: client.clone(), email }))
         })
     }
 

@@ -16,7 +16,8 @@ use utoipa::ToSchema;
 use super::READ;
 use crate::protocol::provider;
 
-const READ_USERS: Access = Access::Permission(&Permission::new("users:read"));
+const USERS_READ: &Permission = &Permission::new("users:read");
+const READ_USERS: Access = Access::Permission(USERS_READ);
 const WRITE_USERS: Access = Access::Permission(&Permission::new("users:write"));
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
@@ -49,6 +50,10 @@ struct Grant {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "usr_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     user_id: Option<String>,
+    /// Present in the list of a client's grants, if the caller has `users:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, example = "user@example.com")]
+    user_email: Option<String>,
     /// The id of the client, or the URL of its metadata document.
     #[schema(example = "cli_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     client_id: String,
@@ -72,10 +77,11 @@ struct Grants {
 }
 
 impl From<GrantInfo> for Grant {
-    fn from(GrantInfo { grant, client }: GrantInfo) -> Self {
+    fn from(GrantInfo { grant, client, email }: GrantInfo) -> Self {
         Self {
             id: grant.id.to_string(),
             user_id: Some(grant.user.to_string()),
+            user_email: email,
             client_id: client.client_id(),
             client_name: client.settings.name,
             scopes: grant.scopes(),
@@ -106,7 +112,11 @@ async fn list_of_client(call: Call, Query(page): Query<PageQuery>) -> Result<Dat
     let client = call.parameter("clientId")?;
     let list = ListId::new(&call, "clientGrants", &client);
     let found = provider(&call)?.grants_of_client(client, &list.request(page)?).await?;
-    let (grants, page) = list.split(found);
+    let (mut grants, page) = list.split::<_, Grant>(found);
+    // The operator and all administrators may read users.
+    if call.caller.is_server() && !call.caller.has_permission(USERS_READ) {
+        grants.iter_mut().for_each(|grant| grant.user_email = None);
+    }
     Ok(Data(Grants { grants, page }))
 }
 
