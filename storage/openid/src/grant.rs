@@ -102,7 +102,11 @@ impl Grant {
     ) -> Result<Page<GrantInfo>, StorageError> {
         let mut all = Vec::new();
         for grant in view.list::<Self>(user)? {
-            all.extend(grant.read_client(view)?.map(|client| GrantInfo { grant, client, email: None }));
+            all.extend(grant.read_client(view)?.map(|client| GrantInfo {
+                grant,
+                client,
+                email: None,
+            }));
         }
         all.sort_by_key(|info| info.grant.id);
         Ok(Page::of(all, request, |info| info.grant.id))
