@@ -117,7 +117,7 @@ fn message(event: &Event) -> String {
 
 /// Returns the schema of an event as lists and streams deliver it.
 pub fn payload() -> Object {
-    let names = EventType::all().map(|one| one.name);
+    let names = EventType::of_tenants().map(|one| one.name);
     let object =
         ObjectBuilder::new().description(Some("The object that the event is about, with its `id`"));
     let data = ObjectBuilder::new().property("object", object).required("object");

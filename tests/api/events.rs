@@ -11,6 +11,7 @@ async fn the_catalogue_lists_every_event_of_the_reference() {
     let node = Node::start().await;
     let listed = node.api.get("/webhooks/event-types").await.expect_ok(200);
     let types = listed.data()["eventTypes"].as_array().expect("types");
+    assert!(!listed.text.contains("backup.completed"), "no webhook receives events of the console");
     let reference = include_str!("../contract/reference.md");
     let events = reference.split("### Available Events").nth(1).expect("a list of events");
     let events = events.split("### Webhook Security").next().expect("a list of events");

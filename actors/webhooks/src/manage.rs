@@ -343,7 +343,8 @@ fn test_event(webhook: &Webhook, event: EventId) -> Value {
 
 /// Rejects names that match no type of event.
 fn check_events(patterns: &[String]) -> Result<(), RequestError> {
-    let is_known = |pattern: &str| EventType::all().any(|known| matches(pattern, known.name));
+    let is_known =
+        |pattern: &str| EventType::of_tenants().any(|known| matches(pattern, known.name));
     let unknown = patterns.iter().enumerate().filter(|(_, pattern)| !is_known(pattern));
     let message = "unknown event; see GET /webhooks/event-types";
     let details: Vec<_> =

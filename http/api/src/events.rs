@@ -184,6 +184,7 @@ pub fn catalogue() -> String {
          A test generates this page from the declarations of the events.\n\n\
          The first name is that of webhooks, `/events` and event streams. The audit log uses the second one, if there \
          is one.\n\n\
+         `administrator.*`, `backup.*` and `cluster.*` occur only in the audit log of the console.\n\n\
          The listed fields are additional to [those of the resource](events.md#objects).\n\n\
          | type | event | fields of `data.object` |\n|---|---|---|\n",
     );

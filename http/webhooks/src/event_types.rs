@@ -12,7 +12,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 pub async fn list(_: Call, _: Empty) -> Result<Data<EventTypes>, Error> {
-    Ok(Data(EventTypes { event_types: EventType::all().map(DescribedType::from).collect() }))
+    Ok(Data(EventTypes { event_types: EventType::of_tenants().map(DescribedType::from).collect() }))
 }
 
 /// The types of events.

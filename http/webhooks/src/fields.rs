@@ -59,7 +59,7 @@ impl Rule for EventNamesRule {
     }
 
     fn schema() -> impl Into<Schema> {
-        let names: Vec<_> = EventType::all().map(|known| known.name.to_owned()).collect();
+        let names: Vec<_> = EventType::of_tenants().map(|known| known.name.to_owned()).collect();
         let resources =
             names.iter().flat_map(|name| name.match_indices('.').map(|(dot, _)| &name[..dot]));
         let mut wildcards: Vec<_> = resources.map(|resource| format!("{resource}.*")).collect();

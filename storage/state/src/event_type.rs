@@ -108,6 +108,12 @@ impl EventType {
         capability::registry().capabilities().flat_map(|one| one.events)
     }
 
+    /// The types that the log of a tenant can contain. The others occur only in the log of the console.
+    pub fn of_tenants() -> impl Iterator<Item = &'static Self> {
+        const OF_CONSOLE: [&str; 3] = ["administrator.*", "backup.*", "cluster.*"];
+        Self::all().filter(|one| !OF_CONSOLE.iter().any(|pattern| matches(pattern, one.name)))
+    }
+
     fn concerns_user(&self) -> bool {
         self.object == "userId" || self.audit_name.starts_with("session.")
     }
