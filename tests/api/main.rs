@@ -12,6 +12,7 @@ mod examples;
 mod fairness;
 mod limits;
 mod magic_links;
+mod mail;
 mod mfa;
 mod networks;
 mod organizations;
