@@ -15,6 +15,7 @@ mod magic_links;
 mod mail;
 mod mfa;
 mod networks;
+mod openid_authorization;
 mod organizations;
 mod outbox;
 mod ownership;

@@ -4,6 +4,7 @@
 
 mod administrators;
 mod applications;
+mod authorization_times;
 mod back_end;
 mod bounds;
 mod browser_sessions;

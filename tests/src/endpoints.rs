@@ -3,7 +3,7 @@
 use janua_api::scim::ScimProtocol;
 use janua_http::endpoint::Endpoint;
 use janua_http::protocol::Protocol;
-use janua_openid_api::OAuthProtocol;
+use janua_openid_api::{IssuerPages, OAuthProtocol};
 use janua_pages::PageProtocol;
 
 /// Returns all endpoints.
@@ -33,5 +33,5 @@ pub fn with_api_credentials() -> Vec<Endpoint> {
 
 /// True if the endpoint is a hosted page or a page of the console.
 pub fn is_page(endpoint: &Endpoint) -> bool {
-    endpoint.protocol.name() == PageProtocol.name() || endpoint.is_of_console()
+    [PageProtocol.name(), IssuerPages.name()].contains(&endpoint.protocol.name()) || endpoint.is_of_console()
 }

@@ -3,8 +3,10 @@
 mod access_token;
 mod approvals;
 mod authentication;
+mod authorization;
 mod claims;
 mod client_keys;
+mod client_metadata;
 mod client_rules;
 mod clients;
 mod device;
@@ -42,7 +44,12 @@ use ractor::{Actor, ActorCell, ActorRef, SpawnErr};
 pub use self::access_token::{PresentedAccessToken, claimed_client};
 pub use self::approvals::{Decision, IdTokenHint};
 pub use self::authentication::{ASSERTION_TYPE, Credentials, claimed_subject};
+pub use self::authorization::{
+    AuthorizationRequest, Callback, CodeRequest, Completion, LoginRequirements, Pending, Prompt,
+    Step, Target,
+};
 pub use self::claims::{ACR_MFA, ACR_SINGLE, CLAIMS};
+pub use self::client_metadata::ClientMetadata;
 pub use self::client_rules::matches_redirect_uri;
 pub use self::clients::RequestedResource;
 pub use self::device::{DeviceCodes, POLL_INTERVAL};

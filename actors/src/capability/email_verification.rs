@@ -48,13 +48,33 @@ impl TenantRef {
         context: &Context,
         caller: &SessionCaller,
     ) -> Result<MailRequested, RequestError> {
+        self.send_to_caller(context, caller, &PostLoginRedirect::default(), false).await
+    }
+
+    /// Sends a verification mail to the caller, unless the ownership of their address is verified.
+    pub async fn request_proof_of_ownership(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        post_login_redirect: &PostLoginRedirect,
+    ) -> Result<MailRequested, RequestError> {
+        self.send_to_caller(context, caller, post_login_redirect, true).await
+    }
+
+    async fn send_to_caller(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        post_login_redirect: &PostLoginRedirect,
+        proves_ownership: bool,
+    ) -> Result<MailRequested, RequestError> {
         let context = &context.by(caller);
         let requested = self.propose_with(context, async {
             let profile = &caller.active.user.profile;
             let (email, name) = (profile.email.as_str(), profile.first_name.as_deref());
-            let mail = self.verification(email, name, &PostLoginRedirect::default()).await?;
+            let mail = self.verification(email, name, post_login_redirect).await?;
             let limit = self.0.node.mail_limits.email_verification;
-            PreparedCommand::new(&Send { email: email.into(), mail, limit })
+            PreparedCommand::new(&Send { email: email.into(), mail, limit, proves_ownership })
         });
         Ok(requested.await?.reply)
     }

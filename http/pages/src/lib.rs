@@ -14,7 +14,7 @@
 //! in hidden fields of forms, and a `POST` consumes them. The page removes them from the address
 //! bar when it has loaded.
 
-mod account;
+pub mod account;
 pub mod assets;
 pub mod cookies;
 pub mod error_page;
@@ -22,7 +22,7 @@ pub mod form;
 pub mod form_errors;
 pub mod frame;
 pub mod hosted_flow;
-mod icons;
+pub mod icons;
 mod invitation;
 mod magic_link;
 mod mailed;

@@ -141,8 +141,21 @@ impl Page {
     ///
     /// Invariant: this is no activity. A public page may have no rate limit, and must then cause no write.
     pub async fn session(&self, call: &Call) -> Result<Option<SessionCaller>, Error> {
+        self.authenticate(call, Usage::Passive).await
+    }
+
+    /// Returns the browser's session, and records the request as its activity. The endpoint needs a rate limit.
+    pub async fn visit(&self, call: &Call) -> Result<Option<SessionCaller>, Error> {
+        self.authenticate(call, Usage::Activity).await
+    }
+
+    async fn authenticate(
+        &self,
+        call: &Call,
+        usage: Usage,
+    ) -> Result<Option<SessionCaller>, Error> {
         let Some(cookie) = self.session_cookie(call) else { return Ok(None) };
-        match self.owner.authenticate_browser(&cookie, Usage::Passive).await {
+        match self.owner.authenticate_browser(&cookie, usage).await {
             Ok(caller) => Ok(Some(caller)),
             Err(RequestError::Rejected(
                 Rejection::InvalidToken | Rejection::SessionExpired | Rejection::SessionRevoked,

@@ -83,6 +83,8 @@ pub struct Send {
     pub mail: TokenMail,
     /// Limit of these mails for one address.
     pub limit: ActionLimit,
+    /// True if a verified address also receives the mail while its ownership is not verified.
+    pub proves_ownership: bool,
 }
 
 /// Sends a mail that verifies an address, for a client without a session. The reply does not depend on whether the
@@ -166,13 +168,13 @@ impl Command for Send {
     type Reply = MailRequested;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<MailRequested, ApplyError> {
-        let profile = context.user()?.profile;
+        let User { profile, owner_verified, .. } = context.user()?;
         if profile.email != self.email {
             return Err(Rejection::Stale.into());
         }
         let level = self.limit.take(context, &self.email)?;
         outbox::require_space(context)?;
-        if !profile.email_verified {
+        if !profile.email_verified || (self.proves_ownership && !owner_verified) {
             let payload = Verification { user: profile.id, email: profile.email };
             self.mail.send(context, &self.email, &payload)?;
         }

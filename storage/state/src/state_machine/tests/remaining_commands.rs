@@ -26,7 +26,12 @@ fn changes_of_accounts_have_events() {
     world.must_all([
         request(
             acting(1),
-            &email_verification::Send { email: email.clone(), mail: mail(40), limit: limit() },
+            &email_verification::Send {
+                email: email.clone(),
+                mail: mail(40),
+                limit: limit(),
+                proves_ownership: false,
+            },
         ),
         request(
             anonymous,

@@ -1,0 +1,154 @@
+//! Authorization requests, from their arrival in a browser to the code or the approval of a device.
+
+mod organization;
+mod pending;
+mod steps;
+
+use std::time::Duration;
+
+use janua_actors::context::Context;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::SessionCaller;
+use janua_base::ids::{OrganizationId, UserId};
+use janua_base::pkce::Challenge;
+use janua_base::secret::Secret;
+use janua_base::timestamp::Timestamp;
+use janua_openid_state::{Access, Client, CodeBinding};
+use janua_state::command::Rejection;
+use serde::{Deserialize, Serialize};
+
+pub use self::pending::Pending;
+pub use self::steps::Step;
+use crate::{Decision, ErrorCode, OAuthError, Provider};
+
+/// A validated request of a client for a user's authorization.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct AuthorizationRequest {
+    pub client_id: String,
+    pub access: Access,
+    /// Id or slug of the organization that the client has named or the user has selected.
+    pub organization: Option<String>,
+    pub login: LoginRequirements,
+    pub prompt: Prompt,
+    /// Time of the arrival. A later login meets every `max_age`.
+    pub started: Timestamp,
+    /// True once the browser has received a page of the request.
+    pub has_shown_page: bool,
+    pub target: Target,
+}
+
+/// Conditions of the client for the login.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct LoginRequirements {
+    /// Maximum age of the login; zero for `prompt=login`.
+    pub max_age: Option<Duration>,
+    /// The user of `id_token_hint`.
+    pub user: Option<UserId>,
+    /// True if `acr_values` asks for a second factor.
+    pub wants_second_factor: bool,
+}
+
+/// The values of `prompt`, except `login`.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub struct Prompt {
+    pub none: bool,
+    pub consent: bool,
+    pub select_account: bool,
+    pub create: bool,
+}
+
+/// The recipient of an authorization.
+#[derive(Clone, Serialize, Deserialize)]
+pub enum Target {
+    /// A client that receives a code through the browser.
+    Code(Box<CodeRequest>),
+    /// A device that polls the token endpoint (RFC 8628).
+    Device { user_code: String },
+}
+
+/// The part of a request that concerns its code.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct CodeRequest {
+    pub callback: Callback,
+    pub challenge: Option<Challenge>,
+    pub nonce: Option<String>,
+    /// Thumbprint of the DPoP key that must redeem the code (RFC 9449 §10).
+    pub dpop_key: Option<String>,
+    /// Secret of the pushed request, which the code uses up.
+    pub pushed: Option<String>,
+}
+
+/// The destination of an authorization response.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Callback {
+    /// One of the client's redirect URIs, with the port of the request.
+    pub redirect_uri: String,
+    pub state: Option<String>,
+    /// True for `response_mode=form_post`.
+    pub is_form_post: bool,
+}
+
+impl Pending for AuthorizationRequest {
+    const NAME: &'static str = "authorization request";
+}
+
+impl AuthorizationRequest {
+    /// Returns the destination of the response; `None` for a device.
+    pub fn callback(&self) -> Option<&Callback> {
+        match &self.target {
+            Target::Code(code) => Some(&code.callback),
+            Target::Device { .. } => None,
+        }
+    }
+}
+
+/// A request whose conditions the session meets.
+pub struct Completion<'a> {
+    pub request: &'a AuthorizationRequest,
+    pub client: &'a Client,
+    pub organization: Option<OrganizationId>,
+    /// True if the user has just pressed the button of the consent page.
+    pub has_consented: bool,
+}
+
+impl Provider {
+    /// Completes a request. Returns the code; a device receives none.
+    pub async fn authorize(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+        completion: Completion<'_>,
+    ) -> Result<Option<Secret>, OAuthError> {
+        let Completion { request, client, organization, has_consented } = completion;
+        let context = &context.in_session(caller.user(), caller.session());
+        let decision =
+            Decision { client, access: request.access.clone(), organization, has_consented };
+        let result = match &request.target {
+            Target::Code(code) => {
+                let binding = CodeBinding {
+                    redirect_uri: code.callback.redirect_uri.clone(),
+                    challenge: code.challenge,
+                    nonce: code.nonce.clone(),
+                    dpop_key: code.dpop_key.clone(),
+                };
+                let pushed = code.pushed.as_deref().map(Secret::given);
+                self.issue_code(context, decision, binding, pushed.as_ref()).await.map(Some)
+            }
+            Target::Device { user_code } => {
+                self.approve_device(context, user_code, decision).await.map(|()| None)
+            }
+        };
+        result.map_err(|error| match error {
+            RequestError::Rejected(Rejection::InvalidToken, _) => OAuthError::new(
+                ErrorCode::InvalidRequestUri,
+                "The request has expired or was used before; start a new one",
+            ),
+            // A session, a rule or the client has changed since the check of the request.
+            RequestError::Rejected(..) => OAuthError::new(
+                ErrorCode::AccessDenied,
+                "The user can no longer authorize this request; start a new one",
+            ),
+            error => error.into(),
+        })
+    }
+}

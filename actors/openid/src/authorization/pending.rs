@@ -1,0 +1,52 @@
+//! Requests that wait for a login or a decision of the user.
+//!
+//! Decision: the browser carries a pending request, encrypted, in the address of each page. An anonymous request then
+//! causes no write, and requests in several tabs share no state.
+
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_actors::error::RequestError;
+use janua_base::codec;
+use janua_base::encryption::{Encrypted, Key};
+use janua_base::timestamp::Timestamp;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::Provider;
+
+/// Time for which a request waits.
+const TTL: Duration = Duration::from_secs(3600);
+
+/// A request that a browser can carry.
+pub trait Pending: Serialize + DeserializeOwned {
+    /// Name of the type. A request of one type cannot be decrypted as another.
+    const NAME: &'static str;
+}
+
+impl Provider {
+    /// Encrypts a request into a text that needs no escaping in a URL.
+    pub async fn encrypt_pending<P: Pending>(&self, request: &P) -> Result<String, RequestError> {
+        let key = self.pending_key().await?;
+        let bytes = codec::encode(&(self.now().after(TTL), request))?;
+        let encrypted =
+            key.encrypt(self.tenant.node().clock.random(), P::NAME.as_bytes(), &bytes)?;
+        Ok(URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?))
+    }
+
+    /// Decrypts a request; `None` if it has expired or this tenant has not issued it.
+    pub async fn decrypt_pending<P: Pending>(&self, text: &str) -> Result<Option<P>, RequestError> {
+        let found = decrypt(&self.pending_key().await?, text);
+        Ok(found.filter(|(expires, _)| *expires > self.now()).map(|(_, request)| request))
+    }
+
+    async fn pending_key(&self) -> Result<Key, RequestError> {
+        Ok(self.tenant.encryption_key().await?.derive("openid pending request"))
+    }
+}
+
+fn decrypt<P: Pending>(key: &Key, text: &str) -> Option<(Timestamp, P)> {
+    let encrypted: Encrypted = codec::decode(&URL_SAFE_NO_PAD.decode(text).ok()?).ok()?;
+    codec::decode(&key.decrypt(P::NAME.as_bytes(), &encrypted).ok()?).ok()
+}

@@ -1,0 +1,147 @@
+//! The conditions of an authorization, in the order in which the user meets them.
+//!
+//! Invariant: every page of a request checks all conditions again, against the current session. The path by which the
+//! browser has arrived proves nothing.
+
+use std::net::IpAddr;
+
+use janua_actors::runtime::SessionCaller;
+use janua_base::ids::OrganizationId;
+use janua_base::timestamp::Timestamp;
+use janua_openid_state::Client;
+use janua_state::capability::organizations::Organization;
+use janua_state::capability::organizations::access::SessionRequest;
+use janua_state::capability::sessions::Session;
+
+use super::AuthorizationRequest;
+use super::organization::{self, Selection};
+use crate::{ErrorCode, OAuthError, Provider};
+
+/// The next step of a request.
+#[derive(Debug)]
+pub enum Step {
+    /// The user must sign in again.
+    Login,
+    /// The user must select one of these organizations.
+    SelectOrganization(Vec<Organization>),
+    /// The organization with this name requires a second factor, and the user has none.
+    SetUpSecondFactor(String),
+    /// The organization with this name requires a guest to sign in through its connection.
+    SingleSignOn(String),
+    /// The user must prove the ownership of the address.
+    VerifyEmail,
+    /// The user must allow the access, in this organization.
+    Consent(Option<Box<Organization>>),
+    /// No page is necessary.
+    Ready(Option<OrganizationId>),
+}
+
+impl Step {
+    /// Returns the error of a request with `prompt=none`; `None` if the step needs no page.
+    pub fn error_without_page(&self) -> Option<OAuthError> {
+        let (code, reason) = match self {
+            Self::Ready(_) => return None,
+            Self::Login => (ErrorCode::LoginRequired, "The user must sign in"),
+            Self::Consent(_) => (ErrorCode::ConsentRequired, "The user must give consent"),
+            Self::SelectOrganization(_) => {
+                (ErrorCode::InteractionRequired, "The user must select an organization")
+            }
+            Self::SetUpSecondFactor(_) | Self::SingleSignOn(_) => {
+                (ErrorCode::InteractionRequired, "The organization requires another login method")
+            }
+            Self::VerifyEmail => {
+                (ErrorCode::InteractionRequired, "The user must verify the email address")
+            }
+        };
+        Some(OAuthError::new(code, format!("{reason}; repeat the request without prompt=none")))
+    }
+}
+
+impl Provider {
+    /// Returns the first condition of a request that the browser's session does not meet.
+    pub async fn next_step(
+        &self,
+        request: &AuthorizationRequest,
+        client: &Client,
+        caller: &SessionCaller,
+        address: IpAddr,
+    ) -> Result<Step, OAuthError> {
+        let (active, now) = (&caller.active, self.now());
+        if needs_login(request, caller, now)? {
+            return Ok(Step::Login);
+        }
+        if active.restriction.is_some_and(|only| client.settings.organization != Some(only)) {
+            let reason = "The session of a guest authorizes only the clients of its organization";
+            return Err(OAuthError::new(ErrorCode::AccessDenied, reason));
+        }
+        let selection = {
+            let records = self.tenant.shard().read().await?;
+            let session = SessionRequest { session: &active.session, address: Some(address), now };
+            organization::select(
+                &self.tenant.view(&records),
+                request,
+                client,
+                &active.user,
+                session,
+            )?
+        };
+        let organization = match selection {
+            Selection::Done(organization) => organization,
+            Selection::Needs(step) => return Ok(step),
+        };
+        if client.settings.requires_verified_email && !active.user.owner_verified {
+            return Ok(Step::VerifyEmail);
+        }
+        if self.needs_consent(request, client, caller).await? {
+            return Ok(Step::Consent(organization));
+        }
+        Ok(Step::Ready(organization.map(|organization| organization.id)))
+    }
+
+    async fn needs_consent(
+        &self,
+        request: &AuthorizationRequest,
+        client: &Client,
+        caller: &SessionCaller,
+    ) -> Result<bool, OAuthError> {
+        // Anybody can send a user the code of a device.
+        let Some(callback) = request.callback() else { return Ok(true) };
+        if client.settings.is_first_party {
+            return Ok(false);
+        }
+        // Any program on the user's device can receive such a redirect (RFC 8252 §8.6).
+        let can_be_impersonated =
+            client.is_public() && !callback.redirect_uri.starts_with("https:");
+        if request.prompt.consent || can_be_impersonated {
+            return Ok(true);
+        }
+        let grant = self.grant(caller.user(), client).await?;
+        Ok(!grant.is_some_and(|grant| grant.covers(&request.access)))
+    }
+}
+
+fn needs_login(
+    request: &AuthorizationRequest,
+    caller: &SessionCaller,
+    now: Timestamp,
+) -> Result<bool, OAuthError> {
+    let (required, session) = (&request.login, &caller.active.session);
+    let is_new = session.authenticated > request.started;
+    if required.user.is_some_and(|user| user != session.user) {
+        let reason = "Another user than that of id_token_hint has signed in";
+        return if is_new {
+            Err(OAuthError::new(ErrorCode::LoginRequired, reason))
+        } else {
+            Ok(true)
+        };
+    }
+    let is_too_old = required.max_age.is_some_and(|max| now.since(session.authenticated) >= max);
+    let lacks_second_factor = required.wants_second_factor
+        && caller.active.user.profile.mfa_enabled
+        && !has_second_factor(session);
+    Ok((is_too_old && !is_new) || lacks_second_factor)
+}
+
+fn has_second_factor(session: &Session) -> bool {
+    session.methods.iter().any(|method| method.is_second_factor())
+}

@@ -1,0 +1,205 @@
+//! Parameters of an authorization request, from a query, a form or a pushed request.
+
+use std::time::Duration;
+
+use janua_actors::error::RequestError;
+use janua_actors::pkce;
+use janua_base::ids::UserId;
+use janua_base::pkce::Challenge;
+use janua_openid_actors::{
+    ACR_MFA, AuthorizationRequest, Callback, CodeRequest, ErrorCode, LoginRequirements, OAuthError,
+    Prompt, Provider, Target, matches_redirect_uri,
+};
+use janua_openid_state::{Client, GrantType};
+use janua_pages::hosted_flow::parameter;
+
+use crate::parameters::Parameters;
+
+/// Prefix of the `request_uri` of a pushed request (RFC 9126 §2.2).
+pub(crate) const PUSHED_PREFIX: &str = "urn:ietf:params:oauth:request_uri:";
+
+/// Maximum length of `state`, in bytes.
+pub(crate) const MAX_STATE_LENGTH: usize = 2048;
+
+/// The parameters that have an effect, except `client_id` and `request_uri`.
+pub(crate) const NAMES: [&str; 18] = [
+    "response_type",
+    "response_mode",
+    "redirect_uri",
+    "state",
+    "nonce",
+    "code_challenge",
+    "code_challenge_method",
+    "scope",
+    "resource",
+    "prompt",
+    "max_age",
+    "id_token_hint",
+    "login_hint",
+    "ui_locales",
+    "acr_values",
+    "organization",
+    "request",
+    "dpop_jkt",
+];
+
+/// Maximum lengths in bytes.
+const MAX_LENGTHS: [(&str, usize); 7] = [
+    ("state", MAX_STATE_LENGTH),
+    ("nonce", 512),
+    ("login_hint", 512),
+    ("organization", 128),
+    ("dpop_jkt", 43),
+    ("scope", 8192),
+    ("ui_locales", 512),
+];
+
+/// Returns the destination of the response. An error of this function must not cause a redirect.
+pub(crate) fn callback(client: &Client, text: &str) -> Result<Callback, OAuthError> {
+    let redirect_uri = parameter(text, "redirect_uri");
+    let redirect_uri = redirect_uri.ok_or_else(|| invalid("Send redirect_uri exactly once"))?;
+    if !matches_redirect_uri(&client.settings.redirect_uris, &redirect_uri) {
+        return Err(invalid(
+            "redirect_uri is not registered; add it to the redirect URIs of the client",
+        ));
+    }
+    let is_form_post = parameter(text, "response_mode").is_some_and(|mode| mode == "form_post");
+    Ok(Callback { redirect_uri, state: parameter(text, "state"), is_form_post })
+}
+
+/// Validates a request. `pushed` is its secret, if it comes from `/par`.
+pub(crate) async fn parse(
+    provider: &Provider,
+    client: &Client,
+    text: &str,
+    callback: Callback,
+    pushed: Option<String>,
+) -> Result<AuthorizationRequest, OAuthError> {
+    let parameters = Parameters::parse(text.as_bytes())?;
+    check_protocol(client, &parameters)?;
+    let owned = |name| parameters.get(name).map(str::to_owned);
+    let challenge = challenge(client, &parameters)?;
+    let (prompt, prompts_login) = prompt(&parameters)?;
+    let max_age = max_age(&parameters)?;
+    let access =
+        provider.access(client, parameters.get("scope"), parameters.get("resource")).await?;
+    let login = LoginRequirements {
+        max_age: if prompts_login { Some(Duration::ZERO) } else { max_age },
+        user: hinted_user(provider, client, &parameters).await?,
+        wants_second_factor: words(&parameters, "acr_values").any(|value| value == ACR_MFA),
+    };
+    let (nonce, dpop_key) = (owned("nonce"), owned("dpop_jkt"));
+    Ok(AuthorizationRequest {
+        client_id: client.client_id(),
+        access,
+        organization: owned("organization"),
+        login,
+        prompt,
+        started: provider.now(),
+        has_shown_page: false,
+        target: Target::Code(Box::new(CodeRequest {
+            callback,
+            challenge,
+            nonce,
+            dpop_key,
+            pushed,
+        })),
+    })
+}
+
+/// Rejects the flows and features that the provider or the client does not have.
+fn check_protocol(client: &Client, parameters: &Parameters) -> Result<(), OAuthError> {
+    if parameters.get("request").is_some() {
+        let reason = "Request objects are not supported; send plain parameters";
+        return Err(OAuthError::new(ErrorCode::RequestNotSupported, reason));
+    }
+    if parameters.get("request_uri").is_some() {
+        let reason = "request_uri must come from the endpoint for pushed authorization requests";
+        return Err(OAuthError::new(ErrorCode::RequestUriNotSupported, reason));
+    }
+    if parameters.required("response_type")? != "code" {
+        return Err(OAuthError::new(
+            ErrorCode::UnsupportedResponseType,
+            "response_type must be code",
+        ));
+    }
+    if !matches!(parameters.get("response_mode"), None | Some("query" | "form_post")) {
+        return Err(invalid("response_mode must be query or form_post"));
+    }
+    if !client.allows(GrantType::AuthorizationCode) {
+        let reason = "Add authorization_code to the grant types of the client";
+        return Err(OAuthError::new(ErrorCode::UnauthorizedClient, reason));
+    }
+    let is_too_long =
+        |(name, max): &(&str, usize)| parameters.get(name).is_some_and(|value| value.len() > *max);
+    match MAX_LENGTHS.into_iter().find(is_too_long) {
+        Some((name, max)) => Err(invalid(format!("{name} must have at most {max} bytes"))),
+        None => Ok(()),
+    }
+}
+
+fn challenge(client: &Client, parameters: &Parameters) -> Result<Option<Challenge>, OAuthError> {
+    match pkce::challenge(parameters.get("code_challenge"), parameters.get("code_challenge_method"))
+    {
+        Ok(None) if client.needs_pkce() => Err(invalid(
+            "This client needs PKCE; send code_challenge with code_challenge_method=S256",
+        )),
+        Err(RequestError::Rejected(_, details)) if !details.is_empty() => {
+            Err(invalid(format!("{} {}", details[0].field, details[0].message)))
+        }
+        challenge => Ok(challenge?),
+    }
+}
+
+/// Parses `prompt`. The second result is true if it contains `login`.
+fn prompt(parameters: &Parameters) -> Result<(Prompt, bool), OAuthError> {
+    let (mut prompt, mut login) = (Prompt::default(), false);
+    for value in words(parameters, "prompt") {
+        match value {
+            "none" => prompt.none = true,
+            "login" => login = true,
+            "consent" => prompt.consent = true,
+            "select_account" => prompt.select_account = true,
+            "create" => prompt.create = true,
+            _ => {
+                return Err(invalid(
+                    "prompt may contain only none, login, consent, select_account and create",
+                ));
+            }
+        }
+    }
+    if prompt.none && words(parameters, "prompt").any(|value| value != "none") {
+        return Err(invalid("prompt=none cannot be combined with another value"));
+    }
+    Ok((prompt, login))
+}
+
+fn max_age(parameters: &Parameters) -> Result<Option<Duration>, OAuthError> {
+    let seconds = parameters.get("max_age").map(str::parse).transpose();
+    let seconds =
+        seconds.map_err(|_| invalid("max_age must be a whole number of seconds, at least 0"))?;
+    Ok(seconds.map(Duration::from_secs))
+}
+
+async fn hinted_user(
+    provider: &Provider,
+    client: &Client,
+    parameters: &Parameters,
+) -> Result<Option<UserId>, OAuthError> {
+    let Some(token) = parameters.get("id_token_hint") else { return Ok(None) };
+    match provider.id_token_hint(token).await? {
+        Some(hint) if hint.client_id == client.client_id() => Ok(Some(hint.user)),
+        _ => Err(invalid(
+            "id_token_hint must be an ID token that this client has received from this issuer",
+        )),
+    }
+}
+
+fn words<'a>(parameters: &'a Parameters, name: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    parameters.get(name).unwrap_or_default().split_ascii_whitespace()
+}
+
+/// Creates the error `invalid_request`.
+pub(crate) fn invalid(reason: impl Into<String>) -> OAuthError {
+    OAuthError::new(ErrorCode::InvalidRequest, reason.into())
+}

@@ -1,0 +1,107 @@
+//! Hosted page of the applications that the user has authorized.
+
+use askama::Template;
+use garde::Validate;
+use http::StatusCode;
+use janua_http::call::Call;
+use janua_http::capability::AccountPage;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Form};
+use janua_http::output::Raw;
+use janua_openid_state::GrantInfo;
+use janua_pages::account::ignore_missing;
+use janua_pages::frame::Frame;
+use janua_pages::hosted_flow::parameter;
+use janua_pages::page::Page;
+use janua_pages::time::Time;
+use janua_state::pagination::PageRequest;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::texts::Texts;
+use super::views::publisher;
+use crate::protocol;
+
+const PATH: &str = "/ui/applications";
+
+/// The entry of the page in the navigation of the account.
+pub(super) const NAVIGATION: AccountPage =
+    AccountPage { path: PATH, title: |language| Texts::of(language).applications_title };
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get(PATH, Access::Session, Limit::Api, show)
+            .describes("Hosted page: the applications that the user has authorized"),
+        post(PATH, Access::Session, Limit::Api, revoke)
+            .describes("Hosted page: revoke the access of an application")
+            .errors(&[Code::InsufficientPermissions, Code::ResourceNotFound]),
+    ]
+}
+
+#[derive(Template)]
+#[template(path = "applications.html")]
+struct Applications<'a> {
+    page: &'a Frame,
+    t: &'static Texts,
+    done: Option<&'static str>,
+    applications: Vec<Application>,
+}
+
+/// An application in the list.
+struct Application {
+    /// Id of its grant.
+    grant: String,
+    name: String,
+    is_unverified: bool,
+    /// Host of its metadata document.
+    publisher: Option<String>,
+    scopes: Vec<String>,
+    last_used: Time,
+}
+
+/// Fields of the form that revokes a grant.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+struct RevocationForm {
+    form_token: String,
+    /// Id of the grant.
+    grant: String,
+}
+
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    let page = Page::of(&call, PATH).await?;
+    let user = call.session()?.user();
+    let grants = protocol::provider(&call)?.grants_of_user(user, &PageRequest::all()).await?;
+    let mut applications: Vec<_> = grants.items.into_iter().map(Application::of).collect();
+    applications.sort_by_key(|application| std::cmp::Reverse(application.last_used));
+    let t = Texts::of(page.frame.language);
+    let done = parameter(&call.query, "done").map(|_| t.application_revoked);
+    page.show(StatusCode::OK, &Applications { page: &page.frame, t, done, applications })
+}
+
+async fn revoke(call: Call, Form(form): Form<RevocationForm>) -> Result<Raw, Error> {
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
+    let (user, grant) =
+        (call.session()?.user(), form.grant.parse().map_err(|_| Error::not_found())?);
+    ignore_missing(protocol::provider(&call)?.revoke_grant(&call.context(), user, grant).await)?;
+    page.go_to_with(PATH, "done=1").map(Raw)
+}
+
+impl Application {
+    fn of(GrantInfo { grant, client }: GrantInfo) -> Self {
+        Self {
+            grant: grant.id.to_string(),
+            is_unverified: client.is_self_registered(),
+            publisher: publisher(&client),
+            name: client.settings.name,
+            scopes: grant.scopes(),
+            last_used: Time(grant.last_used),
+        }
+    }
+
+    fn initial(&self) -> String {
+        self.name.chars().take(1).flat_map(char::to_uppercase).collect()
+    }
+}

@@ -1,0 +1,117 @@
+//! The authorization endpoint (OpenID Connect Core §3.1.2).
+
+use janua_base::secret::Secret;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::Error;
+use janua_http::input::Empty;
+use janua_http::output::Raw;
+use janua_openid_actors::{ErrorCode, OAuthError, Provider};
+use janua_openid_state::Client;
+use janua_pages::hosted_flow::parameter;
+use url::form_urlencoded;
+
+use super::interaction::Interaction;
+use super::response::Responder;
+use super::views::{self, Subject};
+use super::{FormText, first_page};
+use crate::authorization_parameters::{self, PUSHED_PREFIX, invalid};
+use crate::protocol;
+
+const PATH: &str = "/tenants/{tenantId}/oauth/authorize";
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get(PATH, Access::Public, Limit::Api, by_query).describes("Start an authorization request"),
+        post(PATH, Access::Public, Limit::Api, by_form)
+            .describes("Start an authorization request with a form"),
+    ]
+}
+
+async fn by_query(call: Call, _: Empty) -> Result<Raw, Error> {
+    start(&call, &call.query, false).await
+}
+
+async fn by_form(call: Call, FormText(text): FormText) -> Result<Raw, Error> {
+    start(&call, &text, true).await
+}
+
+/// The parameters of a request: those that the browser has sent, or those of a pushed request.
+struct Source {
+    text: String,
+    pushed: Option<String>,
+}
+
+async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
+    let provider = protocol::provider(call)?;
+    let mut subject = Subject {
+        client_name: None,
+        client_id: parameter(sent, "client_id"),
+        redirect_uri: parameter(sent, "redirect_uri"),
+    };
+    let trusted = async {
+        let id =
+            subject.client_id.as_deref().ok_or_else(|| invalid("Send client_id exactly once"))?;
+        let client = provider.client(id).await?;
+        subject.client_name = Some(client.settings.name.clone());
+        let source = source(call, &provider, &client, sent).await?;
+        let callback = authorization_parameters::callback(&client, &source.text)?;
+        Ok::<_, OAuthError>((client, source, callback))
+    };
+    // Invariant: no redirect happens before the client and its redirect URI are verified.
+    let (client, Source { text, pushed }, callback) = match trusted.await {
+        Ok(trusted) => trusted,
+        Err(error) => return views::problem(&first_page(call, sent).await?, subject, error),
+    };
+    let page = first_page(call, &text).await?;
+    let lacks_push = client.settings.requires_par && pushed.is_none();
+    let parsed =
+        authorization_parameters::parse(&provider, &client, &text, callback.clone(), pushed);
+    let error = match parsed.await {
+        Ok(_) if lacks_push => {
+            invalid("This client must push its requests; send the request_uri from /par")
+        }
+        Ok(request) => {
+            let caller = page.visit(call).await?;
+            let interaction = Interaction { call, provider, page, client, request, caller };
+            // Browsers omit the cookies from the form of another site, but send them after a redirect.
+            if is_form && interaction.caller.is_none() {
+                return interaction.reload().await;
+            }
+            return interaction.advance().await;
+        }
+        Err(error) => error,
+    };
+    Responder { provider: &provider, page: &page, callback: &callback, follows_form: false }
+        .error(error)
+}
+
+async fn source(
+    call: &Call,
+    provider: &Provider,
+    client: &Client,
+    sent: &str,
+) -> Result<Source, OAuthError> {
+    let request_uri = parameter(sent, "request_uri");
+    let Some(secret) = request_uri.as_deref().and_then(|uri| uri.strip_prefix(PUSHED_PREFIX))
+    else {
+        return Ok(Source { text: known_parameters(sent), pushed: None });
+    };
+    let context = call.context().for_step();
+    match provider.open_pushed_request(&context, client, &Secret::given(secret)).await? {
+        Some(text) => Ok(Source { text, pushed: Some(secret.into()) }),
+        None => Err(OAuthError::new(
+            ErrorCode::InvalidRequestUri,
+            "request_uri has expired, was used, or belongs to another client; push the request again",
+        )),
+    }
+}
+
+/// Keeps the known parameters that have a value.
+fn known_parameters(sent: &str) -> String {
+    let is_known =
+        |name: &str| name == "request_uri" || authorization_parameters::NAMES.contains(&name);
+    let pairs = form_urlencoded::parse(sent.as_bytes());
+    let pairs = pairs.filter(|(name, value)| is_known(name) && !value.is_empty());
+    form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
+}

@@ -1,0 +1,276 @@
+//! The hosted page of a pending request. It shows the next step, or completes the request.
+
+use garde::Validate;
+use janua_actors::error::RequestError;
+use janua_actors::runtime::SessionCaller;
+use janua_base::ids::OrganizationId;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Form};
+use janua_http::output::Raw;
+use janua_openid_actors::{
+    AuthorizationRequest, Completion, ErrorCode, OAuthError, Provider, Step, Target,
+    matches_redirect_uri,
+};
+use janua_openid_state::Client;
+use janua_pages::hosted_flow::MAX_PENDING_LENGTH;
+use janua_pages::page::{Page, see_other};
+use janua_state::command::Rejection;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::response::Responder;
+use super::texts::Texts;
+use super::views::{self, Subject};
+use crate::authorization_parameters::invalid;
+use crate::protocol;
+
+/// Path of the page.
+const PATH: &str = "/ui/authorize";
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get(PATH, Access::Public, Limit::Api, show)
+            .describes("Hosted page: the next step of an authorization request"),
+        post(PATH, Access::Public, Limit::Api, act)
+            .describes("Hosted page: allow or deny a request, select an organization, or verify the address")
+            .errors(&[Code::InsufficientPermissions]),
+    ]
+}
+
+/// Fields of the forms on the page.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+struct AuthorizationForm {
+    form_token: String,
+    /// Id of the user to whom the page was shown.
+    user: String,
+    /// Answer of the consent page: `allow` or `deny`.
+    decision: String,
+    /// Id of the selected organization.
+    organization: String,
+    /// Action: `verify` or `cancel`.
+    action: String,
+}
+
+/// A request in a browser.
+pub(super) struct Interaction<'a> {
+    pub call: &'a Call,
+    pub provider: Provider,
+    pub page: Page,
+    pub client: Client,
+    pub request: AuthorizationRequest,
+    /// The browser's session.
+    pub caller: Option<SessionCaller>,
+}
+
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    resume(&call, Page::of(&call, PATH).await?, None).await
+}
+
+async fn act(call: Call, Form(form): Form<AuthorizationForm>) -> Result<Raw, Error> {
+    let page = Page::posted(&call, PATH, &form.form_token).await?;
+    resume(&call, page, Some(form)).await
+}
+
+async fn resume(
+    call: &Call,
+    mut page: Page,
+    form: Option<AuthorizationForm>,
+) -> Result<Raw, Error> {
+    let provider = protocol::provider(call)?;
+    let pending = page.frame.flow.pending.as_deref().unwrap_or_default();
+    let Some(request) = provider.decrypt_pending::<AuthorizationRequest>(pending).await? else {
+        return views::expired(&page);
+    };
+    page.frame.path = None;
+    let client = match current_client(&provider, &request).await {
+        Ok(client) => client,
+        Err(error) => {
+            let redirect_uri = request.callback().map(|callback| callback.redirect_uri.clone());
+            let subject =
+                Subject { client_name: None, client_id: Some(request.client_id), redirect_uri };
+            return views::problem(&page, subject, error);
+        }
+    };
+    let caller = page.visit(call).await?;
+    let interaction = Interaction { call, provider, page, client, request, caller };
+    match form {
+        Some(form) => interaction.submit(form).await,
+        None => interaction.advance().await,
+    }
+}
+
+/// Reads the client of a request, which may have changed while the request was pending.
+async fn current_client(
+    provider: &Provider,
+    request: &AuthorizationRequest,
+) -> Result<Client, OAuthError> {
+    let client = provider.client(&request.client_id).await?;
+    let registered = &client.settings.redirect_uris;
+    match request.callback() {
+        Some(callback) if !matches_redirect_uri(registered, &callback.redirect_uri) => {
+            Err(invalid("redirect_uri is no longer registered for the client"))
+        }
+        _ => Ok(client),
+    }
+}
+
+impl Interaction<'_> {
+    /// Shows the next step of the request, or completes it.
+    pub async fn advance(mut self) -> Result<Raw, Error> {
+        let prompt = self.request.prompt;
+        if !self.request.has_shown_page && prompt.create {
+            return self.go_to("/ui/sign-up").await;
+        }
+        let step = match self.next_step().await {
+            Ok(Step::Login) => Step::Login,
+            _ if !self.request.has_shown_page && prompt.select_account => {
+                return self.go_to("/ui/sign-in").await;
+            }
+            Ok(step) => step,
+            Err(error) => return self.fail(error).await,
+        };
+        if let Some(error) = step.error_without_page().filter(|_| prompt.none) {
+            return self.fail(error).await;
+        }
+        match step {
+            Step::Ready(organization) => self.complete(organization, false).await,
+            Step::Login => {
+                // With a page to return to, the login page does not offer the current session.
+                self.page.frame.flow.return_page = self.caller.as_ref().map(|_| PATH.into());
+                self.go_to("/ui/sign-in").await
+            }
+            step => match self.keep_pending(true).await {
+                Ok(()) => views::step(self, step).await,
+                Err(error) => self.fail(error).await,
+            },
+        }
+    }
+
+    /// Repeats the request as a `GET`, which has the cookies.
+    pub async fn reload(mut self) -> Result<Raw, Error> {
+        match self.keep_pending(false).await {
+            Ok(()) => self.page.go_to(PATH).map(Raw),
+            Err(error) => self.fail(error).await,
+        }
+    }
+
+    async fn submit(mut self, form: AuthorizationForm) -> Result<Raw, Error> {
+        if form.decision == "deny" || form.action == "cancel" {
+            let reason = "The user has denied the request";
+            return self.fail(OAuthError::new(ErrorCode::AccessDenied, reason)).await;
+        }
+        // Another user may have signed in, in another tab, since the page was shown.
+        if self.caller.as_ref().is_none_or(|caller| caller.user().to_string() != form.user) {
+            return self.advance().await;
+        }
+        match self.next_step().await {
+            Ok(Step::Consent(organization)) if form.decision == "allow" => {
+                self.complete(organization.map(|organization| organization.id), true).await
+            }
+            Ok(Step::SelectOrganization(_))
+                if form.organization.parse::<OrganizationId>().is_ok() =>
+            {
+                self.request.organization = Some(form.organization);
+                self.advance().await
+            }
+            Ok(Step::VerifyEmail) if form.action == "verify" => self.send_verification().await,
+            _ => self.advance().await,
+        }
+    }
+
+    async fn next_step(&self) -> Result<Step, OAuthError> {
+        let Some(caller) = &self.caller else { return Ok(Step::Login) };
+        self.provider.next_step(&self.request, &self.client, caller, self.call.client).await
+    }
+
+    async fn send_verification(mut self) -> Result<Raw, Error> {
+        let caller = self.caller.as_ref().ok_or_else(Error::internal)?;
+        let (context, redirect) = (self.call.context(), self.page.post_login_redirect());
+        match caller.tenant.request_proof_of_ownership(&context, caller, &redirect).await {
+            Ok(_) => self.page.go_to_with(PATH, "sent=1").map(Raw),
+            Err(error) => {
+                self.page.add_error(error.into())?;
+                self.advance().await
+            }
+        }
+    }
+
+    async fn complete(
+        self,
+        organization: Option<OrganizationId>,
+        has_consented: bool,
+    ) -> Result<Raw, Error> {
+        let caller = self.caller.as_ref().ok_or_else(Error::internal)?;
+        let (request, client) = (&self.request, &self.client);
+        let completion = Completion { request, client, organization, has_consented };
+        let code = match self.provider.authorize(&self.call.context(), caller, completion).await {
+            Ok(code) => code,
+            Err(error) => return self.fail(error).await,
+        };
+        match self.responder().zip(code) {
+            Some((responder, code)) => responder.code(&code),
+            None => {
+                let t = Texts::of(self.page.frame.language);
+                views::result(&self.page, "check", t.device_done_title, t.device_done_lead)
+            }
+        }
+    }
+
+    /// Ends the request with an error, which the client or the device receives.
+    async fn fail(&self, error: OAuthError) -> Result<Raw, Error> {
+        if let Some(responder) = self.responder() {
+            return responder.error(error);
+        }
+        match error {
+            OAuthError::Rejected(ErrorCode::AccessDenied, _) => self.deny_device().await,
+            OAuthError::Rejected(..) => views::expired(&self.page),
+            OAuthError::Request(error) => Err(error.into()),
+        }
+    }
+
+    async fn deny_device(&self) -> Result<Raw, Error> {
+        let (Target::Device { user_code }, Some(caller)) = (&self.request.target, &self.caller)
+        else {
+            return views::expired(&self.page);
+        };
+        let context = self.call.context().for_step().in_session(caller.user(), caller.session());
+        let t = Texts::of(self.page.frame.language);
+        match self.provider.deny_device(&context, user_code).await {
+            Ok(()) => {
+                views::result(&self.page, "shield", t.device_denied_title, t.device_denied_lead)
+            }
+            Err(RequestError::Rejected(Rejection::InvalidToken, _)) => views::expired(&self.page),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    fn responder(&self) -> Option<Responder<'_>> {
+        let (callback, follows_form) = (self.request.callback()?, self.request.has_shown_page);
+        Some(Responder { provider: &self.provider, page: &self.page, callback, follows_form })
+    }
+
+    /// Redirects to a hosted page, whose flow returns to this one.
+    async fn go_to(mut self, path: &str) -> Result<Raw, Error> {
+        match self.keep_pending(true).await {
+            Ok(()) => see_other(&self.page.frame.flow.to(path)).map(Raw),
+            Err(error) => self.fail(error).await,
+        }
+    }
+
+    /// Puts the request into the flow, so that every link and form of the page continues it.
+    async fn keep_pending(&mut self, has_shown_page: bool) -> Result<(), OAuthError> {
+        let request = AuthorizationRequest { has_shown_page, ..self.request.clone() };
+        let pending = self.provider.encrypt_pending(&request).await?;
+        if pending.len() > MAX_PENDING_LENGTH {
+            return Err(invalid("The request is too large; shorten state or scope"));
+        }
+        let frame = &mut self.page.frame;
+        (frame.flow.pending, frame.flow.return_to) = (Some(pending), Some(PATH.into()));
+        frame.path = Some(PATH);
+        Ok(())
+    }
+}

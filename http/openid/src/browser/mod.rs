@@ -1,0 +1,103 @@
+//! The endpoints and pages for browsers: authorization, device codes, logout, and the user's applications.
+//!
+//! A request arrives below the issuer. If it needs a page, it continues at a hosted page, as the pending request of a
+//! hosted flow.
+
+mod applications;
+mod authorize;
+mod device;
+mod interaction;
+mod logout;
+mod response;
+mod texts;
+mod views;
+
+use http::request::Parts;
+use janua_http::app::App;
+use janua_http::call::Call;
+use janua_http::capability::Capability;
+use janua_http::endpoint::Endpoint;
+use janua_http::error::Error;
+use janua_http::input::{FORM, Input, Schemas};
+use janua_http::language::Language;
+use janua_http::output::Response;
+use janua_http::protocol::Protocol;
+use janua_http::request_head::RequestHead;
+use janua_pages::PageProtocol;
+use janua_pages::hosted_flow::{HostedFlow, parameter};
+use janua_pages::page::Page;
+use utoipa::openapi::request_body::RequestBody;
+
+use crate::protocol;
+
+/// Returns the endpoints for browsers. The API documents omit them.
+pub(crate) fn capability() -> Capability {
+    let of_issuer = [authorize::endpoints(), device::endpoints(), logout::endpoints()];
+    let of_issuer = of_issuer.into_iter().flatten().map(|one| one.with_protocol(&IssuerPages));
+    let hosted = [interaction::endpoints(), logout::pages(), applications::endpoints()];
+    let hosted = hosted.into_iter().flatten().map(|page| page.with_protocol(&PageProtocol));
+    let capability = Capability::new(of_issuer.chain(hosted).collect());
+    capability.with_account_page(applications::NAVIGATION).undocumented()
+}
+
+/// The protocol of the pages below an issuer. Only the path selects their tenant.
+pub struct IssuerPages;
+
+impl Protocol for IssuerPages {
+    fn name(&self) -> &'static str {
+        "openid-pages"
+    }
+
+    fn contains_path(&self, path: &str) -> bool {
+        let below_issuer = path.strip_prefix("/tenants/").and_then(|rest| rest.split_once('/'));
+        matches!(below_issuer, Some((_, "oauth/authorize" | "oauth/device" | "oauth/logout")))
+    }
+
+    fn allows_cross_origin(&self) -> bool {
+        false
+    }
+
+    fn serves_pages(&self) -> bool {
+        true
+    }
+
+    fn prepare(&self, _app: &App, endpoint: &Endpoint, head: &mut Parts) {
+        protocol::select_tenant(endpoint, head);
+    }
+
+    fn error_response(
+        &self,
+        endpoint: Option<&Endpoint>,
+        request: &RequestHead,
+        error: Error,
+    ) -> Response {
+        PageProtocol.error_response(endpoint, request, error)
+    }
+}
+
+/// The body of a form from another site. The handler parses it like a query.
+struct FormText(String);
+
+impl Input for FormText {
+    const TAKES_BODY: bool = true;
+    const MEDIA_TYPES: &'static [&'static str] = &[FORM];
+
+    fn decode(_: &Call, body: &[u8]) -> Result<Self, Error> {
+        Ok(Self(String::from_utf8_lossy(body).into_owned()))
+    }
+
+    fn describe(_: &mut Schemas) -> Option<RequestBody> {
+        None
+    }
+}
+
+/// Creates the first page of a request from its parameters. Only those for the language and the address apply to it.
+async fn first_page(call: &Call, parameters: &str) -> Result<Page, Error> {
+    let tags = parameter(parameters, "ui_locales").or_else(|| parameter(parameters, "lang"));
+    let flow = HostedFlow {
+        language: tags.and_then(|tags| tags.split(' ').find_map(Language::of_tag)),
+        login_hint: parameter(parameters, "login_hint"),
+        ..HostedFlow::default()
+    };
+    Page::of_flow(call, &flow.query()).await
+}

@@ -1,0 +1,259 @@
+//! The pages of an authorization request.
+
+use askama::Template;
+use http::StatusCode;
+use http::header::SET_COOKIE;
+use janua_http::error::Error;
+use janua_http::output::Raw;
+use janua_openid_actors::{OAuthError, Step, Target};
+use janua_openid_state::{Client, ResourceServer, Source};
+use janua_pages::frame::Frame;
+use janua_pages::hosted_flow::{HostedFlow, parameter};
+use janua_pages::notice::{Anchor, Notice};
+use janua_pages::page::{OPENER_POLICY, Page};
+use janua_pages::person::Person;
+use janua_pages::texts::fill;
+use janua_state::capability::organizations::Organization;
+
+use super::interaction::Interaction;
+use super::response::host;
+use super::texts::Texts;
+
+/// The values of a rejected request that its page shows.
+#[derive(Default)]
+pub(super) struct Subject {
+    pub client_name: Option<String>,
+    pub client_id: Option<String>,
+    pub redirect_uri: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "request_problem.html")]
+struct Problem<'a> {
+    page: &'a Frame,
+    t: &'static Texts,
+    subject: Subject,
+    code: &'a str,
+    reason: &'a str,
+}
+
+/// The signed-in user, as the pages of a request show them.
+struct Visitor {
+    id: String,
+    person: Person,
+    /// Address of the login page, for another account.
+    switch: String,
+}
+
+#[derive(Template)]
+#[template(path = "consent.html")]
+struct Consent<'a> {
+    page: &'a Frame,
+    t: &'static Texts,
+    visitor: Visitor,
+    client: &'a Client,
+    logo: Option<&'a str>,
+    title: String,
+    /// Host of the redirect URI.
+    recipient: Option<String>,
+    user_code: Option<&'a str>,
+    /// Further facts, each with its label.
+    details: Vec<(&'a str, String)>,
+    scopes: Vec<&'a str>,
+}
+
+#[derive(Template)]
+#[template(path = "select_organization.html")]
+struct SelectOrganization<'a> {
+    page: &'a Frame,
+    t: &'static Texts,
+    visitor: Visitor,
+    lead: String,
+    organizations: Vec<Organization>,
+}
+
+/// A page with a condition that the user meets elsewhere.
+#[derive(Template)]
+#[template(path = "requirement.html")]
+struct Requirement<'a> {
+    page: &'a Frame,
+    t: &'static Texts,
+    visitor: Visitor,
+    title: &'a str,
+    lead: String,
+    done: Option<&'a str>,
+    /// Label of the button that sends the verification mail.
+    verify: Option<&'a str>,
+    /// The first link is the main one, unless the page has the button.
+    links: Vec<Anchor>,
+}
+
+/// Shows the page of a step.
+pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw, Error> {
+    if let Step::Consent(organization) = step {
+        return consent(interaction, organization.map(|organization| organization.name)).await;
+    }
+    let (page, visitor) = (&interaction.page, Visitor::of(&interaction)?);
+    let (frame, t) = (&page.frame, Texts::of(page.frame.language));
+    let of_client = |text| fill(text, "client", &interaction.client.settings.name);
+    let link = |address, label: &str| Anchor { address, label: label.into() };
+    let mut template = Requirement {
+        page: frame,
+        t,
+        title: t.verify_title,
+        lead: of_client(t.verify_lead),
+        done: None,
+        verify: None,
+        links: Vec::new(),
+        visitor,
+    };
+    match step {
+        Step::SelectOrganization(organizations) => {
+            let (visitor, lead) = (template.visitor, of_client(t.organization_lead));
+            let template = SelectOrganization { page: frame, t, visitor, lead, organizations };
+            return show(page, StatusCode::OK, &template);
+        }
+        Step::SetUpSecondFactor(name) => {
+            (template.title, template.lead) =
+                (t.mfa_title, fill(t.mfa_lead, "organization", &name));
+            template.links = vec![
+                link(frame.flow.to("/ui/authenticator"), t.mfa_set_up),
+                link(frame.sign_in_again(), t.mfa_passkey),
+            ];
+        }
+        Step::SingleSignOn(name) => {
+            (template.title, template.lead) =
+                (t.sso_title, fill(t.sso_lead, "organization", &name));
+            template.links = vec![link(frame.flow.to("/ui/identities"), frame.t.continue_)];
+        }
+        _ => {
+            let is_sent = parameter(&interaction.call.query, "sent").is_some();
+            template.done = is_sent.then_some(t.verify_sent);
+            template.verify = Some(if is_sent { t.verify_send_again } else { t.verify_send });
+            template.links = vec![link(frame.flow.next_page(), t.verify_continue)];
+        }
+    }
+    show(page, StatusCode::OK, &template)
+}
+
+async fn consent(
+    mut interaction: Interaction<'_>,
+    organization: Option<String>,
+) -> Result<Raw, Error> {
+    let visitor = Visitor::of(&interaction)?;
+    let Interaction { provider, page, client, request, .. } = &mut interaction;
+    let resource = match request.access.resource {
+        Some(id) => Some(provider.resource_server(id).await?),
+        None => None,
+    };
+    let logo = client.settings.logo_url.as_deref().filter(|_| !client.is_self_registered());
+    page.frame.images.extend(logo.map(str::to_owned));
+    let t = Texts::of(page.frame.language);
+    let details = [
+        (t.consent_resource, resource.as_ref().map(|resource| resource.name.clone())),
+        (t.consent_organization, organization),
+        (t.consent_publisher, publisher(client)),
+    ];
+    let template = Consent {
+        page: &page.frame,
+        t,
+        visitor,
+        client,
+        logo,
+        title: fill(t.consent_title, "client", &client.settings.name),
+        recipient: request.callback().map(|callback| host(&callback.redirect_uri)),
+        user_code: match &request.target {
+            Target::Device { user_code } => Some(user_code),
+            Target::Code(_) => None,
+        },
+        details: details.into_iter().filter_map(|(label, value)| Some((label, value?))).collect(),
+        scopes: request
+            .access
+            .scopes
+            .iter()
+            .map(|name| describe(t, resource.as_ref(), name))
+            .collect(),
+    };
+    show(page, StatusCode::OK, &template)
+}
+
+/// Returns the host that publishes the metadata document of a client.
+pub(super) fn publisher(client: &Client) -> Option<String> {
+    match &client.source {
+        Source::Document(url) => Some(host(url)),
+        Source::Api | Source::Registration => None,
+    }
+}
+
+/// Returns the description of a scope, else its name.
+fn describe<'a>(t: &Texts, resource: Option<&'a ResourceServer>, name: &'a str) -> &'a str {
+    let mut defined = resource.into_iter().flat_map(|resource| &resource.scopes);
+    let defined = defined.find(|scope| scope.name == name && !scope.description.is_empty());
+    t.scope(name).or(defined.map(|scope| scope.description.as_str())).unwrap_or(name)
+}
+
+impl Visitor {
+    fn of(interaction: &Interaction<'_>) -> Result<Self, Error> {
+        let profile = &interaction.caller.as_ref().ok_or_else(Error::internal)?.active.user.profile;
+        let flow = HostedFlow { login_hint: None, ..interaction.page.frame.flow.clone() };
+        Ok(Self {
+            id: profile.id.to_string(),
+            person: Person::other(profile),
+            switch: flow.to("/ui/sign-in"),
+        })
+    }
+}
+
+/// Shows the error of a request that has no trusted redirect URI.
+pub(super) fn problem(page: &Page, subject: Subject, error: OAuthError) -> Result<Raw, Error> {
+    let (code, reason) = match error {
+        OAuthError::Rejected(code, reason) => (code, reason),
+        OAuthError::Request(error) => return Err(error.into()),
+    };
+    let (frame, t) = (&page.frame, Texts::of(page.frame.language));
+    let template = Problem { page: frame, t, subject, code: code.as_str(), reason: &reason };
+    show_without_form(page, StatusCode::BAD_REQUEST, &template)
+}
+
+/// Shows the page for a request that is no longer pending.
+pub(super) fn expired(page: &Page) -> Result<Raw, Error> {
+    let t = Texts::of(page.frame.language);
+    show(
+        page,
+        StatusCode::BAD_REQUEST,
+        &Notice::new(&page.frame, t.expired_title, [t.expired_lead]).with_icon("clock"),
+    )
+}
+
+/// Shows the last page of a request that does not return to a client.
+pub(super) fn result(
+    page: &Page,
+    icon: &'static str,
+    title: &str,
+    lead: &str,
+) -> Result<Raw, Error> {
+    show(page, StatusCode::OK, &Notice::new(&page.frame, title, [lead]).with_icon(icon))
+}
+
+/// Shows a page that a client may have opened in a popup.
+pub(super) fn show(
+    page: &Page,
+    status: StatusCode,
+    template: &impl Template,
+) -> Result<Raw, Error> {
+    let Raw(mut response) = page.show(status, template)?;
+    response.headers_mut().remove(OPENER_POLICY);
+    Ok(Raw(response))
+}
+
+/// Shows a page that sets no cookie. The form of another site arrives without cookies, and a new one would invalidate
+/// the forms in other tabs.
+pub(super) fn show_without_form(
+    page: &Page,
+    status: StatusCode,
+    template: &impl Template,
+) -> Result<Raw, Error> {
+    let Raw(mut response) = show(page, status, template)?;
+    response.headers_mut().remove(SET_COOKIE);
+    Ok(Raw(response))
+}

@@ -1,0 +1,63 @@
+//! Pushed authorization requests (RFC 9126).
+
+use http::StatusCode;
+use janua_base::secret::Secret;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, post};
+use janua_http::error::Error;
+use janua_http::output::Raw;
+use janua_openid_actors::{ErrorCode, OAuthError, Provider};
+use janua_openid_state::{Client, PUSHED_TTL};
+use serde_json::json;
+use url::form_urlencoded::Serializer;
+
+use crate::authorization_parameters::{self, NAMES, PUSHED_PREFIX, invalid};
+use crate::parameters::Parameters;
+use crate::protocol::{self, oauth_error};
+
+/// Maximum size of the stored parameters, in bytes. A public client needs no credential to store them.
+const MAX_BYTES: usize = 16 * 1024;
+
+pub(crate) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        post("/tenants/{tenantId}/oauth/par", Access::Client, protocol::LIMIT, push)
+            .describes("Push an authorization request (RFC 9126)"),
+    ]
+}
+
+async fn push(call: Call, parameters: Parameters) -> Result<Raw, Error> {
+    let provider = protocol::provider(&call)?;
+    let client = protocol::authenticate(&call, &provider, &parameters, "par").await?;
+    let proven_key = protocol::dpop_key(&call, &provider, "par").await?;
+    let pushed = store(&call, &provider, &client, &parameters, proven_key.as_deref()).await;
+    let request_uri = format!("{PUSHED_PREFIX}{}", pushed.map_err(oauth_error)?.expose());
+    let response = json!({ "request_uri": request_uri, "expires_in": PUSHED_TTL.as_secs() });
+    protocol::respond(StatusCode::CREATED, &response)
+}
+
+async fn store(
+    call: &Call,
+    provider: &Provider,
+    client: &Client,
+    parameters: &Parameters,
+    proven_key: Option<&str>,
+) -> Result<Secret, OAuthError> {
+    if parameters.get("request_uri").is_some() {
+        return Err(invalid("A pushed request must not contain request_uri"));
+    }
+    let named_key = parameters.get("dpop_jkt");
+    if named_key.zip(proven_key).is_some_and(|(named, proven)| named != proven) {
+        let reason = "dpop_jkt must be the thumbprint of the key of the DPoP proof";
+        return Err(OAuthError::new(ErrorCode::InvalidDpopProof, reason));
+    }
+    // Credentials and unknown parameters are not stored.
+    let known = parameters.iter().filter(|(name, _)| NAMES.contains(name));
+    let key = proven_key.filter(|_| named_key.is_none()).map(|key| ("dpop_jkt", key));
+    let text = Serializer::new(String::new()).extend_pairs(known.chain(key)).finish();
+    if text.len() > MAX_BYTES {
+        return Err(invalid(format!("The encoded parameters must have at most {MAX_BYTES} bytes")));
+    }
+    let callback = authorization_parameters::callback(client, &text)?;
+    authorization_parameters::parse(provider, client, &text, callback, None).await?;
+    Ok(provider.push_request(&call.context(), client, text).await?)
+}

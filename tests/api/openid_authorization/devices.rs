@@ -1,0 +1,74 @@
+//! The page for the code of a device.
+
+use janua_tests::{Node, Response};
+use serde_json::{Value, json};
+
+use super::{Application, OAUTH, Tab, Tokens, scene};
+
+const GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
+
+/// A device that waits for its user.
+struct Device(Value);
+
+impl Device {
+    async fn start(client: &Application) -> Self {
+        Self(client.post("device_authorization", &[("scope", "openid")]).await.body)
+    }
+
+    fn get(&self, name: &str) -> &str {
+        self.0[name].as_str().expect("a text")
+    }
+
+    async fn poll(&self, client: &Application) -> Response {
+        client
+            .post("token", &[("grant_type", GRANT), ("device_code", self.get("device_code"))])
+            .await
+    }
+}
+
+#[tokio::test]
+async fn a_user_enters_the_code_signs_in_and_decides() {
+    let (node, tv, alice, _) = scene(json!({ "grantTypes": [GRANT], "authMethod": "none" })).await;
+    let (device, form) = (Device::start(&tv).await, format!("{OAUTH}/device"));
+    let mut tab = Tab::new(&node).await;
+    tab.open(device.get("verification_uri")).await;
+    tab.submit(&form, &[("user_code", "BBBB-BBBB")]).await;
+    tab.expect_form(&form);
+    tab.0.expect_text("This code is incorrect or has expired.");
+    tab.submit(&form, &[("user_code", &device.get("user_code").to_lowercase().replace('-', " "))])
+        .await;
+    tab.sign_in(&alice).await;
+    tab.expect_consent();
+    tab.0.expect_text(device.get("user_code"));
+    tab.0.expect_text("Notes");
+    let mut second = tab.clone();
+    tab.decide("allow").await;
+    tab.0.expect_heading("Device connected");
+    second.decide("deny").await;
+    second.expect_problem("This request has expired");
+    assert_eq!(Tokens::of(device.poll(&tv).await).claim("sub"), alice.id);
+    tab.open(device.get("verification_uri_complete")).await;
+    tab.expect_form(&form);
+
+    // Neither the grant nor the complete address replaces the decision.
+    let device = Device::start(&tv).await;
+    tab.open(device.get("verification_uri_complete")).await;
+    tab.decide("deny").await;
+    tab.0.expect_heading("Device not connected");
+    assert_eq!(device.poll(&tv).await.body["error"], "access_denied");
+}
+
+#[tokio::test]
+async fn every_entered_code_counts_as_a_login_attempt() {
+    let node = Node::with("limits.authentication", "2/min").start().await;
+    let (mut tab, form) = (Tab::new(&node).await, format!("{OAUTH}/device"));
+    for _ in 0..3 {
+        tab.open(&form).await;
+    }
+    tab.submit(&form, &[("user_code", "BBBB-BBBB")]).await;
+    assert_eq!(tab.page().status, 400);
+    for status in [400, 429] {
+        tab.open(&format!("{form}?user_code=BBBB-BBBB")).await;
+        assert_eq!(tab.page().status, status);
+    }
+}

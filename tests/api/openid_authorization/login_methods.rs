@@ -1,0 +1,95 @@
+//! Every way through the hosted pages returns to the pending request.
+
+use janua_tests::Node;
+use janua_tests::issuer::Issuer;
+use janua_tests::users::PASSWORD;
+use serde_json::json;
+
+use super::{Application, PAGE, Tab, scene};
+
+#[tokio::test]
+async fn a_new_user_registers_verifies_the_address_and_returns() {
+    let (node, notes, _, mut tab) = scene(json!({ "requireVerifiedEmail": true })).await;
+    tab.open(&notes.address(&[("prompt", "create"), ("login_hint", "bob@example.com")])).await;
+    tab.0.expect_text("value=\"bob@example.com\"");
+    tab.submit("/ui/sign-up", &[("email", "bob@example.com"), ("password", PASSWORD)]).await;
+    tab.0.expect_heading("Verify your email");
+    tab.open(&node.mail_to("bob@example.com").await.link).await;
+    tab.expect_form("/ui/verify");
+    tab.submit("/ui/verify", &[]).await;
+    tab.follow_link(PAGE).await;
+    notes.redeem(&tab).await;
+}
+
+#[tokio::test]
+async fn an_address_that_was_verified_outside_the_account_is_not_sufficient() {
+    let (node, notes, alice, mut tab) = scene(json!({ "requireVerifiedEmail": true })).await;
+    let token = node.mail_to(&alice.email).await.token();
+    node.api.post("/auth/verify-email", json!({ "token": token })).await.expect_ok(200);
+    tab.open(&notes.address(&[])).await;
+    tab.expect_form(PAGE);
+    tab.decide("allow").await;
+    tab.0.expect_heading("Verify your email");
+    tab.submit(PAGE, &[("action", "verify")]).await;
+    tab.0.expect_text("We sent you a link.");
+    let waiting = tab.0.link(PAGE);
+    tab.open(&node.mail_to(&alice.email).await.link).await;
+    tab.submit("/ui/verify", &[]).await;
+    tab.open(&waiting).await;
+    notes.redeem(&tab).await;
+}
+
+#[tokio::test]
+async fn a_magic_link_returns_only_in_the_browser_that_has_requested_it() {
+    let node = Node::start().await;
+    let (notes, alice) =
+        (Application::create(&node, json!({})).await, node.register_verified("alice").await);
+    for is_same_browser in [true, false] {
+        let mut tab = Tab::new(&node).await;
+        tab.open(&notes.address(&[])).await;
+        tab.follow_link("/ui/magic-link").await;
+        tab.submit("/ui/magic-link/send", &[("email", &alice.email)]).await;
+        assert_eq!(tab.page().header("cross-origin-opener-policy"), "");
+        if !is_same_browser {
+            tab.0.forget();
+        }
+        tab.open(&node.mail_to(&alice.email).await.link).await;
+        tab.submit("/ui/magic-link", &[]).await;
+        if is_same_browser {
+            assert_eq!(notes.redeem(&tab).await.claim("amr"), json!(["email"]));
+        } else {
+            assert_eq!((tab.page().status, tab.page().header("refresh")), (200, ""));
+            assert!(!tab.page().text.contains("pending="));
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_password_reset_returns_to_the_request() {
+    let (node, notes, alice, mut tab) = scene(json!({})).await;
+    tab.0.forget();
+    tab.open(&notes.address(&[])).await;
+    tab.follow_link("/ui/forgot").await;
+    tab.submit("/ui/forgot", &[("email", &alice.email)]).await;
+    tab.open(&node.mail_to(&alice.email).await.link).await;
+    let password = "Nine-loud-mountains-47!";
+    tab.submit("/ui/reset", &[("password", password)]).await;
+    tab.follow_link("/ui/sign-in").await;
+    tab.submit("/ui/sign-in", &[("email", &alice.email), ("password", password)]).await;
+    notes.redeem(&tab).await;
+}
+
+#[tokio::test]
+async fn a_login_through_a_provider_returns_with_the_longest_state() {
+    let issuer = Issuer::start().await;
+    let node = issuer.known_as("acme", Node::prepare()).start().await;
+    let notes = Application::create(&node, json!({ "requireVerifiedEmail": true })).await;
+    let (mut tab, state) = (Tab::new(&node).await, "&".repeat(2048));
+    tab.open(&notes.address(&[("state", &state), ("nonce", &"n".repeat(512))])).await;
+    tab.submit("/ui/provider", &[]).await;
+    let claims = json!({ "sub": "alice-1", "email": "alice@example.com", "email_verified": true });
+    let back = issuer.approve(&tab.destination().parse().expect("a URL"), &claims);
+    tab.open(back.as_str()).await;
+    assert_eq!(tab.answer()["state"], state);
+    assert_eq!(notes.redeem(&tab).await.claim("amr"), json!(["fed"]));
+}

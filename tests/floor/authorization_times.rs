@@ -1,0 +1,89 @@
+//! Rules of authorization requests that depend on time.
+
+use http::Request;
+use serde_json::json;
+
+use crate::clock::Machine;
+use crate::support::{TestResponse, send};
+use crate::test_server::TestServer;
+
+const OAUTH: &str = "/tenants/default/oauth";
+const BACK: &str = "https://app.example/back";
+
+/// A client, and a browser that is signed in.
+struct Scene {
+    server: TestServer,
+    /// Parameters of a valid request.
+    request: String,
+    client_id: String,
+    secret: String,
+    cookies: String,
+}
+
+impl Scene {
+    async fn new(machine: &Machine) -> Self {
+        let server = machine.server().await;
+        let client = json!({ "name": "Notes", "redirectUris": [BACK], "firstParty": true, "requireVerifiedEmail": false });
+        let created = server
+            .send(Request::post("/clients").header("x-api-key", &server.secret), &client)
+            .await
+            .json();
+        let [client_id, secret] =
+            ["id", "secret"].map(|name| created["data"][name].as_str().unwrap().to_owned());
+        server.register("alice@example.com").await;
+        let cookies = server.sign_in("alice@example.com").await;
+        let request = format!("client_id={client_id}&response_type=code&redirect_uri={BACK}");
+        Self { server, request, client_id, secret, cookies }
+    }
+
+    async fn open(&self, address: &str) -> TestResponse {
+        send(&self.server.app, Request::get(address).header("cookie", &self.cookies), "").await
+    }
+
+    /// Pushes a request, and returns its address.
+    async fn push(&self) -> String {
+        let request = Request::post(format!("{OAUTH}/par"))
+            .header("content-type", "application/x-www-form-urlencoded");
+        let body = format!("{}&client_secret={}", self.request, self.secret);
+        let pushed = send(&self.server.app, request, &body).await.json();
+        format!(
+            "{OAUTH}/authorize?client_id={}&request_uri={}",
+            self.client_id,
+            pushed["request_uri"].as_str().unwrap()
+        )
+    }
+}
+
+#[tokio::test]
+async fn a_login_older_than_max_age_is_repeated_within_an_hour() {
+    let machine = Machine::default();
+    let mut scene = Scene::new(&machine).await;
+    let address = format!("{OAUTH}/authorize?{}&max_age=60", scene.request);
+    machine.pass(59_000);
+    assert!(scene.open(&address).await.header("location").starts_with(&format!("{BACK}?code=")));
+    machine.pass(2_000);
+    let login = scene.open(&address).await;
+    let pending =
+        format!("/ui/authorize?{}", login.header("location").strip_prefix("/ui/sign-in?").unwrap());
+
+    machine.pass(1_000);
+    scene.cookies = scene.server.sign_in("alice@example.com").await;
+    machine.pass(3_590_000);
+    assert!(
+        scene.open(&pending).await.header("refresh").contains("?code="),
+        "the login is newer than the request"
+    );
+    machine.pass(10_000);
+    assert_eq!(scene.open(&pending).await.status, 400);
+}
+
+#[tokio::test]
+async fn a_pushed_request_starts_within_a_minute() {
+    let machine = Machine::default();
+    let scene = Scene::new(&machine).await;
+    let (early, late) = (scene.push().await, scene.push().await);
+    machine.pass(59_000);
+    assert!(scene.open(&early).await.header("location").contains("?code="));
+    machine.pass(2_000);
+    assert_eq!(scene.open(&late).await.status, 400);
+}
