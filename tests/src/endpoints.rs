@@ -33,5 +33,6 @@ pub fn with_api_credentials() -> Vec<Endpoint> {
 
 /// True if the endpoint is a hosted page or a page of the console.
 pub fn is_page(endpoint: &Endpoint) -> bool {
-    [PageProtocol.name(), IssuerPages.name()].contains(&endpoint.protocol.name()) || endpoint.is_of_console()
+    [PageProtocol.name(), IssuerPages.name()].contains(&endpoint.protocol.name())
+        || endpoint.is_of_console()
 }
