@@ -133,8 +133,8 @@ async fn a_login_redirects_only_to_allowed_uris() {
         let path = format!("/ui/sign-in?redirect_uri={elsewhere}");
         let mut visitor = Visitor::open(&node, &path).await;
         assert_eq!(visitor.page.status, 400, "{elsewhere}");
-        visitor.expect_heading("Something went wrong");
-        assert!(!visitor.page.text.contains("evil"), "{}", visitor.page.text);
+        visitor.expect_heading("Redirect URL not allowed");
+        assert!(!visitor.page.text.contains("<a "), "{}", visitor.page.text);
         // The same if only the form contains the value.
         visitor.go_to("/ui/sign-in").await;
         visitor.page.text = visitor.page.text.replace("/ui/sign-in\"", &format!("{path}\""));
@@ -200,7 +200,7 @@ async fn pages_do_not_reveal_accounts() {
     }
     assert_eq!(answers[0], answers[1]);
     assert!(answers[0][0].1.contains("Invalid email address or password."));
-    assert!(answers[0][1].1.contains("If the address has an account"));
+    assert!(answers[0][1].1.contains("If an account exists for this address"));
 }
 
 #[tokio::test]

@@ -186,7 +186,7 @@ impl Frame {
         images.chain(avatar).chain(&self.images).filter_map(|url| origin_of(url)).collect()
     }
 
-    /// Returns the link to the application from which the visitor came, else to the tenant's. `label` has the placeholder
+    /// Returns the link to the application from which the visitor came, else to the tenant's. `label` may have the placeholder
     /// `{host}`.
     pub fn application(&self, label: &str) -> Option<Anchor> {
         let (address, host) = self.flow.application().or_else(|| {

@@ -203,7 +203,8 @@ impl NewFamily {
         let expires = if is_offline {
             let (client_id, expires) = (live.client.client_id(), now.after(self.lifetimes.offline));
             let login = authorization.with_login(live.session);
-            login.start_offline(context, self.id, client_id, expires, self.max)?.expires
+            let name = live.client.settings.name.clone();
+            login.start_offline(context, self.id, client_id, name, expires, self.max)?.expires
         } else {
             Family::make_room(context, &authorization, self.max)?;
             live.session.expires

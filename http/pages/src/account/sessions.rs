@@ -37,11 +37,12 @@ pub(super) async fn list(caller: &SessionCaller, t: &Texts) -> Result<Vec<Sessio
 impl SessionRow {
     fn of(session: &Session, is_current: bool, t: &Texts) -> Self {
         let user_agent = session.origin.user_agent.as_deref().unwrap_or_default();
-        let (icon, application) = match session.holder {
+        let (icon, application) = match &session.holder {
             Holder::Browser(_) if user_agent.contains("Mobile") => ("phone", None),
             Holder::Browser(_) => ("monitor", None),
             Holder::Client => ("terminal", Some(t.session_direct.into())),
-            _ => ("grid", Some(t.application_session.into())),
+            Holder::Application { .. } => ("grid", Some(t.application_session.into())),
+            Holder::Offline { client_name, .. } => ("grid", Some(client_name.clone())),
         };
         Self {
             id: session.id.to_string(),

@@ -31,10 +31,10 @@ pub(super) static TEXTS: SetupTexts = SetupTexts {
     provider_lead: "Create an OpenID Connect application with this callback URL. Choose your provider for instructions.",
     provider_entra: "In the Microsoft Entra admin center, open App registrations and choose New registration.\n\
         Choose the single-tenant account type. Under Redirect URI, select Web and paste the callback URL.\n\
-        Under Token configuration, add the optional claims email and xms_edov to the ID token.\n\
+        Under Token configuration, add the optional claim email to the ID token.\n\
         Under Certificates & secrets, create a client secret. Copy its Value into Client secret below.\n\
         From Overview, copy Application (client) ID into Client ID.\n\
-        Enter https://login.microsoftonline.com/TENANT/v2.0 as the issuer. Replace TENANT by the Directory (tenant) ID.",
+        Enter https://login.microsoftonline.com/TENANT/v2.0 as the issuer. Replace TENANT with the Directory (tenant) ID.",
     provider_okta: "In the Okta Admin Console, open Applications and choose Create App Integration.\n\
         Select OIDC - OpenID Connect and Web Application.\n\
         Paste the callback URL under Sign-in redirect URIs. Assign the groups that may sign in, and save.\n\

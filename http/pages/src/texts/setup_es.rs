@@ -31,7 +31,7 @@ pub(super) static TEXTS: SetupTexts = SetupTexts {
     provider_lead: "Crea una aplicación de OpenID Connect con esta URL de retorno. Elige tu proveedor para ver las instrucciones.",
     provider_entra: "En el centro de administración de Microsoft Entra, abre Registros de aplicaciones y elige Nuevo registro.\n\
         Elige el tipo de cuenta de inquilino único. En URI de redirección, selecciona Web y pega la URL de retorno.\n\
-        En Configuración de token, añade las notificaciones opcionales email y xms_edov al token de ID.\n\
+        En Configuración de token, añade la notificación opcional email al token de ID.\n\
         En Certificados y secretos, crea un secreto de cliente. Copia su Valor en Secreto de cliente.\n\
         En Información general, copia el Id. de aplicación (cliente) en ID de cliente.\n\
         Escribe https://login.microsoftonline.com/TENANT/v2.0 como emisor. Sustituye TENANT por el Id. de directorio (inquilino).",

@@ -35,7 +35,12 @@ pub enum Holder {
     /// An application that has redeemed a code of a browser's session.
     Application { browser: SessionId },
     /// An OAuth client with offline access. The session outlives that of the browser in which the user has granted it.
-    Offline { client_id: String, browser: SessionId },
+    Offline {
+        client_id: String,
+        /// Name of the client at the time of the grant.
+        client_name: String,
+        browser: SessionId,
+    },
 }
 
 /// State of a browser's session.

@@ -24,13 +24,14 @@ impl Session {
         context: &mut ApplyContext<'_, '_>,
         id: SessionId,
         client_id: String,
+        client_name: String,
         expires: Timestamp,
         max: u32,
     ) -> Result<Self, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidToken)?;
         let mut session = Self {
             id,
-            holder: Holder::Offline { client_id, browser: self.id },
+            holder: Holder::Offline { client_id, client_name, browser: self.id },
             created: context.now,
             expires,
             token: NO_TOKEN,
