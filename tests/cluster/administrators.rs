@@ -30,7 +30,7 @@ async fn a_revoked_role_or_session_fails_on_every_node_at_once() {
                         let email = format!("user-{number}-{index}@example.com");
                         request = request.json(&json!({ "email": email }));
                     }
-                    answer(request.header("X-Tenant-ID", tenant)).await.expect_status(status);
+                    answer(request.header("X-Tenant-ID", tenant)).await.expect_http(status);
                 }
             }
         };

@@ -67,6 +67,13 @@ impl Response {
         self
     }
 
+    /// Asserts the status of a response with any content.
+    #[track_caller]
+    pub fn expect_http(self, status: u16) -> Self {
+        assert_eq!(self.status, status, "{}", self.text);
+        self
+    }
+
     /// Asserts a successful response with this status.
     #[track_caller]
     pub fn expect_ok(self, status: u16) -> Self {

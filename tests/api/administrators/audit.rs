@@ -4,7 +4,9 @@ use super::*;
 
 fn event<'a>(found: &'a Response, name: &str) -> &'a Value {
     let mut events = found.data()["events"].as_array().expect("events").iter();
-    events.find(|event| event["type"] == name).unwrap_or_else(|| panic!("{name}: {}", found.text))
+    events
+        .find(|event| event["eventType"] == name)
+        .unwrap_or_else(|| panic!("{name}: {}", found.text))
 }
 
 #[tokio::test]

@@ -20,16 +20,16 @@ async fn the_tenant_of_the_console_does_not_exist_for_the_api() {
     for path in ["/users", "/api-keys", "/tenant"] {
         get_in(&ada, "console", path).await.expect_error(404, "resource_not_found");
         let request = node.api.request(Method::GET, path).bearer_auth(node.keys().operator);
-        answer(request.header("X-Tenant-ID", "console")).await.expect_status(404);
+        answer(request.header("X-Tenant-ID", "console")).await.expect_http(404);
     }
     for method in [Method::GET, Method::DELETE] {
-        node.operator(method, "/admin/tenants/console", None).await.expect_status(404);
+        node.operator(method, "/admin/tenants/console", None).await.expect_http(404);
     }
-    node.api.get("/ui/sign-in?tenant_id=console").await.expect_status(404);
+    node.api.get("/ui/sign-in?tenant_id=console").await.expect_http(404);
     let tenants = ada.get("/admin/tenants").await.expect_ok(200);
     assert_eq!(column(&tenants, "tenants", "id"), ["default"]);
     let body = json!({ "name": "Console", "slug": "console" });
-    ada.send(Method::POST, "/admin/tenants", body).await.expect_status(409);
+    ada.send(Method::POST, "/admin/tenants", body).await.expect_http(409);
 }
 
 #[tokio::test]

@@ -82,7 +82,12 @@ async fn a_link_for_an_account_replaces_its_login_methods_and_sessions() {
     expect_ended(&node, &outdated).await;
     before.me().await.expect_ok(200);
 
-    let mut after = Administrator::redeem(&node.api, &link, "other@example.com").await;
+    let mut visitor = Visitor::open(&node, path_of(&link)).await;
+    let fields = [("name", "Sam"), ("email", "other@example.com"), ("password", PASSWORD)];
+    visitor.post_form("/console/setup", &fields).await;
+    assert!(visitor.page.status >= 400, "a link keeps the address: {}", visitor.page.text);
+
+    let mut after = Administrator::redeem(&node.api, &link, "sam@example.com").await;
     assert_eq!(before.me().await.status, 401);
     let me = after.me().await.expect_ok(200);
     assert_eq!((me.text_of("id"), me.text_of("email")), (before.id, before.email.clone()));
@@ -93,7 +98,6 @@ async fn a_link_for_an_account_replaces_its_login_methods_and_sessions() {
     visitor.post_form("/console/sign-in", &fields).await;
     visitor.post_form("/console/sign-in-code", &[("code", &before.app.code().await)]).await;
     assert_eq!(visitor.cookie("janua-console"), None, "the earlier app");
-    after.email = before.email;
     after.sign_in().await;
 }
 

@@ -22,7 +22,7 @@ async fn a_preview_shows_unsaved_branding_and_is_inert() {
         "brand=%3Cscript%3EAcme&logoUrl=https://example.com/a.png&primaryColor=%23123456";
     for (page, dark) in [("sign-in", r#"data-scheme="dark""#), ("mail", "@media all")] {
         let query = format!("page={page}&{branding}&scheme=dark");
-        let shown = preview(&node, &viewer, &query).await.expect_status(200);
+        let shown = preview(&node, &viewer, &query).await.expect_http(200);
         for text in ["Acme", r#"src="https://example.com/a.png""#, "#123456", "<html inert ", dark]
         {
             assert!(shown.text.contains(text), "{page} lacks {text}: {}", shown.text);
@@ -58,7 +58,7 @@ async fn only_an_operator_previews_a_mail_of_the_outbox() {
     let mail = &outbox.data()["mails"][1];
     let query = format!("page=outbox&tenant=default&id={}", mail["id"].as_str().expect("an id"));
     let operator = Administrator::with_role(&node, "operator").await;
-    let shown = preview(&node, &operator, &query).await.expect_status(200);
+    let shown = preview(&node, &operator, &query).await.expect_http(200);
     assert!(shown.text.contains(&node.mail_to(&alice.email).await.token()), "{}", shown.text);
     let unknown = "page=outbox&id=msg_7zhmz5ajs9p9tbgc0n4d5x9xq0";
     preview(&node, &operator, unknown).await.expect_error(404, "resource_not_found");

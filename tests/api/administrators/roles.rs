@@ -32,9 +32,9 @@ async fn nobody_grants_more_than_they_hold() {
         (grant("viewer", &other), 404),
     ] {
         let change = json!({ "grants": [wanted] });
-        admin.send(Method::PATCH, &admin.path(), change).await.expect_status(status);
+        admin.send(Method::PATCH, &admin.path(), change).await.expect_http(status);
         let invitation = json!({ "email": "eve@example.com", "grants": [wanted] });
-        admin.send(Method::POST, ADMINISTRATORS, invitation).await.expect_status(status);
+        admin.send(Method::POST, ADMINISTRATORS, invitation).await.expect_http(status);
     }
 }
 
@@ -100,7 +100,7 @@ async fn a_key_that_writes_users_also_supports_them() {
         let session = alice.log_in().await.id().await;
         let path = format!("/users/{}/sessions/{session}", alice.id);
         let request = node.api.request(Method::DELETE, &path);
-        answer(request.header("X-API-Key", key.text_of("key"))).await.expect_status(status);
+        answer(request.header("X-API-Key", key.text_of("key"))).await.expect_http(status);
     }
 }
 
@@ -110,8 +110,8 @@ async fn roles_of_organizations_cannot_have_the_permissions_of_servers() {
     for name in ["users:support", "tenant:read", "tenant:write"] {
         let role = json!({ "name": "helper", "permissions": [name] });
         let granted = answer(node.server(Method::POST, "/roles").json(&role)).await;
-        assert_eq!(granted.status, 400, "{}", granted.text);
-        let permission = json!({ "name": name, "description": "Mine" });
+        assert!(granted.status == 400 && granted.text.contains("permissions"), "{}", granted.text);
+        let permission = json!({ "id": name, "name": "Mine" });
         let defined = answer(node.server(Method::POST, "/permissions").json(&permission)).await;
         assert_eq!(defined.status, 409, "{}", defined.text);
     }

@@ -127,11 +127,11 @@ async fn with_an_admin_listener_console_and_cookie_work_only_there() {
     assert!(link.starts_with("http://admin.example.com/console/"), "{link}");
     let mut ada = Administrator::redeem(&inner, &link, "ada@example.com").await;
     ada.get("/users").await.expect_ok(200);
-    inner.get("/console/").await.expect_status(200);
+    inner.get("/console/").await.expect_http(200);
 
     ada.switch_to(&node.api);
     ada.get("/users").await.expect_error(401, "invalid_token");
     for path in ["/admin/me", "/console/", "/console/sign-in"] {
-        ada.get(path).await.expect_status(404);
+        ada.get(path).await.expect_http(404);
     }
 }
