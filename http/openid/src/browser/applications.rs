@@ -90,7 +90,7 @@ async fn revoke(call: Call, Form(form): Form<RevocationForm>) -> Result<Raw, Err
 }
 
 impl Application {
-    fn of(GrantInfo { grant, client }: GrantInfo) -> Self {
+    fn of(GrantInfo { grant, client, .. }: GrantInfo) -> Self {
         Self {
             grant: grant.id.to_string(),
             is_unverified: client.is_self_registered(),
