@@ -10,7 +10,7 @@ use janua_actors::capability::sessions::LoggedIn;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::Error;
+use janua_http::error::{Code, Error};
 use janua_http::fields::{self, Email, FieldValue, OneTimeCode, Password, RequiredName};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Data, Raw};
@@ -23,7 +23,7 @@ use utoipa::ToSchema;
 use crate::page::{Page, login_context};
 
 pub fn endpoints() -> Vec<Endpoint> {
-    vec![
+    let all = [
         get("/console/setup", Access::Service, Limit::Api, show)
             .describes("Console: the page of a setup link"),
         post("/console/setup-challenge", Access::Service, Limit::Api, challenge)
@@ -32,7 +32,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Console: redeem a setup link with a passkey, or choose a password"),
         post("/console/setup-code", Access::Service, Limit::Authentication, with_code)
             .describes("Console: redeem a setup link with the first code of an authenticator app"),
-    ]
+    ];
+    all.map(|endpoint| endpoint.errors(&[Code::InvalidToken, Code::TokenUsed])).into()
 }
 
 #[derive(Template)]

@@ -25,7 +25,7 @@ async fn the_tenant_of_the_console_does_not_exist_for_the_api() {
     for method in [Method::GET, Method::DELETE] {
         node.operator(method, "/admin/tenants/console", None).await.expect_http(404);
     }
-    node.api.get("/ui/sign-in?tenant_id=console").await.expect_http(404);
+    node.api.get("/ui/sign-in?tenant=console").await.expect_http(404);
     let tenants = ada.get("/admin/tenants").await.expect_ok(200);
     assert_eq!(column(&tenants, "tenants", "id"), ["default"]);
     let body = json!({ "name": "Console", "slug": "console" });

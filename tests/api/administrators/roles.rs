@@ -107,9 +107,10 @@ async fn a_key_that_writes_users_also_supports_them() {
 #[tokio::test]
 async fn roles_of_organizations_cannot_have_the_permissions_of_servers() {
     let node = Node::start().await;
+    let acme = node.register("alice").await.session.creates_organization("acme").await;
     for name in ["users:support", "tenant:read", "tenant:write"] {
         let role = json!({ "name": "helper", "permissions": [name] });
-        let granted = answer(node.server(Method::POST, "/roles").json(&role)).await;
+        let granted = node.server_within(&acme, Method::POST, "/roles", role).await;
         assert!(granted.status == 400 && granted.text.contains("permissions"), "{}", granted.text);
         let permission = json!({ "id": name, "name": "Mine" });
         let defined = answer(node.server(Method::POST, "/permissions").json(&permission)).await;
