@@ -233,7 +233,13 @@ async fn the_events_of_a_tenant_contain_its_resources_without_secrets() {
     expect_object(&node, "permission.updated", &permission, &[]).await;
     let renaming = Some(json!({ "name": "Other" }));
     let tenant = node.operator(Method::PATCH, "/admin/tenants/default", renaming).await;
-    expect_object(&node, "tenant.updated", tenant.expect_ok(200).data(), &["settings"]).await;
+    expect_object(
+        &node,
+        "tenant.updated",
+        tenant.expect_ok(200).data(),
+        &["settings", "createdAt", "users", "shard", "etag"],
+    )
+    .await;
 }
 
 #[tokio::test]
