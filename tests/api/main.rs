@@ -16,6 +16,7 @@ mod mail;
 mod mfa;
 mod networks;
 mod openid_authorization;
+mod openid;
 mod organizations;
 mod outbox;
 mod ownership;

@@ -11,6 +11,7 @@ mod flows;
 mod health;
 mod joining;
 mod mistakes;
+mod openid;
 mod organizations;
 mod partitions;
 mod replica_reads;

@@ -33,6 +33,7 @@ async fn every_documented_error_occurs_with_its_status() {
         of_domains().await,
         of_breaches().await,
         of_webhooks().await,
+        of_resource_servers().await,
         of_overload().await,
     ];
     let met: BTreeSet<(u16, String)> = met.into_iter().flatten().collect();
@@ -184,6 +185,13 @@ async fn of_webhooks() -> Vec<(u16, String)> {
         "payload": "{}", "signature": "sha256=00", "timestamp": 1, "webhookId": webhook.text_of("id"),
     });
     vec![met(answer(node.server(Method::POST, "/webhooks/verify").json(&received)).await)]
+}
+
+async fn of_resource_servers() -> Vec<(u16, String)> {
+    let node = Node::start().await;
+    let body = json!({ "name": "API", "identifier": "https://api.example" });
+    node.manage(Method::POST, "/resource-servers", body.clone()).await.expect_ok(201);
+    vec![met(node.manage(Method::POST, "/resource-servers", body).await)]
 }
 
 /// Returns a refresh token with two successors.

@@ -38,6 +38,7 @@ pub mod issuer;
 pub mod mails;
 pub mod network;
 pub mod node;
+pub mod oauth_client;
 pub mod oidc_provider;
 pub mod organizations;
 pub mod partial_request;

@@ -16,6 +16,9 @@ use crate::protocol::{LIMIT, authenticate, dpop_key, oauth_error, provider, resp
 /// Maximum length of the id or slug of an organization.
 const MAX_ORGANIZATION_BYTES: usize = 63;
 
+/// Maximum length of a parameter that a command contains as text.
+const MAX_PARAMETER_BYTES: usize = 8192;
+
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/tenants/{tenantId}/oauth/token", Access::Client, LIMIT, token)
@@ -57,6 +60,12 @@ fn read_grant<'a>(client: &Client, form: &'a Parameters) -> Result<TokenGrant<'a
         OAuthError::new(ErrorCode::UnsupportedGrantType, description)
     })?;
     require_grant_type(client, grant_type)?;
+    for name in ["scope", "resource", "redirect_uri"] {
+        if form.get(name).is_some_and(|value| value.len() > MAX_PARAMETER_BYTES) {
+            let description = format!("{name} must have at most {MAX_PARAMETER_BYTES} bytes");
+            return Err(OAuthError::new(ErrorCode::InvalidRequest, description));
+        }
+    }
     Ok(match grant_type {
         GrantType::AuthorizationCode => TokenGrant::Code {
             code: form.required("code")?,

@@ -1,0 +1,164 @@
+//! Codes, refresh tokens, and the end of families.
+
+use janua_state::capability::organizations::{Member, Organization, RemoveMember};
+use janua_state::capability::roles::{RoleId, SystemRole};
+use janua_state::capability::sessions::{LogOut, PREDECESSOR_GRACE};
+use janua_state::testing::{HOUR, new_organization, org};
+
+use super::*;
+
+#[test]
+fn a_code_is_bound_to_its_request_and_a_second_use_ends_its_tokens() {
+    let mut scene = Scene::new();
+    scene.propose_as(acting(1), issue_code(2, approval(1, "openid"))).unwrap();
+    let wrong = [
+        (RedeemCode { client: ClientId::new(1, 1), ..redeem(2) }, Denial::Unknown),
+        (RedeemCode { redirect_uri: None, ..redeem(2) }, Denial::RedirectUri),
+        (RedeemCode { proof: Proof::None, ..redeem(2) }, Denial::Verifier),
+    ];
+    for (command, denial) in wrong.clone() {
+        assert_eq!(scene.issue(command), Err(denial));
+    }
+    scene.issue(redeem(2)).unwrap();
+    for (command, denial) in wrong {
+        assert_eq!(scene.issue(command), Err(denial));
+    }
+    scene.pass(Duration::from_secs(90));
+    assert!(scene.is_alive(2));
+    assert_eq!(scene.issue(redeem(2)), Err(Denial::Reused));
+    assert!(!scene.is_alive(2));
+    scene.propose_as(acting(1), issue_code(3, approval(1, "openid"))).unwrap();
+    scene.pass(Duration::from_secs(60));
+    assert_eq!(scene.issue(redeem(3)), Err(Denial::Unknown));
+}
+
+#[test]
+fn a_reused_refresh_token_ends_its_family_and_not_the_browser() {
+    let mut scene = Scene::new();
+    scene.authorize(2, approval(1, "openid"));
+    for successor in [3, 4] {
+        assert_eq!(scene.issue(refresh(2, 2, successor)).unwrap().salt, Some([3; 32]));
+    }
+    scene.pass(PREDECESSOR_GRACE * 2);
+    assert_eq!(scene.issue(refresh(2, 2, 4)), Err(Denial::Reused));
+    assert_eq!(scene.issue(refresh(2, 3, 4)), Err(Denial::Unknown));
+    assert!(scene.has_event("session.reuse_detected"));
+    assert_eq!((scene.count::<Session>(), scene.count::<Logout>()), (1, 0));
+}
+
+#[test]
+fn a_denied_refresh_uses_up_no_token() {
+    let mut scene = Scene::new();
+    scene.change_client(|client| client.auth_method = AuthMethod::None);
+    scene.propose_as(acting(1), issue_code(2, approval(1, "openid email"))).unwrap();
+    let family = NewFamily { dpop_key: Some("key".into()), ..new_family(2) };
+    scene.issue(RedeemCode { family, ..redeem(2) }).unwrap();
+    assert_eq!(scene.issue(refresh(2, 2, 3)), Err(Denial::DpopKey));
+    let scoped = |scope: &str, presented| Refresh {
+        scope: Some(scope.into()),
+        dpop_key: Some("key".into()),
+        ..refresh(2, presented, presented + 1)
+    };
+    assert_eq!(scene.issue(scoped("email phone", 2)), Err(Denial::Scope));
+    scene.pass(HOUR);
+    assert_eq!(scene.issue(scoped("email unknown", 2)).unwrap().scopes, ["email"]);
+    assert_eq!(scene.issue(scoped("email openid", 3)).unwrap().scopes, ["openid", "email"]);
+}
+
+#[test]
+fn an_offline_family_survives_the_logout_and_expires_after_its_last_refresh() {
+    let mut scene = Scene::new();
+    scene.authorize(2, approval(1, "openid"));
+    scene.authorize(3, approval(1, "openid offline_access"));
+    let as_session = LogOut { token: Some(refresh(3, 3, 4).presented) };
+    assert_eq!(scene.propose(as_session), Err(Rejection::InvalidToken));
+    scene.propose_as(acting(1), LogOut { token: None }).unwrap();
+    assert_eq!(scene.issue(refresh(2, 2, 4)), Err(Denial::Ended));
+    for presented in [3, 4] {
+        scene.pass(DAY - HOUR);
+        scene.remove_expired();
+        let issued = scene.issue(refresh(3, presented, presented + 1)).unwrap();
+        assert_eq!((issued.claims.browser, issued.claims.authenticated), (session(1), START));
+    }
+    scene.pass(DAY);
+    assert_eq!(scene.issue(refresh(3, 5, 6)), Err(Denial::Ended));
+    scene.pass(DAY * 7);
+    scene.remove_expired();
+    assert_eq!(scene.count::<Family>(), 0);
+}
+
+#[test]
+fn an_expired_session_notifies_nobody() {
+    let mut scene = Scene::new();
+    scene.authorize(2, approval(1, "openid"));
+    scene.pass(DAY * 7);
+    scene.remove_expired();
+    assert_eq!([scene.count::<Logout>(), scene.count::<logout::SessionClients>()], [0, 0]);
+}
+
+#[test]
+fn families_are_limited_and_displace_no_browser() {
+    let mut scene = Scene::new();
+    for number in 2..10 {
+        scene.authorize(number, approval(1, if number < 6 { "openid" } else { "offline_access" }));
+        scene.pass(Duration::from_secs(1));
+    }
+    let alive: Vec<_> = (2..10).filter(|number| scene.is_alive(*number)).collect();
+    assert_eq!(alive, [3, 4, 5, 8, 9]);
+}
+
+/// User 1 is a member of organization 1, which user 2 owns.
+fn in_organization() -> Scene {
+    Scene::with(|world| {
+        world.register(1).unwrap();
+        world.register(2).unwrap();
+        let organization = new_organization(org(1), 1);
+        let create = janua_state::capability::organizations::Create {
+            organization,
+            has_derived_slug: false,
+            owner: None,
+        };
+        world.propose_as(acting(2), create).unwrap();
+        world.add(1, RoleId::System(SystemRole::Member)).unwrap();
+    })
+}
+
+fn within(scope: &str) -> Approval {
+    Approval { organization: Some(org(1)), ..approval(1, scope) }
+}
+
+#[test]
+fn a_family_with_an_organization_ends_with_the_membership() {
+    let mut scene = in_organization();
+    scene.authorize(3, within("organization"));
+    scene.authorize(4, within("organization offline_access"));
+    scene.authorize(5, within("openid"));
+    scene.act(acting(2), RemoveMember { user: user(1) }).unwrap();
+    scene.pass(HOUR);
+    scene.add(1, RoleId::System(SystemRole::Member)).unwrap();
+    assert_eq!([3, 4, 5].map(|number| scene.is_alive(number)), [false, false, true]);
+    assert_eq!(scene.user(1).sessions, 1);
+}
+
+#[test]
+fn claims_name_only_an_organization_that_accepts_the_session() {
+    let mut scene = in_organization();
+    let claims = scene.authorize(3, within("organization groups")).claims;
+    assert_eq!(claims.groups, Some(vec![format!("{}:member", org(1))]));
+    assert!(claims.organization.is_some());
+    scene.change_client(|client| client.organization = Some(org(1)));
+    assert_eq!(scene.issue(refresh(3, 3, 4)).unwrap().claims.groups, Some(vec!["member".into()]));
+
+    let mut organization = scene.get::<Organization>(org(1)).unwrap();
+    organization.settings.mfa_required = true;
+    scene.change(|context| Ok(context.put::<Organization>(org(1), &organization)?));
+    let claims = scene.issue(refresh(3, 4, 5)).unwrap().claims;
+    assert_eq!((claims.organization, claims.groups), (None, Some(Vec::new())));
+    let rejected = scene.propose_as(acting(1), issue_code(6, approval(1, "openid")));
+    assert_eq!(rejected, Err(Rejection::MfaRequired));
+
+    let key = (org(1), user(1));
+    let suspended = Member { is_suspended: true, ..scene.get::<Member>(key).unwrap() };
+    scene.change(|context| Ok(context.put::<Member>(key, &suspended)?));
+    assert!(!scene.is_alive(3));
+}
