@@ -9,7 +9,11 @@ use reqwest::{Method, RequestBuilder};
 use serde_json::json;
 
 /// Sends a request 64 times at once, to all nodes. Asserts that one succeeds, and that the others have this error.
-async fn expect_single_use(cluster: &Cluster, error: &str, request: impl Fn(&Node) -> RequestBuilder) {
+async fn expect_single_use(
+    cluster: &Cluster,
+    error: &str,
+    request: impl Fn(&Node) -> RequestBuilder,
+) {
     let responses = concurrently(64, |number| answer(request(cluster.node(1 + number % 3)))).await;
     let (accepted, rejected): (Vec<_>, Vec<_>) = responses.iter().partition(|it| it.status == 200);
     assert_eq!(accepted.len(), 1, "{:?}", rejected.first());
@@ -33,7 +37,8 @@ async fn a_code_is_accepted_once_and_a_revocation_is_true_at_every_node() {
     browser.submit(&path("device"), &[("user_code", device.member("user_code"))]).await;
     browser.submit("/ui/authorize", &[("decision", "allow")]).await;
     let poll = [("grant_type", DEVICE_GRANT), ("device_code", device.member("device_code"))];
-    expect_single_use(&cluster, "invalid_grant", |node| client.at(node).request("token", &poll)).await;
+    expect_single_use(&cluster, "invalid_grant", |node| client.at(node).request("token", &poll))
+        .await;
 
     let api = json!({ "name": "API", "identifier": "urn:api" });
     node.manage(Method::POST, "/resource-servers", api).await.expect_ok(201);
@@ -46,8 +51,10 @@ async fn a_code_is_accepted_once_and_a_revocation_is_true_at_every_node() {
     });
     let service = OAuthClient::create(node, fields).await;
     let assertion = key.assertion(&service, &json!({}));
-    expect_single_use(&cluster, "invalid_client", |node| service.at(node).with_assertion(&assertion))
-        .await;
+    expect_single_use(&cluster, "invalid_client", |node| {
+        service.at(node).with_assertion(&assertion)
+    })
+    .await;
 
     for revoking in cluster.nodes() {
         let tokens = client.at(revoking).tokens(&mut browser, "openid").await;

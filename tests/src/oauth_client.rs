@@ -57,7 +57,9 @@ impl Node {
     /// Signs a user in on the hosted page.
     pub async fn signed_in(&self, user: &User) -> Visitor {
         let mut visitor = Visitor::open(self, "/ui/sign-in").await;
-        visitor.submit("/ui/sign-in", &[("email", &user.email), ("password", &user.password)]).await;
+        visitor
+            .submit("/ui/sign-in", &[("email", &user.email), ("password", &user.password)])
+            .await;
         visitor
     }
 }
@@ -66,7 +68,12 @@ impl Response {
     /// Asserts an error in the form of RFC 6749 §5.2.
     #[track_caller]
     pub fn expect_oauth_error(self, status: u16, error: &str) -> Self {
-        assert_eq!((self.status, self.body["error"].as_str()), (status, Some(error)), "{}", self.text);
+        assert_eq!(
+            (self.status, self.body["error"].as_str()),
+            (status, Some(error)),
+            "{}",
+            self.text
+        );
         assert!(self.body["error_description"].is_string(), "{}", self.text);
         self
     }
@@ -119,7 +126,8 @@ impl OAuthClient {
 
     /// Obtains a code in a browser that is signed in.
     pub async fn code(&self, browser: &mut Visitor, parameters: &[(&str, &str)]) -> String {
-        let fixed = [("client_id", &*self.id), ("redirect_uri", CALLBACK), ("response_type", "code")];
+        let fixed =
+            [("client_id", &*self.id), ("redirect_uri", CALLBACK), ("response_type", "code")];
         let url = format!("{}?{}", path("authorize"), encoded(&[&fixed, parameters].concat()));
         browser.receive(browser.request(Method::GET, &url)).await;
         let back = browser.page.header("location").parse().expect("a redirect to the client");
@@ -130,7 +138,8 @@ impl OAuthClient {
 
     /// Creates the request that redeems a code.
     pub fn redemption(&self, code: &str) -> RequestBuilder {
-        let fields = [("grant_type", "authorization_code"), ("code", code), ("redirect_uri", CALLBACK)];
+        let fields =
+            [("grant_type", "authorization_code"), ("code", code), ("redirect_uri", CALLBACK)];
         self.request("token", &fields)
     }
 
@@ -190,13 +199,15 @@ impl ClientKey {
 
     /// Signs an assertion of a client. `changes` is a merge patch of its claims.
     pub fn assertion(&self, client: &OAuthClient, changes: &Value) -> String {
-        let claims = json!({ "iss": client.id, "sub": client.id, "aud": ISSUER, "exp": now() + 600 });
+        let claims =
+            json!({ "iss": client.id, "sub": client.id, "aud": ISSUER, "exp": now() + 600 });
         self.sign(&json!({ "alg": "ES256", "kid": self.jwk["kid"] }), claims, changes)
     }
 
     /// Signs a DPoP proof. `changes` is a merge patch of its claims.
     pub fn proof(&self, method: &str, endpoint: &str, changes: &Value) -> String {
-        let claims = json!({ "htm": method, "htu": format!("{ISSUER}/oauth/{endpoint}"), "iat": now() });
+        let claims =
+            json!({ "htm": method, "htu": format!("{ISSUER}/oauth/{endpoint}"), "iat": now() });
         self.sign(&json!({ "alg": "ES256", "typ": "dpop+jwt", "jwk": self.jwk }), claims, changes)
     }
 
@@ -204,8 +215,10 @@ impl ClientKey {
         static NEXT_ID: AtomicU64 = AtomicU64::new(0);
         claims["jti"] = NEXT_ID.fetch_add(1, Ordering::Relaxed).to_string().into();
         janua_actors::settings::merge(&mut claims, changes);
-        let message = [header, &claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
-        let signature = jsonwebtoken::crypto::sign(message.as_bytes(), &self.private, Algorithm::ES256);
+        let message =
+            [header, &claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+        let signature =
+            jsonwebtoken::crypto::sign(message.as_bytes(), &self.private, Algorithm::ES256);
         format!("{message}.{}", signature.expect("a signature"))
     }
 }

@@ -138,8 +138,12 @@ impl Scene {
         let mut world = World::with_extension(&CAPABILITY, BOOKKEEPING);
         register(&mut world);
         let key = (user(1), session(1));
-        let browser =
-            Browser { cookie: token(1), previous_cookie: None, visited: START, applications: vec![] };
+        let browser = Browser {
+            cookie: token(1),
+            previous_cookie: None,
+            visited: START,
+            applications: vec![],
+        };
         let holder = Holder::Browser(Box::new(browser));
         let kept = Session { holder, ..world.get::<Session>(key).expect("a session") };
         world.change(|context| Ok(context.put::<Session>(key, &kept)?));
@@ -192,7 +196,8 @@ fn a_pushed_request_starts_in_time_and_yields_one_code() {
     scene.propose(open(1, APP)).unwrap();
     scene.pass(PUSHED_TTL);
     assert_eq!(scene.propose(open(2, APP)), Err(Rejection::InvalidToken));
-    let issue = |code| IssueCode { pushed: Some(token(1)), ..issue_code(code, approval(1, "openid")) };
+    let issue =
+        |code| IssueCode { pushed: Some(token(1)), ..issue_code(code, approval(1, "openid")) };
     assert_eq!(scene.propose_as(acting(1), issue(1)), Ok(()));
     assert_eq!(scene.propose_as(acting(1), issue(2)), Err(Rejection::InvalidToken));
 }
@@ -245,8 +250,15 @@ fn only_the_current_signing_key_receives_provider_keys() {
     let mut scene = Scene::new();
     let add = |number, kid: &str| {
         let (kid, algorithm, private) = (kid.into(), Algorithm::RS256, encrypted(b"key"));
-        let key =
-            SigningKey { number, kid, algorithm, created: START, retires: None, private, public: None };
+        let key = SigningKey {
+            number,
+            kid,
+            algorithm,
+            created: START,
+            retires: None,
+            private,
+            public: None,
+        };
         AddKeys(IssuerKeys { rs256: key.clone(), es256: key })
     };
     for signing_key in [1, 2] {
@@ -275,7 +287,8 @@ fn a_logout_remains_until_its_last_attempt() {
     scene.authorize(2, approval(1, "openid"));
     scene.revoke_family(2);
     scene.propose_as(acting(1), janua_state::capability::sessions::LogOut { token: None }).unwrap();
-    let [Logout { sequence, session: ended, deliveries, .. }] = &scene.list::<Logout>(())[..] else {
+    let [Logout { sequence, session: ended, deliveries, .. }] = &scene.list::<Logout>(())[..]
+    else {
         panic!("no logout");
     };
     assert_eq!((*ended, deliveries.len()), (session(1), 1));
@@ -300,7 +313,10 @@ fn a_secret_is_rotated_and_a_client_deleted() {
     assert_eq!(secrets(&scene), [token(2)]);
     scene.authorize(2, approval(1, "openid offline_access"));
     scene.propose(DeleteClient { id: APP }).unwrap();
-    assert_eq!([scene.count::<Grant>(), scene.count::<Family>(), scene.count::<Session>()], [0, 0, 1]);
+    assert_eq!(
+        [scene.count::<Grant>(), scene.count::<Family>(), scene.count::<Session>()],
+        [0, 0, 1]
+    );
 }
 
 #[test]
@@ -325,7 +341,8 @@ fn a_resource_server_limits_the_scopes_and_the_life_of_its_tokens() {
     let client = scene.change_client(|client| {
         client.resources = vec![ClientResource { server: API, identifier, scopes }];
     });
-    let granted = client.access(&scene.view(), Some("admin x write read"), Some("https://api.example/"));
+    let granted =
+        client.access(&scene.view(), Some("admin x write read"), Some("https://api.example/"));
     let approval = Approval { access: granted.unwrap(), ..approval(1, "") };
     assert_eq!(scene.authorize(2, approval).scopes, ["read", "write"]);
     let other = Refresh { resource: Some("https://other.example".into()), ..refresh(2, 2, 3) };

@@ -19,7 +19,8 @@ async fn a_secret_is_accepted_in_the_header_or_the_body() {
     create_api(&node).await;
     let client = create_service(&node, json!({})).await;
     let (id, secret) = (("client_id", &*client.id), ("client_secret", &*client.secret));
-    let in_body = |fields: &[_]| form(&node.api, "token", &[fields, &[CLIENT_CREDENTIALS]].concat());
+    let in_body =
+        |fields: &[_]| form(&node.api, "token", &[fields, &[CLIENT_CREDENTIALS]].concat());
     let encoded = OAuthClient { id: client.id.replace('_', "%5F"), ..client.clone() };
     for request in [in_body(&[id, secret]), encoded.request("token", &[CLIENT_CREDENTIALS, id])] {
         assert_eq!(answer(request).await.member("scope"), "read");
@@ -43,7 +44,8 @@ async fn a_token_of_client_credentials_is_for_one_resource_and_ends_alone() {
     let request = async |field| client.post("token", &[CLIENT_CREDENTIALS, field]).await;
     request(("scope", "openid write")).await.expect_oauth_error(400, "invalid_scope");
     request(("resource", ISSUER)).await.expect_oauth_error(400, "invalid_target");
-    let (first, second) = (request(("scope", "read write")).await, request(("resource", API)).await);
+    let (first, second) =
+        (request(("scope", "read write")).await, request(("resource", API)).await);
     assert_eq!((first.member("scope"), &first.body["expires_in"]), ("read", &json!(300)));
     assert!(first.body.get("refresh_token").is_none());
     let (first, second) = (first.member("access_token"), second.member("access_token"));
@@ -102,7 +104,8 @@ async fn an_unknown_key_reloads_the_jwks_uri_once_a_minute() {
         }
     });
     create_api(&node).await;
-    let client = create_service(&node, json!({ "authMethod": "private_key_jwt", "jwksUri": url })).await;
+    let client =
+        create_service(&node, json!({ "authMethod": "private_key_jwt", "jwksUri": url })).await;
     for (kid, status) in [("a", 200), ("b", 200), ("c", 401)] {
         let key = ClientKey::generate(kid);
         *published.lock().unwrap() = key.jwk.clone();
@@ -140,7 +143,9 @@ async fn a_bound_token_needs_a_new_proof_of_its_key() {
     let hash = json!({ "ath": URL_SAFE_NO_PAD.encode(SecretHash::of(token).0) });
     let proof = key.proof("GET", "userinfo", &hash);
     assert_eq!(userinfo(&proof).await.status, 200);
-    for proof in [proof, key.proof("GET", "userinfo", &json!({})), other.proof("GET", "userinfo", &hash)] {
+    for proof in
+        [proof, key.proof("GET", "userinfo", &json!({})), other.proof("GET", "userinfo", &hash)]
+    {
         let rejected = userinfo(&proof).await;
         assert_eq!(rejected.status, 401);
         assert!(rejected.header("www-authenticate").starts_with("DPoP "));

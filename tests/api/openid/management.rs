@@ -23,13 +23,17 @@ async fn a_client_has_defaults_and_its_secret_is_shown_once() {
         "accessTtl": null, "enabled": true, "createdAt": created.data()["createdAt"],
     });
     assert_eq!(shown.data(), &expected);
-    assert_eq!(node.manage(Method::GET, "/clients", Value::Null).await.data()["clients"][0], expected);
+    assert_eq!(
+        node.manage(Method::GET, "/clients", Value::Null).await.data()["clients"][0],
+        expected
+    );
     let renamed = node.manage(Method::PATCH, &path, json!({ "name": "Other" })).await;
     assert!(renamed.expect_ok(200).data().get("secret").is_none());
 
     let mut secrets = vec![secret];
     for _ in 0..2 {
-        let rotated = node.manage(Method::POST, &format!("{path}/rotate-secret"), Value::Null).await;
+        let rotated =
+            node.manage(Method::POST, &format!("{path}/rotate-secret"), Value::Null).await;
         secrets.push(rotated.text_of("secret"));
     }
     for (secret, status) in secrets.into_iter().zip([401, 200, 200]) {
@@ -60,14 +64,18 @@ async fn an_invalid_client_or_resource_server_names_its_field() {
         (json!({ "accessTtl": 0 }), "accessTtl"),
     ] {
         let rejected = node.manage(Method::PATCH, &client, body).await;
-        assert_eq!(rejected.expect_error(400, "validation_error").fields_at_fault(), [field].into());
+        assert_eq!(
+            rejected.expect_error(400, "validation_error").fields_at_fault(),
+            [field].into()
+        );
     }
     for identifier in [ISSUER, "http://localhost:3000/", "api", "https://api.example/#a"] {
         let body = json!({ "name": "API", "identifier": identifier });
         let rejected = node.manage(Method::POST, "/resource-servers", body).await;
         assert_eq!(rejected.fields_at_fault(), ["identifier"].into(), "{identifier}");
     }
-    for body in [json!({ "identifier": "urn:other" }), json!({ "scopes": [{ "name": "openid" }] })] {
+    for body in [json!({ "identifier": "urn:other" }), json!({ "scopes": [{ "name": "openid" }] })]
+    {
         node.manage(Method::PATCH, &api, body).await.expect_error(400, "validation_error");
     }
 }
@@ -98,7 +106,10 @@ async fn a_user_and_a_server_list_and_revoke_grants() {
     let names = ["id", "clientId", "clientName", "scopes", "createdAt", "lastUsedAt"];
     janua_tests::response::has_exactly(&grant, &names);
     let of_client = format!("/clients/{}/grants", client.id);
-    assert_eq!(node.manage(Method::GET, &of_client, Value::Null).await.data()["grants"][0]["userId"], alice.id);
+    assert_eq!(
+        node.manage(Method::GET, &of_client, Value::Null).await.data()["grants"][0]["userId"],
+        alice.id
+    );
 
     let id = grant["id"].as_str().unwrap();
     let foreign = bob.session.delete(&format!("/users/me/grants/{id}")).await;
@@ -108,7 +119,8 @@ async fn a_user_and_a_server_list_and_revoke_grants() {
     assert!(!client.is_active(tokens.member("access_token")).await);
     assert!(alice.session.list().await.iter().all(|session| session.get("clientId").is_none()));
 
-    let events = node.manage(Method::GET, "/events?types=grant.*,client.authorized", Value::Null).await;
+    let events =
+        node.manage(Method::GET, "/events?types=grant.*,client.authorized", Value::Null).await;
     let events = events.data()["events"].as_array().unwrap();
     assert_eq!(events.len(), 3);
     for object in events.iter().map(|event| &event["data"]["object"]) {

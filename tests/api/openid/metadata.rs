@@ -43,11 +43,16 @@ async fn the_keys_rotate_and_end_with_the_signing_key_of_the_tenant() {
     assert!(keys().await.is_empty());
     create_api(&node).await;
     let client = create_service(&node, json!({})).await;
-    let issue = async || client.post("token", &[CLIENT_CREDENTIALS]).await.member("access_token").to_owned();
+    let issue = async || {
+        client.post("token", &[CLIENT_CREDENTIALS]).await.member("access_token").to_owned()
+    };
     let first = issue().await;
     let published = keys().await;
     assert_eq!(published.iter().map(|key| &key["alg"]).collect::<Vec<_>>(), ["RS256", "ES256"]);
-    assert_eq!(part(&first, 0), json!({ "alg": "RS256", "typ": "at+jwt", "kid": published[0]["kid"] }));
+    assert_eq!(
+        part(&first, 0),
+        json!({ "alg": "RS256", "typ": "at+jwt", "kid": published[0]["kid"] })
+    );
     let jwk = serde_json::from_value(published[0].clone()).unwrap();
     let mut validation = jsonwebtoken::Validation::new(jsonwebtoken::Algorithm::RS256);
     validation.set_audience(&[API]);

@@ -25,10 +25,13 @@ async fn tokens_and_userinfo_have_the_claims_of_their_scopes() {
         "email_verified": false, "groups": [format!("{organization}:owner")],
     });
     assert_eq!(info, expected);
-    let mut names: Vec<_> = "iss aud exp iat auth_time acr amr sid at_hash nonce".split(' ').collect();
+    let mut names: Vec<_> =
+        "iss aud exp iat auth_time acr amr sid at_hash nonce".split(' ').collect();
     names.extend(expected.as_object().unwrap().keys().map(String::as_str));
     has_exactly(&identity, &names);
-    assert!(identity["aud"] == client.id && identity["nonce"] == "n-1" && identity["iss"] == ISSUER);
+    assert!(
+        identity["aud"] == client.id && identity["nonce"] == "n-1" && identity["iss"] == ISSUER
+    );
     assert_eq!(identity["exp"], identity["iat"].as_u64().unwrap() + 120);
     assert_eq!(part(id_token, 0)["alg"], "ES256");
     let names = "iss sub aud client_id scope exp iat jti sid auth_time acr amr groups";
@@ -101,7 +104,8 @@ async fn the_end_of_a_browser_session_is_delivered_until_the_client_accepts_it()
     let receiver = WebhookReceiver::start().await;
     receiver.will_answer(&[500, 302]);
     let alice = node.register("alice").await;
-    let client = OAuthClient::create(&node, json!({ "backchannelLogoutUri": receiver.url() })).await;
+    let client =
+        OAuthClient::create(&node, json!({ "backchannelLogoutUri": receiver.url() })).await;
     let mut browser = node.signed_in(&alice).await;
     let online = client.tokens(&mut browser, "openid").await;
     let offline = client.tokens(&mut browser, "openid offline_access").await;

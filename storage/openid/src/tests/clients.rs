@@ -41,7 +41,10 @@ fn a_further_scope_needs_consent_unless_the_client_is_first_party() {
     let events = ["grant.created", "grant.updated", "client.authorized"];
     assert_eq!(events.map(|name| scene.count_events(name)), [1, 1, 1]);
     scene.change_client(|client| client.requires_verified_email = true);
-    assert_eq!(scene.propose_as(acting(1), silent("email")), Err(Rejection::InsufficientPermissions));
+    assert_eq!(
+        scene.propose_as(acting(1), silent("email")),
+        Err(Rejection::InsufficientPermissions)
+    );
 }
 
 #[test]
@@ -73,7 +76,10 @@ fn codes_and_tokens_stay_invalid_after_the_client_or_the_grant_returns() {
         end(&mut scene);
         scene.authorize(4, approval(2, "openid"));
         assert_eq!(scene.issue(redeem(3)), Err(Denial::Ended));
-        assert_eq!((scene.is_alive(2), scene.is_alive(4), scene.user(1).sessions), (false, true, 1));
+        assert_eq!(
+            (scene.is_alive(2), scene.is_alive(4), scene.user(1).sessions),
+            (false, true, 1)
+        );
     }
 }
 
