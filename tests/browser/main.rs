@@ -3,6 +3,7 @@
 mod accessibility;
 mod account;
 mod appearance;
+mod console;
 mod developers;
 mod forms;
 mod invitations;

@@ -10,6 +10,7 @@ import { html } from '../lib/html.js';
 import { t } from '../lib/i18n.js';
 import { navigate } from '../lib/router.js';
 import { session } from '../lib/session.js';
+import { Store } from '../lib/store.js';
 import { closeDialog, Dialog, showDialog } from './dialog.js';
 import { Form } from './form.js';
 import { Icon } from './icon.js';
@@ -20,7 +21,10 @@ import { showToast } from './toast.js';
 
 /**
  * A button that needs a role. Without it, the button stays focusable and names the reason.
- * @param {{ action: Pick<Action, 'role' | 'obstacle' | 'label' | 'icon' | 'isDestructive'>, kind?: ButtonKind, onClick: () => void }} props
+ * @param {object} props
+ * @param {Pick<Action, 'role' | 'obstacle' | 'label' | 'icon' | 'isDestructive'>} props.action
+ * @param {ButtonKind} [props.kind]
+ * @param {() => void} props.onClick
  */
 export function GuardedButton({ action, kind = 'plain', onClick }) {
   useStore(outage);
@@ -47,7 +51,10 @@ export function actionButton(action, kind) {
 
 /** @param {{ action: Action, kind?: ButtonKind }} props */
 function ActionButton({ action, kind }) {
-  const open = () => showDialog(html`<${ActionDialog} action=${action} />`);
+  // An open dialog receives choices that arrive later.
+  const [latest] = useState(() => new Store(action));
+  useEffect(() => latest.set(action));
+  const open = () => showDialog(html`<${ActionDialog} latest=${latest} />`);
   // A dialog that a new login has interrupted opens again.
   useEffect(() => void (findDraft(actionId(action), session.administrator?.id) && open()), []);
   return html`<${GuardedButton} action=${action} kind=${kind} onClick=${open} />`;
@@ -85,8 +92,9 @@ export function actionCard(title, actions) {
     <//>`;
 }
 
-/** @param {{ action: Action }} props */
-function ActionDialog({ action }) {
+/** @param {{ latest: Store<Action> }} props */
+function ActionDialog({ latest }) {
+  const action = useStore(latest);
   const [outcome, setOutcome] = useState(/** @type {{ result: any, content: Markup } | undefined} */ (undefined));
 
   /** @param {any} result */

@@ -1,12 +1,14 @@
 /** Graphs as SVG. They stretch to their box; their labels are HTML and keep their size. */
 
-import { formatNumber } from '../lib/format.js';
+import { formatNumber, formatRelative } from '../lib/format.js';
 import { html } from '../lib/html.js';
 import { t } from '../lib/i18n.js';
 
 const HEIGHT = 100;
 const WIDTH = 360;
 const COLORS = 5;
+/** Widths in minutes for less than an hour of data. */
+const SPANS = [2, 5, 15, 30];
 
 /**
  * Returns the lowest round number that is at least as large as all values, and has a round half.
@@ -53,19 +55,21 @@ export function barChart(label, bars, color) {
 }
 
 /**
- * One line for each series, over the last hour. The legend has the latest values.
+ * One line for each series, over the last hour or since the start of the nodes. The legend has the latest values.
  * @param {string} label
  * @param {{ name: string, points: { at: string, value: number }[] }[]} series
  */
 export function hourChart(label, series) {
   const points = series.flatMap(({ points }) => points);
   const max = ceiling(points.map(({ value }) => value));
-  const end = Math.max(...points.map(({ at }) => Date.parse(at)));
+  const times = points.map(({ at }) => Date.parse(at));
+  const end = Math.max(...times);
+  const minutes = SPANS.find((minutes) => end - Math.min(...times) <= minutes * 60_000) ?? 60;
   /** @param {{ at: string, value: number }} point */
   const position = ({ at, value }) =>
-    `${Math.max(WIDTH * (1 - (end - Date.parse(at)) / 3_600_000), 0)},${HEIGHT * (1 - value / max)}`;
+    `${Math.max(WIDTH * (1 - (end - Date.parse(at)) / (minutes * 60_000)), 0)},${HEIGHT * (1 - value / max)}`;
   return html`
-    <${Plot} label=${label} max=${max} from=${t('1 hour ago')} to=${t('now')}>
+    <${Plot} label=${label} max=${max} from=${formatRelative(Date.now() - minutes * 60_000)} to=${t('now')}>
       ${series.map(
         ({ points }, index) =>
           html`<polyline class="series-${index % COLORS}" points=${points.map(position).join(' ')} />`,

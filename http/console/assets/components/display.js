@@ -17,6 +17,8 @@ const TONES = {
   neutral: { icon: 'minus', notice: 'note' },
 };
 
+const DASH = '—';
+
 const clock = new Store(0);
 setInterval(() => clock.set(Date.now()), 5000);
 
@@ -45,8 +47,8 @@ export function tags(texts, max = 3) {
 }
 
 /** The placeholder for an absent value. */
-export function none(text = '—') {
-  return html`<span class="soft">${text}</span>`;
+export function none(text = DASH) {
+  return html`<span class="soft ${text === DASH ? 'blank' : ''}">${text}</span>`;
 }
 
 /**

@@ -129,7 +129,7 @@ export function Form({ action, onDone, onCancel, onChange, children }) {
       <footer>
         <${CopyButton} text=${toCurl(requestOf(action, submitted))} label=${t('Copy as curl')} icon="terminal" hasText />
         <span class="grow hint">${obstacle}</span>
-        ${onCancel && html`<button type="button" class="plain" onClick=${onCancel}>${t('Cancel')}</button>`}
+        ${onCancel && html`<button type="button" class="plain cancel" onClick=${onCancel}>${t('Cancel')}</button>`}
         <button class="${kind} ${isBusy ? 'busy' : ''}" aria-disabled=${isBlocked}>${action.submitLabel ?? action.label}</button>
       </footer>
     </form>`;

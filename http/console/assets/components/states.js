@@ -32,7 +32,7 @@ export function Failure({ error, details = error.details, onRetry }) {
   const hasEnded = error.status === 401;
   const needsLogin = hasEnded || error.code === 'reauthentication_required';
   const action = html`
-    <button type="button" class="plain small" onClick=${needsLogin ? signIn : onRetry}>
+    <button type="button" class="plain small" onClick=${needsLogin ? () => signIn({ isRepeated: !hasEnded }) : onRetry}>
       ${needsLogin ? t('Sign in again') : t('Try again')}
     </button>`;
   return html`

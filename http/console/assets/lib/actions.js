@@ -38,7 +38,7 @@ export function obstacleOf({ role, obstacle }) {
  * @param {Values} values
  */
 export function requestOf({ operation, path, organization, fields, body }, values) {
-  return request(operation, { path, organization, body: body ? body(values) : fields && values });
+  return request(operation, { path, query: undefined, organization, body: body ? body(values) : fields && values });
 }
 
 /**

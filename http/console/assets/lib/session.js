@@ -41,17 +41,19 @@ export function homeTenant() {
 /**
  * Returns the address of a sign-in page that returns to this page.
  * @param {'sign-in' | 'passkey'} page
+ * @param {Record<string, string>} [params]
  */
-export function returningLink(page) {
-  return location.hash ? `${page}?return=${encodeURIComponent(location.hash)}` : page;
+export function returningLink(page, params = {}) {
+  const query = new URLSearchParams(location.hash ? { ...params, return: location.hash } : params);
+  return query.size ? `${page}?${query}` : page;
 }
 
 /** Opens the sign-in page, and keeps the input of all forms. Without a quorum, the banner appears instead. */
-export async function signIn() {
+export async function signIn({ isRepeated = false } = {}) {
   await checkHealth();
   if (outage.value) return;
   saveDrafts(session.administrator?.id);
-  location.assign(returningLink('sign-in'));
+  location.assign(returningLink('sign-in', isRepeated ? { reauthenticate: '1' } : {}));
 }
 
 export async function signOut() {

@@ -128,8 +128,8 @@ function administratorActions(account, tenant) {
   const elsewhere = account.grants.filter(({ tenantId }) => tenantId && tenantId !== tenant.id);
   return rowActions(
     action({
-      operation: 'PATCH /admin/administrators/{id}',
-      path: { id },
+      operation: 'PATCH /admin/administrators/{administratorId}',
+      path: { administratorId: id },
       role: 'admin',
       label: t('Change role'),
       description: account.email,
@@ -139,8 +139,8 @@ function administratorActions(account, tenant) {
       success: t('Changed the role of {name}.', { name }),
     }),
     action({
-      operation: 'POST /admin/administrators/{id}/link',
-      path: { id },
+      operation: 'POST /admin/administrators/{administratorId}/link',
+      path: { administratorId: id },
       role: 'operator',
       label: t('Recovery link'),
       submitLabel: t('Create link'),
@@ -151,8 +151,8 @@ function administratorActions(account, tenant) {
       result: showLink,
     }),
     action({
-      operation: 'DELETE /admin/administrators/{id}',
-      path: { id },
+      operation: 'DELETE /admin/administrators/{administratorId}',
+      path: { administratorId: id },
       role: 'admin',
       label: t('Remove'),
       title: t('Remove administrator'),

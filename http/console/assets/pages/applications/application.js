@@ -80,8 +80,8 @@ function Grants({ client, params: { cursor } }) {
   const query = useQuery(
     request('GET /clients/{clientId}/grants', { path: { clientId: client.id }, query: { cursor, limit: PAGE_SIZE } }),
   );
-  /** @param {{ id: string, userId: string }} grant */
-  const revoke = ({ id: grantId, userId }) =>
+  /** @param {Api.Grant} grant */
+  const revoke = ({ id: grantId, userId = '' }) =>
     action({
       operation: 'DELETE /users/{userId}/grants/{grantId}',
       path: { userId, grantId },
@@ -100,7 +100,7 @@ function Grants({ client, params: { cursor } }) {
         columns: [
           {
             label: t('User'),
-            cell: ({ userId, userEmail }) => subject({ name: userEmail ?? userId, href: link(`users/${userId}`) }),
+            cell: ({ userId = '', userEmail }) => subject({ name: userEmail ?? userId, href: link(`users/${userId}`) }),
           },
           { label: t('Scopes'), cell: (grant) => tags(grant.scopes, 4) },
           { label: t('Granted'), cell: (grant) => time(grant.createdAt) },

@@ -3,6 +3,7 @@
 import { actionButton } from '../../components/action.js';
 import { CopyField, Id, Secret } from '../../components/copy.js';
 import { status, subject, time } from '../../components/display.js';
+import { FormCard } from '../../components/form.js';
 import { Card, Page, tabs } from '../../components/layout.js';
 import { PAGE_SIZE, table } from '../../components/table.js';
 import { action } from '../../lib/actions.js';
@@ -11,6 +12,7 @@ import { html } from '../../lib/html.js';
 import { t } from '../../lib/i18n.js';
 import { useQuery } from '../../lib/query.js';
 import { link } from '../../lib/router.js';
+import { saveSection } from '../settings/section.js';
 import { PRESETS, presetOf } from './presets.js';
 import { createResourceServer, ResourceServers } from './resource-servers.js';
 
@@ -34,12 +36,14 @@ const COLUMNS = [
 const TABS = [
   { name: '', label: t('Applications'), component: Clients },
   { name: 'apis', label: t('APIs'), component: ResourceServers },
+  { name: 'settings', label: t('Settings'), component: ProviderSettings },
 ];
 
 /** @param {PageProps} props */
 export function Applications(props) {
   const { view } = props.params;
-  const create = actionButton(view === 'apis' ? createResourceServer : createClient(props.tenant), 'primary');
+  const create =
+    view !== 'settings' && actionButton(view === 'apis' ? createResourceServer : createClient(props.tenant), 'primary');
   return html`
     <${Page} title=${t('Applications')} lead=${t('Software that signs users in with OpenID Connect.')} actions=${create}>
       ${tabs(TABS, { selected: view, href: (view) => link('applications', { view }), props })}
@@ -59,6 +63,28 @@ function Clients({ tenant, params: { cursor } }) {
         empty: { icon: 'apps', text: t('No application is registered yet.'), action: createClient(tenant), example },
       })}
     <//>`;
+}
+
+/** @param {PageProps} props */
+function ProviderSettings({ tenant }) {
+  const save = saveSection(tenant, {
+    title: t('OpenID provider'),
+    description: t('Self-registered clients, such as MCP clients, can use only the APIs that allow them.'),
+    fields: [
+      {
+        name: 'settings.openidProvider.dynamicRegistration',
+        label: t('Allow dynamic client registration'),
+        type: 'checkbox',
+      },
+      {
+        name: 'settings.openidProvider.clientMetadataDocuments',
+        label: t('Accept client ID metadata documents'),
+        type: 'checkbox',
+      },
+      { name: 'settings.openidProvider.offlineTtl', label: t('Lifetime of offline access'), type: 'seconds' },
+    ],
+  });
+  return html`<${FormCard} action=${save} />`;
 }
 
 /** @param {Tenant} tenant */

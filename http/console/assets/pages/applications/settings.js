@@ -170,7 +170,7 @@ function apiAccess({ resources, introspects }, servers) {
     title: t('Access to APIs'),
     current: {
       introspects,
-      local: { resources: resources.flatMap(({ identifier, scopes }) => values(identifier, scopes)) },
+      local: { resources: resources.flatMap(({ identifier, scopes = [] }) => values(identifier, scopes)) },
     },
     fields: /** @satisfies {Fields} */ ([
       { name: 'local.resources', label: t('May request tokens for'), type: 'checks', choices: scopeChoices },

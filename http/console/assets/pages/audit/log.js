@@ -63,7 +63,12 @@ export function AuditLog({ tenant, id: tab, params }) {
     download: `audit-${tenant.slug}-${today()}.ndjson`,
     success: t('Audit log exported.'),
   });
-  const actions = tab !== 'console' && [actionButton(verifyChain), actionButton(exportLog)];
+  const toggleLive = () => setFilters({ live: params.live ? '' : '1' });
+  const actions = html`
+    <button class="plain live" aria-pressed=${Boolean(params.live)} onClick=${toggleLive}>
+      <${Icon} name="activity" />${t('Follow live')}
+    </button>
+    ${tab !== 'console' && [actionButton(verifyChain), actionButton(exportLog)]}`;
   return html`
     <${Page} title=${t('Audit log')} lead=${t('Every login and every change, in a chain that reveals tampering.')} actions=${actions}>
       ${
@@ -99,9 +104,6 @@ function Events({ params, isConsole }) {
       ${!isConsole && pickFilter('organization', t('Organization'), names, (text) => [useOrganizationMatches(text)])}
       <${DateFilter} name="from" label=${t('From')} />
       <${DateFilter} name="to" label=${t('To')} />
-      <button class="plain live" aria-pressed=${Boolean(live)} onClick=${() => setFilters({ live: live ? '' : '1' })}>
-        <${Icon} name="activity" />${t('Follow live')}
-      </button>
     </div>
     <${Card}>${eventTable(query, { filters: FILTERS })}<//>`;
 }

@@ -12,6 +12,8 @@ import { html } from '../../lib/html.js';
 import { t } from '../../lib/i18n.js';
 import { useQuery } from '../../lib/query.js';
 
+/** @typedef {Field<'name' | 'description' | 'permissions'>[]} RoleFields */
+
 const SYSTEM_ROLES = new Map([
   ['owner', t('Owner')],
   ['admin', t('Admin')],
@@ -51,7 +53,7 @@ export function Roles({ organization: { id: organization } }) {
     hint: description,
   }));
 
-  /** @type {FieldOf<'POST /roles'>[]} */
+  /** @type {RoleFields} */
   const fields = [
     { name: 'name', label: t('Name'), isRequired: true },
     { name: 'description', label: t('Description') },
@@ -124,7 +126,7 @@ function matrix(roles, permissions) {
 /**
  * @param {string} organization
  * @param {Api.Role} role
- * @param {FieldOf<'POST /roles'>[]} fields
+ * @param {RoleFields} fields
  */
 function roleActions(organization, role, fields) {
   const path = { roleId: role.id };

@@ -1,7 +1,5 @@
 /** The steps from a new tenant to a working login. */
 
-import { useState } from 'preact/hooks';
-
 import { CodeBlock } from '../../components/copy.js';
 import { status } from '../../components/display.js';
 import { Form } from '../../components/form.js';
@@ -9,7 +7,6 @@ import { Card, ExternalLink } from '../../components/layout.js';
 import { action } from '../../lib/actions.js';
 import { html } from '../../lib/html.js';
 import { fill, t } from '../../lib/i18n.js';
-import { preference, setPreference } from '../../lib/preferences.js';
 import { link } from '../../lib/router.js';
 import { allows } from '../../lib/session.js';
 
@@ -25,21 +22,15 @@ export function signInUrl({ publicUrl, id, settings: { redirectUrls } }) {
   return `${publicUrl}/ui/sign-in?${query}`;
 }
 
-/** @param {{ tenant: Tenant, stats: Output<'GET /tenant/stats'> }} props */
-export function Checklist({ tenant, stats }) {
-  const [isHidden, setHidden] = useState(preference(`checklist.${tenant.id}`) === 'hidden');
+/** @param {{ tenant: Tenant, stats: Output<'GET /tenant/stats'>, onHide: () => void }} props */
+export function Checklist({ tenant, stats, onHide }) {
   const hasLogin = stats.days.some((day) => day.logins + day.signUps > 0);
   const steps = [addressStep(tenant), loginStep(tenant, hasLogin), mailStep(tenant), brandingStep(tenant)];
   const done = steps.filter((step) => step.isDone).length;
-  if (stats.users > 0 && (isHidden || done === steps.length)) return null;
-
-  function hide() {
-    setPreference(`checklist.${tenant.id}`, 'hidden');
-    setHidden(true);
-  }
+  if (stats.users > 0 && done === steps.length) return null;
 
   const progress = t('{done} of {count} steps done', { done, count: steps.length });
-  const actions = stats.users > 0 && html`<button class="ghost small" onClick=${hide}>${t('Hide')}</button>`;
+  const actions = stats.users > 0 && html`<button class="ghost small" onClick=${onHide}>${t('Hide')}</button>`;
   return html`
     <${Card} title=${t('Get started')} description=${progress} actions=${actions}>
       <ol class="list checklist">

@@ -1,5 +1,7 @@
 /** Overview: the checklist of a new tenant; later also its numbers, warnings and latest events. */
 
+import { useState } from 'preact/hooks';
+
 import { barChart } from '../../components/chart.js';
 import { Notice } from '../../components/display.js';
 import { Card, ExternalLink, Page } from '../../components/layout.js';
@@ -8,6 +10,7 @@ import { request } from '../../lib/api.js';
 import { formatNumber } from '../../lib/format.js';
 import { html } from '../../lib/html.js';
 import { language, plural, t } from '../../lib/i18n.js';
+import { preference, setPreference } from '../../lib/preferences.js';
 import { useQuery } from '../../lib/query.js';
 import { link } from '../../lib/router.js';
 import { allows } from '../../lib/session.js';
@@ -25,25 +28,31 @@ export function Overview({ tenant }) {
   const events = useQuery(request('POST /audit/events', { body: { limit: 6 } }));
   const webhooks = useQuery(request('GET /webhooks', { query: { limit: 100 } }));
   const hasUsers = Boolean(stats.data?.users);
+  const [isHidden, setHidden] = useState(preference(`checklist.${tenant.id}`) === 'hidden');
+
+  function hide() {
+    setPreference(`checklist.${tenant.id}`, 'hidden');
+    setHidden(true);
+  }
 
   const open = html`<${ExternalLink} href=${signInUrl(tenant)}>${t('Open sign-in page')}<//>`;
   const all = html`<a class="button plain small" href=${link('audit')}>${t('View all')}</a>`;
   return html`
-    <${Page} title=${t('Overview')} lead=${tenant.name} actions=${open}>
+    <${Page} title=${t('Overview')} lead=${t('The state of {name} at a glance.', { name: tenant.name })} actions=${open}>
       <${Pending} query=${stats} />
-      ${warnings(tenant, hasUsers, webhooks.data?.webhooks ?? [])}
+      ${warnings(tenant, isHidden, webhooks.data?.webhooks ?? [])}
       ${stats.data && hasUsers && numbers(stats.data)}
-      ${stats.data && html`<${Checklist} tenant=${tenant} stats=${stats.data} />`}
+      ${stats.data && !(isHidden && hasUsers) && html`<${Checklist} tenant=${tenant} stats=${stats.data} onHide=${hide} />`}
       ${hasUsers && html`<${Card} title=${t('Latest events')} actions=${all}>${eventTable(events, { cursor: false })}<//>`}
     <//>`;
 }
 
 /**
  * @param {Tenant} tenant
- * @param {boolean} hasUsers
+ * @param {boolean} isChecklistHidden a missing mail server is a step of the checklist
  * @param {Api.Webhook[]} webhooks
  */
-function warnings({ mailServer }, hasUsers, webhooks) {
+function warnings({ mailServer }, isChecklistHidden, webhooks) {
   const failing = webhooks.filter((webhook) => webhook.failingSince).length;
   const mail = allows('operator') && 'mail';
   /** @type {(text: string, page: string | false) => Markup} */
@@ -53,7 +62,9 @@ function warnings({ mailServer }, hasUsers, webhooks) {
   };
   return [
     mailServer === 'failing' && warning(t('The mail server fails. Users receive no mail.'), mail),
-    mailServer === 'none' && hasUsers && warning(t('No mail server is configured. Users receive no mail.'), mail),
+    mailServer === 'none' &&
+      isChecklistHidden &&
+      warning(t('No mail server is configured. Users receive no mail.'), mail),
     failing > 0 && warning(plural(failing, '{count} webhook is failing.', '{count} webhooks are failing.'), 'webhooks'),
   ];
 }

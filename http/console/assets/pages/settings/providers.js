@@ -6,6 +6,7 @@ import { status, subject } from '../../components/display.js';
 import { Card } from '../../components/layout.js';
 import { plainTable } from '../../components/table.js';
 import { action } from '../../lib/actions.js';
+import { providerName } from '../../lib/format.js';
 import { html } from '../../lib/html.js';
 import { fill, t } from '../../lib/i18n.js';
 
@@ -13,25 +14,40 @@ import { fill, t } from '../../lib/i18n.js';
 
 const SOURCES = { cluster: t('From the cluster configuration'), tenant: t('Set by this tenant') };
 
+/** Providers that need no issuer, and that the API lists only after their configuration. */
+const BUILT_IN = ['apple', 'discord', 'facebook', 'gitlab', 'linkedin', 'slack', 'spotify', 'twitch', 'x'];
+
+const isOther = (/** @type {Values} */ { local }) => !local.builtIn;
+
 const addProvider = action({
   operation: 'PATCH /tenant',
   role: 'admin',
-  label: t('Add OpenID provider'),
+  label: t('Add provider'),
   icon: 'plus',
-  description: t('Any provider with OpenID Connect works. Its callback URL then appears in the list.'),
+  description: t('Its callback URL then appears in the list.'),
   fields: [
+    {
+      name: 'local.builtIn',
+      label: t('Provider'),
+      type: 'select',
+      choices: [
+        { value: '', label: 'OpenID Connect' },
+        ...BUILT_IN.map((value) => ({ value, label: providerName(value) })),
+      ],
+    },
     {
       name: 'local.id',
       label: t('Name'),
       placeholder: 'keycloak',
       hint: t('It becomes a part of the callback URL.'),
       isRequired: true,
+      isShown: isOther,
     },
-    { name: 'local.issuer', label: t('Issuer'), type: 'url', isRequired: true },
+    { name: 'local.issuer', label: t('Issuer'), type: 'url', isRequired: true, isShown: isOther },
     { name: 'local.clientId', label: t('Client ID'), isRequired: true },
     { name: 'local.clientSecret', label: t('Client secret'), type: 'password', isRequired: true },
   ],
-  body: ({ local: { id = '', ...provider } = {} }) => ({
+  body: ({ local: { builtIn = '', id = builtIn, ...provider } = {} }) => ({
     settings: { oauth: { [id]: { ...provider, enabled: true } } },
   }),
   success: t('Provider saved.'),

@@ -65,7 +65,7 @@ export function showSecret({ secret }) {
   return html`<${Secret} label=${t('Signing secret')} value=${secret} />`;
 }
 
-/** @returns {FieldOf<'POST /webhooks'>[]} */
+/** @returns {Field<'url' | 'description' | 'ordering' | 'events'>[]} */
 export function useWebhookFields() {
   const types = useQuery(request('GET /webhooks/event-types', {})).data?.eventTypes ?? [];
   const patterns = [...new Set(types.map(({ type }) => type.replace(/\..*/, '.*')))].sort();

@@ -1,0 +1,40 @@
+//! The admin console. Each test runs a script of `tests/peers/console`, which starts its own nodes and Chromium.
+
+use janua_tests::requirements::{Requirement, require};
+use janua_tests::script;
+
+fn pass(file: &str) {
+    require(Requirement::Chromium);
+    script::pass("console", file);
+}
+
+#[test]
+fn the_sources_are_typed_translated_and_small() {
+    pass("sources.test.mjs");
+}
+
+#[test]
+fn a_newcomer_reaches_a_working_login() {
+    pass("journey.test.mjs");
+}
+
+#[test]
+fn every_page_is_accessible_in_every_state() {
+    pass("pages.test.mjs");
+}
+
+#[test]
+fn forms_keep_their_input_and_take_effect_once() {
+    require(Requirement::Curl);
+    pass("forms.test.mjs");
+}
+
+#[test]
+fn every_page_performs_its_actions() {
+    pass("actions.test.mjs");
+}
+
+#[test]
+fn the_console_reports_lost_nodes_and_recovers() {
+    pass("cluster.test.mjs");
+}

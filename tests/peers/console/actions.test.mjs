@@ -1,0 +1,246 @@
+/** The actions of each page, against a node. */
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import test, { after, afterEach } from 'node:test';
+
+import { launch, Visitor } from './browser.mjs';
+import { createBackup, seed } from './seed.mjs';
+import { Node, PASSWORD } from './server.mjs';
+
+const node = await Node.start();
+const browser = await launch();
+after(() => browser.close());
+const visitor = await Visitor.signIn(browser, node);
+const { page, dialog } = visitor;
+const { tenant, user, organization, client, webhook } = await seed(node, 'acme');
+const { api } = tenant;
+const open = (name) => visitor.open(`${tenant.id}/${name}`);
+
+afterEach(async () => {
+  await page.keyboard.press('Escape');
+  assert.deepEqual(visitor.errors.splice(0), []);
+});
+
+/** Opens the dialog of an action, fills and submits it. Returns the text of its result, if it has one. */
+async function act(label, values = {}, scope = page) {
+  await visitor.button(label, scope).click();
+  await visitor.fill(dialog, values);
+  if (Object.keys(values).length > 0) await visitor.check(label);
+  await dialog.locator('footer button').last().click();
+  return outcome();
+}
+
+async function outcome() {
+  await dialog.locator('form:not(:has(.failure))').waitFor({ state: 'detached' });
+  const [text] = await dialog.allInnerTexts();
+  if (text) {
+    assert.doesNotMatch(text, /Try again/);
+    await visitor.button('Done').click();
+  }
+  await visitor.settle();
+  return text;
+}
+
+/** Fills and saves the form of a card. */
+async function save(title, values) {
+  const card = visitor.card(title);
+  await visitor.fill(card, values);
+  await visitor.button('Save', card).click();
+  await card.locator('form[aria-busy=false] button.plain[aria-disabled=true]').waitFor();
+}
+
+async function download(label) {
+  const [file] = await Promise.all([page.waitForEvent('download'), act(label)]);
+  return readFileSync(await file.path());
+}
+
+test('user', async () => {
+  const current = () => api(`GET /users/${user.id}`);
+  await open(`users/${user.id}`);
+  await visitor.see('Wrong passwords have locked the account.');
+  await visitor.see('Last failed login');
+  await act('Unlock');
+  await visitor.see('Nothing keeps this user from signing in.');
+  await save('Profile', { 'Last name': 'Murray' });
+  await save('Metadata', { 'User metadata': '{"plan": "pro"}' });
+  assert.deepEqual((await current()).metadata, { plan: 'pro' });
+  await act('Send mail', { 'Magic link': true });
+  await act('End session');
+  await visitor.see('Ends 1 session.');
+  await act('End all sessions');
+  await act('Set password', { 'New password': `${PASSWORD}2` });
+  await act('Suspend user');
+  assert.equal((await current()).status, 'suspended');
+  await act('Reactivate');
+
+  await visitor.button('Delete user').click();
+  assert.equal(await visitor.button('Delete user', dialog).isDisabled(), true);
+  await page.keyboard.press('Escape');
+  await act('Delete user', { 'to confirm': 'Grace Murray' });
+  assert.equal((await api(`GET /users?email=${user.email}`)).totalCount, 0);
+});
+
+test('organization', async () => {
+  const path = `organizations/${organization.id}`;
+  await open(path);
+  await act('Change role', { Role: { option: 'Billing' } }, visitor.row('Amara'));
+  await visitor.row('Amara').getByText('Billing').waitFor();
+  await act('Remove', {}, visitor.row('Amara'));
+  await act('Invite member', { 'Email address': 'new@globex.example', Role: { option: 'Admin' } });
+  await open(`${path}/invitations`);
+  await act('Resend', {}, visitor.row('new@globex.example'));
+  await act('Revoke', {}, visitor.row('new@globex.example'));
+  await open(`${path}/roles`);
+  await act('Create role', { Name: 'Auditor', 'audit:read': true });
+  await act(
+    'Edit',
+    { Description: 'Reads the log' },
+    visitor.card('Custom roles').getByRole('row', { name: /Auditor/ }),
+  );
+  await act('Delete', {}, visitor.row('Reads the log'));
+  await open(`${path}/single-sign-on`);
+  assert.match(await act('Create setup link'), /http:\/\/localhost.*only once/s);
+  assert.match(await act('Add domain', { Domain: 'us.globex.example' }), /TXT record/);
+  await act('Remove', {}, visitor.row('us.globex.example'));
+  await act('Delete');
+  await open(`${path}/directory`);
+  assert.match(await act('Issue SCIM token'), /scim\/v2.*only once/s);
+  await act('Revoke SCIM token');
+  await visitor.see('No token');
+  await open(`${path}/settings`);
+  await save('Rules', { 'Require a second factor': true });
+  assert.equal((await api(`GET /${path}`)).settings.mfaRequired, true);
+  await act('Delete organization', { 'to confirm': 'Globex' });
+  await act('Create organization', { Name: 'Hooli' });
+  await page.getByRole('heading', { name: 'Hooli' }).waitFor();
+});
+
+test('application', async () => {
+  await open(`applications/${client.id}`);
+  assert.match(await act('Rotate secret'), /jcs_/);
+  await open(`applications/${client.id}/settings`);
+  await save('Access to APIs', { 'orders:read': true });
+  assert.deepEqual((await api(`GET /clients/${client.id}`)).resources, [
+    { identifier: 'https://api.acme.example', scopes: ['orders:read'] },
+  ]);
+  await save('Protocol', { 'Require PKCE': true });
+  await act('Disable');
+  await act('Delete application', { 'to confirm': 'Wiki' });
+  for (const [preset, hasSecret] of [
+    ['Single-page application', false],
+    ['Native application', false],
+    ['Service', true],
+  ]) {
+    await open('applications');
+    const addresses = hasSecret ? {} : { 'Redirect URIs': 'http://localhost:5173/callback' };
+    assert.equal(
+      /jcs_/.test(await act('Create application', { Name: 'New', [preset]: true, ...addresses })),
+      hasSecret,
+    );
+    await page.locator('.heading', { hasText: preset }).waitFor();
+  }
+  await open('applications?view=apis');
+  await act('Create API', {
+    Name: 'Files',
+    Identifier: 'https://files.acme.example',
+    Scopes: 'files:read Read your files',
+  });
+  await act('Edit', { Scopes: 'files:write' }, visitor.row('Files'));
+  await act('Delete', {}, visitor.row('files:write'));
+});
+
+test('sign-in and branding', async () => {
+  await open('sign-in/providers');
+  await act('Enable', { 'Client ID': 'id', 'Client secret': 'secret-of-the-test' }, visitor.row('Google'));
+  await visitor.row('Google').getByText('Enabled').waitFor();
+  await act('Remove', {}, visitor.row('Google'));
+  await act('Add provider', {
+    Name: 'okta',
+    Issuer: 'https://okta.example',
+    'Client ID': 'id',
+    'Client secret': 'secret',
+  });
+  await visitor.see('/auth/oauth/okta/callback');
+  await act('Add provider', { Provider: { option: 'X' }, 'Client ID': 'id', 'Client secret': 'secret' });
+  await visitor.see('/auth/oauth/x/callback');
+  await open('sign-in/tokens');
+  assert.match(await act('Rotate signing key'), /ID of the new key/);
+
+  await open('branding');
+  await visitor.fill(visitor.card('Brand'), { Name: 'Umbrella' });
+  await page.frameLocator('iframe').getByText('Umbrella').first().waitFor();
+  assert.equal((await api('GET /tenant')).settings.mail.brand, 'Acme');
+  await save('Brand', {});
+  await page.locator('.segments').getByText('Mail').click();
+  await page.frameLocator('iframe[src*="page=mail"]').getByText('Umbrella').first().waitFor();
+  await act('Restore defaults');
+  assert.equal((await api('GET /tenant')).settings.mail.brand, '');
+});
+
+test('API key and webhook', async () => {
+  await open('api-keys');
+  const [key] = (await act('Create API key', { Name: 'Reports', 'tenant:read': true })).match(/jsk_\S+/);
+  assert.equal((await tenant.send('GET /tenant', undefined, { 'X-API-Key': key })).status, 200);
+  assert.match(await act('Rotate', {}, visitor.row('Reports')), /jsk_/);
+  await act('Revoke', {}, visitor.row('Reports'));
+  assert.equal((await tenant.send('GET /tenant', undefined, { 'X-API-Key': key })).status, 401);
+
+  await open(`webhooks/${webhook.id}`);
+  await act('Redeliver');
+  await act('Replay');
+  await visitor.button('Send test event').click();
+  assert.match(await outcome(), /Delivered.*Request.*Response 200/s);
+  await open(`webhooks/${webhook.id}/settings`);
+  assert.match(await act('Rotate secret'), /whsec_/);
+  await act('Disable');
+  await act('Enable');
+  await act('Delete webhook');
+  assert.match(await act('Create webhook', { 'Endpoint URL': webhook.url, 'All events': true }), /whsec_/);
+});
+
+test('audit log and administrators', async () => {
+  await open('audit');
+  await visitor.button('Verify chain').click();
+  assert.match(await outcome(), /The chain is intact/);
+  assert.match(String(await download('Export')), /"hashChain"/);
+
+  await open('administrators');
+  assert.match(
+    await act('Invite administrator', { Name: 'Sam', 'Email address': 'sam@example.com' }),
+    /console\/setup/,
+  );
+  await act('Change role', { Support: true }, visitor.row('Sam'));
+  await visitor.see('Support · Acme');
+  assert.match(await act('Recovery link', {}, visitor.row('Sam')), /console\/setup/);
+  await act('Remove', {}, visitor.row('Sam'));
+  assert.equal((await node.api('GET /admin/administrators')).totalCount, 1);
+});
+
+test('tenants, cluster, backup and mail', async () => {
+  await open('tenants');
+  assert.match(await act('Create tenant', { Name: 'Staging', Slug: 'staging' }), /jsk_/);
+  await page.getByRole('button', { name: /Tenant: Staging/ }).waitFor();
+  await page.getByRole('link', { name: 'Tenants' }).click();
+  await act('Rename', { Name: 'Old staging' }, visitor.row('Staging'));
+  await act('Delete', { 'to confirm': 'Old staging' }, visitor.row('Old staging'));
+
+  await open('cluster');
+  await act('Rebalance');
+  await act('Set replicas', { Replicas: { option: '1' } });
+  assert.equal((await node.api('GET /admin/cluster')).replicas, 1);
+  await visitor.button('Add node').click();
+  await visitor.see(`cluster.join=${node.settings['cluster.listen']}`);
+  await page.keyboard.press('Escape');
+
+  await createBackup(node);
+  await open('backups');
+  assert.ok((await download('Download backup')).length > 1000);
+  await open('mail');
+  await visitor.button('Details').click();
+  await page.frameLocator('iframe').getByRole('link').first().waitFor();
+  assert.match(await act('Send test mail'), /not delivered/);
+
+  await visitor.button('Sign out').click();
+  await page.waitForURL('**/console/sign-in');
+});

@@ -1,0 +1,55 @@
+/** The console while nodes fail. */
+
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import { launch, Visitor } from './browser.mjs';
+import { Node } from './server.mjs';
+
+const WITHIN_5_SECONDS = { timeout: 5000 };
+const BANNER = 'The cluster has no quorum. Unreachable: node-2 and node-3.';
+
+test('the console shows one lost node, names two, and recovers without a reload', async (context) => {
+  const [first, second, third] = await Node.cluster();
+  const browser = await launch();
+  context.after(() => browser.close());
+  const visitor = await Visitor.signIn(browser, first);
+  const { page } = visitor;
+  await visitor.open('default/cluster');
+  await visitor.see('Healthy: tolerates 1 failure');
+  await visitor.check('healthy');
+  page.on('load', () => assert.fail('the page has reloaded'));
+
+  third.kill();
+  await page
+    .getByRole('row', { name: /node-3/ })
+    .first()
+    .getByText('Unreachable')
+    .waitFor(WITHIN_5_SECONDS);
+  await visitor.see('Degraded: tolerates no failure');
+  await visitor.check('degraded');
+
+  second.kill();
+  await visitor.see(BANNER, WITHIN_5_SECONDS);
+  assert.match(
+    await page.getByRole('link', { name: 'Recovery guide' }).getAttribute('href'),
+    /#recovery-from-a-lost-quorum$/,
+  );
+  await visitor.see('The data below was loaded');
+  assert.equal(await visitor.button('Rebalance').isDisabled(), true);
+  await visitor.check('unavailable', /status of 503/);
+
+  const stranger = await Visitor.create(browser, first);
+  for (const address of ['/console/', '/console/sign-in']) {
+    await stranger.page.goto(first.url + address);
+    await stranger.see(BANNER, WITHIN_5_SECONDS);
+    await stranger.check(address, /status of (401|503)/);
+  }
+  await stranger.context.close();
+
+  second.run();
+  third.run();
+  await visitor.see('Healthy: tolerates 1 failure', { timeout: 60_000 });
+  assert.equal(await page.getByText(BANNER).count(), 0);
+  assert.equal(await visitor.button('Rebalance').isDisabled(), false);
+});

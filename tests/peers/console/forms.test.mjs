@@ -1,0 +1,165 @@
+/** The behaviour that all forms and lists share. */
+
+import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
+import test, { after } from 'node:test';
+
+import { launch, Visitor } from './browser.mjs';
+import { Node } from './server.mjs';
+
+const node = await Node.start();
+const browser = await launch();
+after(() => browser.close());
+const visitor = await Visitor.signIn(browser, node);
+const { page, dialog } = visitor;
+const { id, api } = await node.createTenant('acme', 'Acme');
+
+async function startCreatingUser(email) {
+  await visitor.open(`${id}/users`);
+  await visitor.button('Create user').click();
+  await visitor.fill(dialog, { 'Email address': email, 'First name': 'Ada' });
+}
+
+const submit = () => visitor.button('Create user', dialog).click();
+
+test('an error stands beside its field, with the request id, and the input is kept', async () => {
+  await startCreatingUser('no address');
+  await submit();
+  await dialog.locator('.field:has([aria-invalid=true][name=email]) .fault').waitFor();
+  assert.match(await dialog.getByRole('alert').innerText(), /req_\w+.*Try again/s);
+  assert.equal(await dialog.getByLabel('First name').inputValue(), 'Ada');
+  await visitor.check('error', /status of 400/);
+  await page.keyboard.press('Escape');
+  await page.locator('button:focus', { hasText: 'Create user' }).waitFor();
+});
+
+test('a retry after a lost response creates one user', async () => {
+  await startCreatingUser('retry@example.com');
+  await page.route('**/users', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  visitor.requests = [];
+  await submit();
+  await visitor.see('The server did not respond.');
+  assert.equal(await page.getByRole('cell').count(), 0);
+  await visitor.button('Try again').click();
+  await visitor.see('Created retry@example.com.');
+  const [first, second] = visitor.requests.map((request) => request.headers()['idempotency-key']);
+  assert.ok(first && first === second);
+  await visitor.check('retry', /ERR_FAILED/);
+});
+
+test('input survives a new login, except a password', async () => {
+  await startCreatingUser('kept@example.com');
+  await visitor.fill(dialog, { Password: 'a-secret-of-the-form' });
+  await visitor.context.clearCookies();
+  await submit();
+  await visitor.button('Sign in again').click();
+  await page.waitForURL('**/console/sign-in?*');
+  assert.doesNotMatch(await page.evaluate(() => JSON.stringify(sessionStorage)), /a-secret-of-the-form/);
+  await page.getByRole('button', { name: 'passkey' }).click();
+  assert.equal(await dialog.getByLabel('Email address').inputValue(), 'kept@example.com');
+  await submit();
+  await visitor.see('Created kept@example.com.');
+  await visitor.check('login', /status of 401/);
+});
+
+test('"Copy as curl" performs the action with a variable for the credential', async () => {
+  await startCreatingUser("o'brien@example.com");
+  await visitor.button('Copy as curl', dialog).click();
+  await visitor.see('Copied');
+  const command = await page.evaluate(() => navigator.clipboard.readText());
+  const { key } = await api('POST /api-keys', { name: 'curl', type: 'secret', scopes: ['users:write'] });
+  const output = execSync(command, { env: { PATH: process.env.PATH, JANUA_SECRET_KEY: key }, stdio: 'pipe' });
+  assert.equal(JSON.parse(output).data.email, "o'brien@example.com");
+  await page.keyboard.press('Escape');
+});
+
+test('a setting shows default and source, and overwrites no change of a colleague unseen', async () => {
+  await visitor.open(`${id}/sign-in/tokens`);
+  const field = page.locator('.field', { hasText: 'Lifetime of access tokens' });
+  assert.match(await field.innerText(), /Default: 1 hour · From the cluster configuration/);
+  await field.locator('input').fill('600');
+  await api('PATCH /tenant', { settings: { tokens: { audience: 'colleague' } } });
+  await visitor.button('Save').click();
+  await visitor.see('Somebody else has changed these settings.');
+  assert.equal(await page.getByLabel('Audience', { exact: true }).inputValue(), 'colleague');
+  await visitor.button('Try again').click();
+  await visitor.see('Saved Tokens and sessions.');
+  assert.match(await field.innerText(), /Set by this tenant/);
+  assert.equal((await api('GET /tenant')).settings.tokens.accessTtl, 600);
+
+  await visitor.button('Reset Lifetime of access tokens').click();
+  await visitor.button('Save').click();
+  await field.getByText('From the cluster configuration').waitFor();
+  assert.deepEqual((await api('GET /tenant')).overrides, ['settings.tokens.audience']);
+  await visitor.check('settings', /status of 412/);
+});
+
+test('an import reports its progress and each rejected line', async () => {
+  const lines = Array.from({ length: 600 }, (_, index) => JSON.stringify({ email: `imported-${index}@example.com` }));
+  lines[2] = '';
+  lines[549] = '{"email": "no address"}';
+  await visitor.open(`${id}/users`);
+  await visitor.button('Import').click();
+  await dialog
+    .getByLabel('File')
+    .setInputFiles({ name: 'users.ndjson', mimeType: 'text/plain', buffer: Buffer.from(lines.join('\n')) });
+  await visitor.button('Import users', dialog).click();
+  await visitor.see('598 imported, 1 rejected');
+  await dialog.getByRole('cell', { name: '550' }).waitFor();
+  await visitor.check('import');
+  await visitor.button('Done').click();
+});
+
+test('the address keeps search, page and selected row for reload and Back', async () => {
+  await visitor.open(`${id}/users`);
+  await page.getByRole('link', { name: 'Next' }).click();
+  await page.getByRole('link', { name: 'Previous' }).waitFor();
+  await page.getByRole('searchbox').fill('retry');
+  await visitor.see('retry@example.com');
+  await visitor.reload();
+  assert.equal(await page.getByRole('searchbox').inputValue(), 'retry');
+  assert.equal(await page.locator('tbody tr').count(), 1);
+  await page.goBack();
+  await page.getByRole('link', { name: 'First page' }).waitFor();
+
+  await visitor.open(`${id}/audit`);
+  await visitor.button('Details').click();
+  await visitor.reload();
+  await visitor.see('"hashChain"');
+});
+
+test('the keyboard opens the search, selects a tenant and shows an exact time', async () => {
+  await visitor.open('default/users');
+  await page.keyboard.press('Control+k');
+  await dialog.waitFor();
+  await page.keyboard.type('acm');
+  await dialog.getByRole('button', { name: /Acme/ }).waitFor();
+  await visitor.check('search');
+  await page.keyboard.press('Enter');
+  await page.getByRole('button', { name: /Tenant: Acme/ }).waitFor();
+  await visitor.settle();
+
+  await page.keyboard.press('/');
+  await dialog.waitFor();
+  await page.keyboard.type('kept');
+  await dialog.getByRole('button', { name: /kept@example.com/ }).waitFor();
+  await page.keyboard.press('ArrowDown');
+  await page.keyboard.press('Enter');
+  const time = page.locator('.facts time').first();
+  await time.focus();
+  assert.match(await time.evaluate((element) => getComputedStyle(element, '::after').content), /\d{4}.*\d:\d\d/);
+});
+
+test('the audit log follows live, and filters by user', async () => {
+  await visitor.open(`${id}/audit`);
+  await visitor.button('Follow live').click();
+  await visitor.settle();
+  await api('POST /users', { email: 'live@example.com', firstName: 'Liv' });
+  await visitor.see('The account of Liv was created');
+  await visitor.button('User').click();
+  await dialog.getByRole('textbox').fill('retry');
+  await dialog.getByRole('button', { name: /retry@example.com/ }).click();
+  await visitor.see('The account of Ada was created');
+  assert.equal(await page.locator('tbody tr').count(), 1);
+  await visitor.check('audit');
+});

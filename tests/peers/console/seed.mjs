@@ -1,0 +1,154 @@
+/** A tenant with something on every page, and the list of these pages. */
+
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+
+import { OPERATOR_TOKEN, PASSWORD, PROGRAM, serve, until } from './server.mjs';
+
+const NAMES = `Noah Berg,Mei Tanaka,Lucas Ferreira,Amara Okafor,Jonas Weber,Priya Nair,Elena Rossi,Omar Haddad,
+Sofía Márquez,Liam Walsh,Hana Novak,Grace Hopper`.split(/,\n?/);
+const DOMAINS = ['globex.example', 'initech.example', 'example.com'];
+const AGENT = 'Mozilla/5.0 (Macintosh; Intel Mac OS X 14_5) AppleWebKit/605.1.15 Version/17.5 Safari/605.1.15';
+
+/** Fills a new tenant. `mark` changes each text that a stranger can choose. */
+export async function seed(node, slug, mark = (text) => text) {
+  const tenant = await node.createTenant(slug, mark('Acme'), {
+    redirectUrls: ['https://app.acme.example/callback'],
+    allowedOrigins: ['https://app.acme.example'],
+    mail: { brand: mark('Acme') },
+    passwords: { minLength: 10 },
+    oauth: { github: { enabled: true, clientId: 'acme', clientSecret: 'secret-of-the-test' } },
+  });
+  const { api } = tenant;
+  const receiver = await serve((request, response) =>
+    response.writeHead(request.url === '/crm' ? 503 : 200).end(mark('ok')),
+  );
+  const webhook = await api('POST /webhooks', {
+    url: `${receiver}/billing`,
+    events: ['user.*', 'organization.*'],
+    description: mark('Billing'),
+  });
+  await api('POST /webhooks', { url: `${receiver}/crm`, events: ['user.created'], description: mark('CRM') });
+  await api('POST /api-keys', {
+    name: mark('Backend'),
+    type: 'secret',
+    scopes: ['users:read', 'users:write', 'audit:read'],
+  });
+  await api('POST /resource-servers', {
+    name: mark('Orders'),
+    identifier: 'https://api.acme.example',
+    scopes: [{ name: 'orders:read', description: mark('Read your orders') }],
+  });
+  const client = await api('POST /clients', {
+    name: mark('Wiki'),
+    redirectUris: ['https://wiki.acme.example/callback'],
+  });
+  await api('POST /clients', { name: mark('Nightly export'), grantTypes: ['client_credentials'] });
+
+  const users = await seedUsers(tenant, mark);
+  const organization = await seedOrganization(tenant, users, mark);
+  const user = users.at(-1);
+  for (let attempt = 0; attempt < 5; attempt++) {
+    await tenant.send('POST /auth/login', { email: user.email, password: 'wrong' }, { 'User-Agent': mark(AGENT) });
+  }
+  const delivery = await until(
+    'a delivery',
+    async () => (await api(`GET /webhooks/${webhook.id}/deliveries`)).deliveries[0],
+  );
+  const [event] = (await api('POST /audit/events', {})).events;
+  const mail = await until('a mail', async () => (await node.api('GET /admin/outbox')).mails[0]);
+  return { tenant, user, organization, client, webhook, delivery, event, mail };
+}
+
+async function seedUsers({ api, send }, mark) {
+  const users = [];
+  for (const [index, name] of NAMES.entries()) {
+    const [firstName, lastName] = name.split(' ');
+    const email = `${firstName.toLowerCase().normalize('NFD').replace(/\W/g, '')}@${DOMAINS[index % DOMAINS.length]}`;
+    const profile = {
+      email,
+      password: PASSWORD,
+      firstName: mark(firstName),
+      lastName,
+      metadata: { plan: mark('team') },
+    };
+    const headers = { 'User-Agent': index % 2 ? mark('Acme/2.1') : AGENT };
+    const { user } = (await (await send('POST /auth/register', profile, headers)).json()).data;
+    if (index % 5 !== 3) await api(`PATCH /users/${user.id}`, { emailVerified: true });
+    await send('POST /auth/login', { email, password: PASSWORD }, { 'User-Agent': AGENT });
+    users.push(user);
+  }
+  await api(`POST /users/${users[6].id}/suspend`);
+  return users;
+}
+
+async function seedOrganization({ api }, users, mark) {
+  await api('POST /organizations', { name: mark('Initech'), slug: 'initech', ownerId: users[1].id });
+  const organization = await api('POST /organizations', { name: mark('Globex'), slug: 'globex', ownerId: users[0].id });
+  const path = `/organizations/${organization.id}`;
+  const billing = {
+    name: mark('Billing'),
+    description: mark('Pays the invoices'),
+    permissions: ['billing:read', 'billing:write'],
+  };
+  const role = await api('POST /roles', billing, { 'X-Organization-ID': organization.id });
+  for (const [index, member] of [
+    [3, 'admin'],
+    [9, role.id],
+    [11, 'member'],
+  ]) {
+    await api(`POST ${path}/members`, { userId: users[index].id, role: member });
+  }
+  await api(`POST ${path}/invites`, { email: 'kai@globex.example', role: 'member', message: mark('Welcome') });
+  await api(`POST ${path}/domains`, { domain: 'globex.example', verified: true });
+  await api(`POST ${path}/domains`, { domain: 'eu.globex.example' });
+  await api(`POST ${path}/connections`, { type: 'oidc', enabled: false });
+  await api(`POST ${path}/scim/token`, {});
+  return organization;
+}
+
+export function createBackup(node) {
+  const env = { JANUA_URL: node.url, JANUA_OPERATOR_TOKEN: OPERATOR_TOKEN };
+  return promisify(execFile)(PROGRAM, ['backup', 'first.backup'], { cwd: node.directory, env });
+}
+
+/** The pages that need no id. */
+export const LISTS = [
+  'overview',
+  'users',
+  'organizations',
+  'audit',
+  'applications',
+  'applications?view=apis',
+  'api-keys',
+  'webhooks',
+];
+export const OPERATOR_PAGES = ['tenants', 'cluster', 'backups', 'mail', 'audit/console'];
+
+/** Returns the addresses of the pages of a tenant, with every tab. */
+export function tenantPages({ user, organization, client, webhook, delivery, event }) {
+  const tabs = (page, ...names) => names.map((name) => `${page}/${name}`);
+  return [
+    ...LISTS.map((page) => (page === 'audit' ? `audit?row=${event.id}` : page)),
+    `users/${user.id}`,
+    ...tabs(
+      `organizations/${organization.id}`,
+      'members',
+      'invitations',
+      'roles',
+      'single-sign-on',
+      'directory',
+      'settings',
+    ),
+    ...tabs(`applications/${client.id}`, 'credentials', 'settings', 'grants'),
+    ...tabs(`webhooks/${webhook.id}`, `deliveries?row=${delivery.id}`, 'settings'),
+    ...tabs('sign-in', 'methods', 'providers', 'addresses', 'tokens'),
+    ...tabs('administrators', 'team', 'account'),
+    'applications?view=settings',
+    'branding',
+  ];
+}
+
+export function allPages(data) {
+  return [...tenantPages(data), ...OPERATOR_PAGES.map((page) => (page === 'mail' ? `mail?row=${data.mail.id}` : page))];
+}

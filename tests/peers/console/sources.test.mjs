@@ -1,0 +1,71 @@
+/** Checks of the console's files that need no browser. */
+
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test from 'node:test';
+import { gzipSync } from 'node:zlib';
+
+import { ASSETS, englishTexts, files, read, ROOT } from './texts.mjs';
+
+const MAX_COMPRESSED_BYTES = 150_000;
+const MAX_LINES = 400;
+const HERE = new URL('.', import.meta.url).pathname;
+
+function run(tool, ...flags) {
+  const { status, stdout, stderr } = spawnSync(join(HERE, 'node_modules/.bin', tool), flags, {
+    cwd: HERE,
+    encoding: 'utf8',
+  });
+  assert.equal(status, 0, stdout + stderr);
+}
+
+test('the types agree with those of the SDK', () => run('tsc'));
+
+test('the scripts are formatted', () =>
+  run('prettier', '--check', join(ASSETS, '**/*.js'), `!${join(ASSETS, 'vendor')}/**`));
+
+test('the console is at most 150 KB compressed', (context) => {
+  const shared = readFileSync(join(ROOT, 'http/pages/assets/pages.css'));
+  const bytes = [...files().map(read), shared].reduce((sum, content) => sum + gzipSync(content).length, 0);
+  context.diagnostic(`${bytes} bytes`);
+  assert.ok(bytes <= MAX_COMPRESSED_BYTES, `${bytes} bytes`);
+});
+
+test('no module is too long', () => {
+  const own = files().filter((path) => !/^(vendor|locales)\//.test(path));
+  assert.deepEqual(
+    own.filter((path) => read(path).split('\n').length > MAX_LINES),
+    [],
+  );
+});
+
+test('the vendored files are those of their packages', () => {
+  const vendored = files().filter((path) => /^vendor\/.+\//.test(path));
+  const sums = vendored.map((path) => {
+    const name = path.replace('vendor/', '');
+    assert.equal(read(path), readFileSync(join(HERE, 'node_modules', name), 'utf8'), name);
+    return `${createHash('sha256').update(read(path)).digest('hex')}  ${name}`;
+  });
+  assert.deepEqual(read('vendor/SHA256SUMS').trim().split('\n').sort(), sums.sort());
+});
+
+test('each text has a Spanish one with the same placeholders, and none is unused', async () => {
+  const { default: spanish } = await import(`data:text/javascript,${encodeURIComponent(read('locales/es.js'))}`);
+  assert.deepEqual(Object.keys(spanish).sort(), englishTexts().sort());
+  const placeholders = (text) => text.match(/{\w+}/g)?.sort();
+  for (const [english, text] of Object.entries(spanish))
+    assert.deepEqual(placeholders(text), placeholders(english), english);
+});
+
+test('each type of event has a sentence', () => {
+  const rows = readFileSync(join(ROOT, 'docs/behaviour/event-types.md'), 'utf8').matchAll(/^\| .*?`([\w.]+)` \|/gm);
+  const types = [...rows].map(([, type]) => type);
+  assert.ok(types.includes('user.login'));
+  assert.deepEqual(
+    types.filter((type) => !read('pages/audit/sentences.js').includes(`'${type}'`)),
+    [],
+  );
+});
