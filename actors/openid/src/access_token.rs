@@ -146,7 +146,7 @@ impl Provider {
         let checked = self.check(|view| {
             let client = Client::enabled(view, ClientId::of(&token.client_id), now)?;
             let client = client.filter(|client| token.owner() == Some(client.epoch.to_be_bytes()));
-            client.ok_or(Denial::Ended)?.target(view, &token.aud)?;
+            client.ok_or(Denial::Ended)?.own_access(view, None, Some(token.aud.as_str()))?;
             Ok(view.get::<SpentId>(token.revocation())?.is_none())
         });
         Ok(checked.await? == Verdict::Accepted(true))

@@ -8,8 +8,8 @@ use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
 use janua_base::error::StorageError;
 use janua_base::secret::{Purpose, Secret};
 use janua_openid_state::{
-    Client, ClientId, ClientResource, ClientSettings, CreateClient, DeleteClient, ResourceServer,
-    RotateSecret, UpdateClient,
+    Client, ClientId, ClientResource, ClientSettings, CreateClient, DeleteClient, GrantType,
+    ResourceServer, RotateSecret, Source, UpdateClient,
 };
 use janua_state::command::Rejection;
 use janua_state::pagination::{Page, PageRequest};
@@ -40,6 +40,20 @@ fn with_secret(
     let (client, secret) = accepted.with_secrets()?;
     let secret = Some(secret).filter(|secret| client.secret == Some(secret.hash()));
     Ok((client, secret))
+}
+
+/// Rejects the privileges that a self-registered client never has.
+fn check_self_registered(settings: &ClientSettings) -> Result<(), RequestError> {
+    let (field, rule) = if settings.is_first_party {
+        ("firstParty", "must be false")
+    } else if !settings.requires_pkce {
+        ("requirePkce", "must be true")
+    } else if settings.grant_types.contains(&GrantType::ClientCredentials) {
+        ("grantTypes", "must not contain client_credentials")
+    } else {
+        return Ok(());
+    };
+    Err(RequestError::field(field, format!("{rule} for a self-registered client")))
 }
 
 fn explain_organization(error: RequestError) -> RequestError {
@@ -128,9 +142,13 @@ impl Provider {
     ) -> Result<(Client, Option<Secret>), RequestError> {
         for _ in 0..MAX_ATTEMPTS {
             let updated = self.tenant.propose_with(context, async {
-                let Client { settings: before, revision, .. } = self.stored_client(id).await?;
+                let Client { settings: before, revision, source, .. } =
+                    self.stored_client(id).await?;
                 let mut settings = before.clone();
                 change(&mut settings);
+                if source != Source::Api {
+                    check_self_registered(&settings)?;
+                }
                 if let Some(resources) = resources {
                     settings.resources = self.resolve_resources(resources).await?;
                 }

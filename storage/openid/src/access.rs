@@ -2,6 +2,7 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
+use janua_state::capability::organizations::Organization;
 use janua_state::command::{ApplyError, Rejection, Reply};
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
@@ -200,6 +201,9 @@ impl Client {
         scope: Option<&str>,
         resource: Option<&str>,
     ) -> Result<(ResourceServer, Vec<String>), Failure> {
+        if let Some(organization) = self.settings.organization {
+            view.get::<Organization>(organization)?.ok_or(Denial::Ended)?;
+        }
         let (server, allowed) = match (resource, &*self.existing_resources(view)?) {
             (Some(identifier), _) => self.target(view, identifier)?,
             (None, [only]) => self.target(view, &only.identifier)?,
@@ -226,7 +230,7 @@ impl Client {
     }
 
     /// Finds a resource server that the client may use, with the allowed scopes.
-    pub fn target(
+    fn target(
         &self,
         view: &View<'_>,
         identifier: &str,

@@ -81,6 +81,23 @@ async fn an_invalid_client_or_resource_server_names_its_field() {
 }
 
 #[tokio::test]
+async fn a_self_registered_client_gains_no_privilege_by_a_change() {
+    let node = Node::start().await;
+    node.configure(json!({ "openidProvider": { "dynamicRegistration": true } })).await;
+    let metadata = json!({ "redirect_uris": [CALLBACK] });
+    let registered = node.api.post("/tenants/default/oauth/register", metadata).await;
+    let path = format!("/clients/{}", registered.member("client_id"));
+    for body in [
+        json!({ "firstParty": true }),
+        json!({ "requirePkce": false }),
+        json!({ "grantTypes": ["client_credentials"] }),
+    ] {
+        node.manage(Method::PATCH, &path, body).await.expect_error(400, "validation_error");
+    }
+    node.manage(Method::PATCH, &path, json!({ "enabled": false })).await.expect_ok(200);
+}
+
+#[tokio::test]
 async fn no_role_of_an_organization_holds_a_permission_for_clients() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
