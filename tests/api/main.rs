@@ -30,6 +30,7 @@ mod service;
 mod sessions;
 mod shutdown;
 mod single_sign_on;
+mod statistics;
 mod strangers;
 mod tenants;
 mod tls;

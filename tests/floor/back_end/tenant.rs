@@ -1,4 +1,4 @@
-//! Settings and statistics of the caller's tenant, and the operator's list of tenants.
+//! Settings of the caller's tenant, and the operator's list of tenants.
 
 use http::Request;
 use serde_json::{Value, json};
@@ -103,28 +103,6 @@ async fn a_setting_needs_the_scope_of_its_effect() {
     let rotated = data(product.send(&narrow, "POST /tenant/signing-keys/rotate", json!({})).await);
     let keys = product.call("GET /.well-known/jwks.json", Value::Null).await.json();
     assert!(keys["keys"].as_array().unwrap().iter().any(|key| key["kid"] == rotated["kid"]));
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_statistics_count_sign_ups_logins_and_failures() {
-    let product = Product::new().await;
-    product.server.log_in("alice@example.com").await;
-    for _ in 0..3 {
-        let guess = json!({ "email": "bob@example.com", "password": "wrong-password" });
-        assert_eq!(product.server.post("/auth/login", guess).await.status, 401);
-    }
-    product.must(&format!("DELETE /users/{}", product.bob.id), Value::Null).await;
-    let stats = product.get("/tenant/stats?days=90").await;
-    assert_eq!((&stats["users"], &stats["organizations"]), (&json!(1), &json!(1)));
-    let days = stats["days"].as_array().unwrap();
-    let sum = |name: &str| days.iter().map(|day| day[name].as_u64().unwrap()).sum::<u64>();
-    assert_eq!((days.len(), sum("signUps"), sum("logins"), sum("failedLogins")), (90, 2, 1, 3));
-    let created = text(&product.get("/tenant").await["createdAt"]);
-    assert!(days[88..].iter().any(|day| day["date"] == created[..10]), "{created} {stats}");
-    for days in [0, 91] {
-        let line = format!("GET /tenant/stats?days={days}");
-        product.call(&line, Value::Null).await.expect_error(400, "validation_error");
-    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
