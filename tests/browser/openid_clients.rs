@@ -30,3 +30,8 @@ fn oauth2_proxy_admits_a_user_in_chromium() {
 fn every_difference_from_oidc_provider_is_explained() {
     pass("openid", "differential.test.mjs");
 }
+
+#[test]
+fn the_requests_of_the_certification_plans_have_their_results() {
+    pass("openid", "certification.test.mjs");
+}
