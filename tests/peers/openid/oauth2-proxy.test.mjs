@@ -16,7 +16,7 @@ test('oauth2-proxy admits a user, and a logout ends both sessions', async (t) =>
   const port = await freePort();
   const proxy = `http://localhost:${port}`;
   const local = (text) =>
-    text.replaceAll('4180', port).replaceAll('http://localhost:3000', janua.node.url).replace('http://localhost:8080', upstream);
+    text.replaceAll('4180', port).replaceAll('localhost:3000', new URL(janua.issuer).host).replace('http://localhost:8080', upstream);
 
   const env = { JANUA_URL: janua.node.url, JANUA_OPERATOR_TOKEN: OPERATOR_TOKEN };
   const [, ...words] = local(codeOfGuide('oauth2-proxy.md', 'sh')).replaceAll('\\\n', '').trim().split(/\s+/);
