@@ -193,7 +193,9 @@ async fn check_roles(node: &Node, has_recent_login: bool) {
             let answer = answer(administrator.authorize(request(node, endpoint))).await;
             let case = format!("{role} {} {}: {}", endpoint.method, endpoint.path, answer.text);
             let is_stale = is_admitted && endpoint.needs_recent_login && !has_recent_login;
-            assert_eq!(answer.code() == "reauthentication_required", is_stale, "{case}");
+            let asks_for_login = answer.code() == "reauthentication_required"
+                || endpoints::is_scim(endpoint) && answer.text.contains("recent login");
+            assert_eq!(asks_for_login, is_stale, "{case}");
             assert_eq!(matches!(answer.status, 401 | 403), !is_admitted || is_stale, "{case}");
         }
     }
