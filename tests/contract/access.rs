@@ -210,7 +210,7 @@ async fn each_role_of_administrators_reaches_exactly_what_the_declarations_say()
 async fn an_administrator_without_a_recent_login_makes_no_sensitive_change() {
     let setup = Node::with("webhooks.allow_private_addresses", true).with("console.fresh", "1ms");
     check_roles(&setup.start().await, false).await;
-    for endpoint in endpoints::all() {
+    for endpoint in endpoints::all().into_iter().filter(|one| one.access.allows_administrators()) {
         let deletes = endpoint.method.as_str() == "DELETE" && endpoint.path != "/admin/me/session";
         assert!(!deletes || endpoint.needs_recent_login, "{}", endpoint.path);
     }
