@@ -86,7 +86,8 @@ async fn the_document_contains_the_api_and_no_hosted_page() {
     let document = openapi(&server).await;
     let is_wrong = |endpoint: &&Endpoint| {
         let is_page = endpoints::is_page(endpoint) || ["/", "/ui"].contains(&endpoint.path);
-        document["paths"].get(endpoint.path).is_some() == is_page
+        // The metadata of an issuer describes the endpoints for OAuth clients.
+        document["paths"].get(endpoint.path).is_some() == (is_page || endpoints::is_oauth(endpoint))
     };
     let wrong: Vec<_> = server.app.endpoints().filter(is_wrong).map(|one| one.path).collect();
     assert!(wrong.is_empty(), "{wrong:?}");
