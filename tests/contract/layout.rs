@@ -162,6 +162,7 @@ fn each_command_of_an_extension_runs_in_its_tests() {
         for path in sources(&directory) {
             let text = fs::read_to_string(path).unwrap();
             for command in text.lines().filter_map(|line| line.strip_prefix("impl Command for ")) {
+                let command = command.trim_end_matches(" {");
                 assert!(tests.contains(command), "no test of {extension} runs {command}");
             }
         }
