@@ -144,6 +144,6 @@ export class Visitor {
       return isTooWide ? [...found, 'the page is wider than the window'] : found;
     });
     const errors = this.errors.splice(0).filter((error) => !expected?.test(error));
-    assert.deepEqual([...problems, ...errors], [], `${name}: ${[...problems, ...errors].join('\n')}`);
+    assert.ok(problems.length + errors.length === 0, `${name}: ${[...problems, ...errors].join('\n')}`);
   }
 }

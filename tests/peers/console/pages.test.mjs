@@ -70,11 +70,16 @@ test('a search without a match differs from an empty list', async () => {
 
 test('each page needs at most five requests, and shows hostile text as text', async () => {
   page.on('dialog', () => assert.fail('a script has run'));
+  const blank = `${data.tenant.id}/nothing`;
+  await visitor.open(blank);
+  visitor.requests = [];
+  await visitor.reload();
+  const ofFrame = [...visitor.requests];
   let hostile = 0;
   await each(inTenant(allPages(data)), async (route) => {
+    await visitor.open(blank);
+    visitor.requests = [...ofFrame];
     await visitor.open(route);
-    visitor.requests = [];
-    await visitor.reload();
     assert.ok(visitor.requests.length <= MAX_REQUESTS, `${route}: ${visitor.requests.map((request) => request.url())}`);
     assert.equal(await page.locator('#app :is(script, [onerror], .failure)').count(), 0, route);
     assert.doesNotMatch(await page.locator('main').innerText(), /undefined|NaN|\[object |{\w+}/, route);

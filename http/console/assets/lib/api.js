@@ -7,7 +7,7 @@ const BASE = new URL('..', location.href).href.slice(0, -1);
 const CLUSTER_PATH = /^\/(admin|health)\//;
 
 /**
- * The last `ETag` of each resource. A `PATCH` sends it, so that it overwrites no change of a colleague unseen.
+ * The `ETag` of each loaded resource. A `PATCH` sends it, so that it overwrites no change of a colleague unseen.
  * @type {Map<string, string>}
  */
 const etags = new Map();
@@ -83,7 +83,7 @@ export async function send({ method, path, headers: given, body }, { isPoll, ide
   }
   // A proxy that compresses marks the tag as weak.
   const etag = response.headers.get('ETag')?.replace(/^W\//, '');
-  if (etag) etags.set(resource, etag);
+  if (etag && method === 'GET') etags.set(resource, etag);
   return content.data ?? content;
 }
 

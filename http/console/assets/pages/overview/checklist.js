@@ -94,6 +94,7 @@ function loginStep(tenant, isDone) {
   const code = `<a href="${signInUrl(tenant)}">Sign in</a>
 
 <script type="module">
+  // A first test. In production, use an SDK: it adds \`state\` and PKCE.
   const code = new URLSearchParams(location.search).get('code');
   if (code) {
     const response = await fetch('${tenant.publicUrl}/auth/oauth/exchange', {

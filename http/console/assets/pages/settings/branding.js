@@ -51,6 +51,7 @@ export function Branding({ tenant, params }) {
   const scheme = params.scheme === 'dark' ? 'dark' : 'light';
   const address = useDebounced(previewUrl(settings, { tenant: tenant.id, page, scheme }));
 
+  const save = saveSection(tenant, { title: t('Brand'), fields: FIELDS, showsDefaults: false });
   const switches = html`
     ${segments('preview', page, { 'sign-in': t('Page'), mail: t('Mail') })}
     ${segments('scheme', scheme, { light: t('Light'), dark: t('Dark') })}`;
@@ -59,13 +60,13 @@ export function Branding({ tenant, params }) {
     <${Page} title=${t('Branding')} lead=${t('The look of the hosted pages and of mails.')}>
       <div class="columns">
         <div class="stack">
-          <${FormCard} action=${saveSection(tenant, { title: t('Brand'), fields: FIELDS })} onChange=${setValues} />
+          <${FormCard} action=${save} onChange=${setValues} />
+          ${actionCard(t('Danger zone'), [restoreDefaults])}
         </div>
         <${Card} title=${t('Preview')} actions=${switches} kind="preview">
           <iframe key=${address} title=${t('Preview')} src=${address} sandbox="allow-same-origin" />
         <//>
       </div>
-      ${actionCard(t('Danger zone'), [restoreDefaults])}
     <//>`;
 }
 

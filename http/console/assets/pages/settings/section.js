@@ -7,14 +7,14 @@ import { valueAt } from '../../lib/values.js';
 /** Settings whose defaults come from `cluster.toml`. */
 const CONFIGURED = /^settings\.(tokens\.(accessTtl|sessionTtl|signingAlgorithm)|webauthn\.|mail\.from)/;
 
-/** @typedef {{ title: string, description?: string, fields: FieldOf<'PATCH /tenant'>[] }} Section */
+/** @typedef {{ title: string, description?: string, fields: FieldOf<'PATCH /tenant'>[], showsDefaults?: boolean }} Section */
 
 /**
- * Returns the action that saves a section. Each field shows its default and its source.
+ * Returns the action that saves a section. Its fields show their defaults and their sources.
  * @param {Tenant} tenant
  * @param {Section} section
  */
-export function saveSection(tenant, { title, description, fields }) {
+export function saveSection(tenant, { title, description, fields, showsDefaults = true }) {
   /** @param {string} name */
   const fallback = (name) => ({
     value: valueAt({ settings: tenant.defaults }, name),
@@ -28,7 +28,11 @@ export function saveSection(tenant, { title, description, fields }) {
     title,
     description,
     current: tenant,
-    fields: fields.map((field) => ({ isHalf: true, ...field, fallback: fallback(field.name) })),
+    fields: fields.map((field) => ({
+      isHalf: true,
+      ...field,
+      fallback: showsDefaults ? fallback(field.name) : undefined,
+    })),
     success: t('Saved {name}.', { name: title }),
   });
 }
