@@ -7,6 +7,21 @@ from pydantic import AwareDatetime, Field
 from janua._model import Model, Refreshable
 
 
+class AdministratorGrant(Model):
+    """A role of an administrator."""
+
+    role: Literal["operator", "admin", "support", "viewer"] | str
+    tenant_id: str | None = Field(..., alias="tenantId")
+    """The tenant; `null` for the role `operator`."""
+
+
+class AdministratorLink(Model):
+    """A single-use link that sets the login methods of an administrator."""
+
+    expires_at: AwareDatetime = Field(..., alias="expiresAt")
+    url: str
+
+
 class AuditEvent(Model):
     """An event in the audit log. Personal values of deleted users are null."""
 
@@ -86,6 +101,20 @@ class CheckedPermissions(Model):
     """Results of a permission check, in the order of the request."""
 
     results: list[CheckedPermission]
+
+
+class ClientResource(Model):
+    """A resource server that a client may use."""
+
+    identifier: str
+    scopes: list[str] | None = None
+    """The scopes of the resource server that the client may obtain."""
+
+
+class ClientSecret(Model):
+    """The new secret of a client."""
+
+    secret: str
 
 
 class ClusterVersion(Model):
@@ -204,19 +233,6 @@ class Event(Model):
             "api_key.created",
             "api_key.updated",
             "api_key.revoked",
-            "backup.started",
-            "backup.completed",
-            "backup.failed",
-            "backup.recovery_key_set",
-            "cluster.node_joined",
-            "cluster.node_draining",
-            "cluster.node_removed",
-            "cluster.replicas_changed",
-            "cluster.rebalanced",
-            "cluster.time_set",
-            "cluster.deliveries_paused",
-            "cluster.deliveries_resumed",
-            "cluster.operator_token_reset",
             "user.email_verified",
             "auth.password_reset",
             "user.password_changed",
@@ -268,6 +284,7 @@ class Event(Model):
             "organization.setup_completed",
             "tenant.created",
             "tenant.updated",
+            "tenant.deleted",
             "tenant.signing_keys_revoked",
             "tenant.restored",
             "user.created",
@@ -279,6 +296,16 @@ class Event(Model):
             "webhook.updated",
             "webhook.deleted",
             "webhook.disabled",
+            "client.created",
+            "client.updated",
+            "client.deleted",
+            "client.authorized",
+            "resource_server.created",
+            "resource_server.updated",
+            "resource_server.deleted",
+            "grant.created",
+            "grant.updated",
+            "grant.revoked",
         ]
         | str
     )
@@ -340,6 +367,23 @@ class FederatedUser(Model):
     first_name: str | None = Field(..., alias="firstName")
     id: str
     last_name: str | None = Field(..., alias="lastName")
+
+
+class Grant(Model):
+    """A user's authorization of a client."""
+
+    client_id: str = Field(..., alias="clientId")
+    """The id of the client, or the URL of its metadata document."""
+    client_name: str = Field(..., alias="clientName")
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    id: str
+    last_used_at: AwareDatetime = Field(..., alias="lastUsedAt")
+    """Time of the last authorization or token request."""
+    scopes: list[str]
+    user_email: str | None = Field(None, alias="userEmail")
+    """Present in the list of a client's grants, if the caller has `users:read`."""
+    user_id: str | None = Field(None, alias="userId")
+    """Present in the list of a client's grants."""
 
 
 class Health(Model):
@@ -518,6 +562,48 @@ class NodeMetrics(Model):
     """Points since the start of the node, oldest first; none if it does not respond."""
 
 
+class OAuthClient(Model):
+    """An OAuth client."""
+
+    access_ttl: int | None = Field(..., alias="accessTtl")
+    """Lifetime of access tokens in seconds; `null` for that of the tenant."""
+    auth_method: Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none"] | str = Field(
+        ..., alias="authMethod"
+    )
+    """Authentication method of a client. The two methods with a secret accept each other."""
+    backchannel_logout_uri: str | None = Field(..., alias="backchannelLogoutUri")
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    enabled: bool
+    first_party: bool = Field(..., alias="firstParty")
+    grant_types: list[
+        Literal[
+            "authorization_code", "refresh_token", "client_credentials", "urn:ietf:params:oauth:grant-type:device_code"
+        ]
+        | str
+    ] = Field(..., alias="grantTypes")
+    id: str
+    """The `client_id`."""
+    id_token_algorithm: Literal["RS256", "ES256"] | str = Field(..., alias="idTokenAlgorithm")
+    """Signature algorithm of ID tokens and logout tokens."""
+    introspects: list[str]
+    jwks: dict[str, Any] | None = Field(...)
+    jwks_uri: str | None = Field(..., alias="jwksUri")
+    logo_url: str | None = Field(..., alias="logoUrl")
+    name: str
+    organization_id: str | None = Field(..., alias="organizationId")
+    post_logout_redirect_uris: list[str] = Field(..., alias="postLogoutRedirectUris")
+    redirect_uris: list[str] = Field(..., alias="redirectUris")
+    require_dpop: bool = Field(..., alias="requireDpop")
+    require_par: bool = Field(..., alias="requirePar")
+    require_pkce: bool = Field(..., alias="requirePkce")
+    require_verified_email: bool = Field(..., alias="requireVerifiedEmail")
+    resources: list[ClientResource]
+    source: Literal["api", "registration"] | str
+    """Origin of a client."""
+    username: Literal["email", "id", "localPart"] | str
+    """Source of the claim `preferred_username`. `localPart` is not unique across domains."""
+
+
 class ObservedNode(Model):
     """A node, as the answering node observes it."""
 
@@ -691,6 +777,33 @@ class Resource(Model):
     resource_id: str = Field(..., alias="resourceId")
 
 
+class ResourceScope(Model):
+    """A scope of a resource server."""
+
+    description: str | None = None
+    """The text on the consent page."""
+    name: str
+
+
+class ResourceServer(Model):
+    """An API for which clients request access tokens."""
+
+    access_ttl: int | None = Field(..., alias="accessTtl")
+    allows_self_registered: bool = Field(..., alias="allowsSelfRegistered")
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    id: str
+    identifier: str
+    """The `aud` of its access tokens."""
+    name: str
+    scopes: list[ResourceScope]
+
+
+class ResourceServers(PageInfo):
+    """One page of resource servers."""
+
+    resource_servers: list[ResourceServer] = Field(..., alias="resourceServers")
+
+
 class Resources(PageInfo):
     """A page of the resources for which a member has permissions."""
 
@@ -769,6 +882,8 @@ class Session(Model):
 
     browser_session_id: str | None = Field(None, alias="browserSessionId")
     """The session of the browser in which an application has obtained this one."""
+    client_id: str | None = Field(None, alias="clientId")
+    """The OAuth client that holds the session for offline access."""
     created_at: AwareDatetime = Field(..., alias="createdAt")
     device_id: str = Field(..., alias="deviceId")
     expires_at: AwareDatetime = Field(..., alias="expiresAt")
@@ -852,8 +967,12 @@ class TenantProvider(Model):
 
 
 class Branding(Model):
+    dark_logo_url: str = Field(..., alias="darkLogoUrl")
+    favicon_url: str = Field(..., alias="faviconUrl")
     logo_url: str = Field(..., alias="logoUrl")
     primary_color: str = Field(..., alias="primaryColor")
+    privacy_url: str = Field(..., alias="privacyUrl")
+    terms_url: str = Field(..., alias="termsUrl")
 
 
 class Lockout(Model):
@@ -875,6 +994,12 @@ class Oauth(Model):
     require_nonce: bool = Field(..., alias="requireNonce")
     trust_email: bool = Field(..., alias="trustEmail")
     trusted_audiences: list[str] = Field(..., alias="trustedAudiences")
+
+
+class OpenidProvider(Model):
+    client_metadata_documents: bool = Field(..., alias="clientMetadataDocuments")
+    dynamic_registration: bool = Field(..., alias="dynamicRegistration")
+    offline_ttl: int = Field(..., alias="offlineTtl")
 
 
 class Organizations1(Model):
@@ -907,6 +1032,7 @@ class Webauthn(Model):
 
 class TenantSettings(Model):
     allowed_origins: list[str] = Field(..., alias="allowedOrigins")
+    application_url: str = Field(..., alias="applicationUrl")
     audit_retention_days: int = Field(..., alias="auditRetentionDays")
     branding: Branding
     hide_existing_accounts: bool = Field(..., alias="hideExistingAccounts")
@@ -914,10 +1040,12 @@ class TenantSettings(Model):
     magic_link_signup: bool = Field(..., alias="magicLinkSignup")
     mail: Mail
     oauth: dict[str, Oauth]
+    openid_provider: OpenidProvider = Field(..., alias="openidProvider")
     organizations: Organizations1
     passwords: Passwords
     redirect_urls: list[str] = Field(..., alias="redirectUrls")
     registration: Literal["open", "invite", "closed"] | str
+    require_verified_email: bool = Field(..., alias="requireVerifiedEmail")
     sms: Sms
     tokens: Tokens
     webauthn: Webauthn
@@ -995,6 +1123,25 @@ class Verified(Model):
     """Always true: an invalid signature is an error."""
 
 
+class Administrator(Model):
+    """An administrator of the console."""
+
+    created_at: AwareDatetime = Field(..., alias="createdAt")
+    email: str
+    grants: list[AdministratorGrant]
+    id: str
+    last_login_at: AwareDatetime | None = Field(..., alias="lastLoginAt")
+    methods: list[Literal["passkey", "password", "totp"] | str]
+    name: str
+    status: Literal["invited", "active"] | str
+
+
+class Administrators(PageInfo):
+    """A page of administrators."""
+
+    administrators: list[Administrator]
+
+
 class ApiKey(Model):
     """An API key."""
 
@@ -1068,6 +1215,19 @@ class Backups(PageInfo):
 
     backups: list[Backup]
     schedule: BackupSchedule | None = Field(...)
+
+
+class ClientWithSecret(OAuthClient):
+    """A client with its new secret."""
+
+    secret: str | None = None
+    """Returned only once, when the client receives a method with a secret."""
+
+
+class Clients(PageInfo):
+    """One page of clients."""
+
+    clients: list[OAuthClient]
 
 
 class ClusterElection(Model):
@@ -1298,6 +1458,12 @@ class FederatedLogIn(Model):
     user: FederatedUser
 
 
+class Grants(PageInfo):
+    """One page of grants."""
+
+    grants: list[Grant]
+
+
 class IdentityList(Model):
     """The identities of the user."""
 
@@ -1337,6 +1503,13 @@ class Invitations(PageInfo):
     """A page of invitations."""
 
     invites: list[Invitation]
+
+
+class InvitedAdministrator(Administrator):
+    """An invited administrator."""
+
+    link: AdministratorLink | None = None
+    """The mailed link of a new account. Only an operator receives it."""
 
 
 class JoinedOrganization(Model):

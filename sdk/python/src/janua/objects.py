@@ -124,6 +124,8 @@ class Invitation(SentInvitation):
 
 
 class ManagedUser(Profile):
+    appMetadata: dict[str, Any]
+    """Custom data that only servers change."""
     deviceCount: int
     externalId: str | None
     """Id in another system."""
@@ -131,6 +133,8 @@ class ManagedUser(Profile):
     lockedUntil: str | None
     """End of the lockout after too many wrong passwords. Until then every password is rejected."""
     passkeyCount: int
+    providers: list[str]
+    """The providers and connections at which an account is linked."""
     sessionCount: int
     status: Literal["active", "suspended"] | str
     """Status of an account."""
@@ -156,14 +160,20 @@ class Organization(ServerFields):
 
 class Webhook(TypedDict):
     active: bool
+    backlog: int
+    """Number of its events that have had no attempt yet."""
     createdAt: str
     description: NotRequired[str]
     disabledAt: NotRequired[str]
     """Time at which it was switched off, because all deliveries had failed for five days."""
     events: list[str]
+    failingSince: str | None
+    """Time of the first failed attempt after the last successful one."""
     headerNames: NotRequired[list[str]]
     """Names of the further headers of deliveries. Absent if there are none."""
     id: str
+    lastSuccessAt: str | None
+    """Time of the last successful attempt."""
     ordering: Literal["strict", "window", "none"] | str
     """Rule for the events after a failed delivery."""
     organizationId: NotRequired[str]

@@ -136,6 +136,14 @@ class CheckPermissionsRequest(TypedDict):
     permissions: list[str]
 
 
+class ClientResource(TypedDict):
+    """A resource server that a client may use."""
+
+    identifier: str
+    scopes: NotRequired[list[str]]
+    """The scopes of the resource server that the client may obtain."""
+
+
 class CodeRequest(TypedDict):
     """Request with a second-factor code."""
 
@@ -194,48 +202,55 @@ class CreateApiKeyRequest(TypedDict):
         list[
             Literal[
                 "*",
-                "users:*",
-                "organizations:*",
-                "members:*",
-                "invites:*",
-                "roles:*",
-                "settings:*",
-                "billing:*",
-                "webhooks:*",
+                "analytics:*",
                 "api_keys:*",
                 "audit:*",
-                "scim:*",
-                "content:*",
-                "analytics:*",
+                "billing:*",
                 "campaigns:*",
-                "users:read",
-                "users:write",
-                "users:delete",
-                "organizations:read",
-                "organizations:write",
-                "organizations:delete",
-                "members:read",
-                "members:write",
-                "invites:read",
-                "invites:write",
-                "roles:read",
-                "roles:write",
-                "settings:read",
-                "settings:write",
-                "billing:read",
-                "billing:write",
-                "webhooks:read",
-                "webhooks:write",
+                "clients:*",
+                "content:*",
+                "invites:*",
+                "members:*",
+                "organizations:*",
+                "roles:*",
+                "scim:*",
+                "settings:*",
+                "tenant:*",
+                "users:*",
+                "webhooks:*",
+                "analytics:read",
                 "api_keys:read",
                 "api_keys:write",
                 "audit:read",
-                "scim:read",
-                "scim:write",
-                "content:read",
-                "content:write",
-                "analytics:read",
+                "billing:read",
+                "billing:write",
                 "campaigns:read",
                 "campaigns:write",
+                "clients:read",
+                "clients:write",
+                "content:read",
+                "content:write",
+                "invites:read",
+                "invites:write",
+                "members:read",
+                "members:write",
+                "organizations:delete",
+                "organizations:read",
+                "organizations:write",
+                "roles:read",
+                "roles:write",
+                "scim:read",
+                "scim:write",
+                "settings:read",
+                "settings:write",
+                "tenant:read",
+                "tenant:write",
+                "users:delete",
+                "users:read",
+                "users:support",
+                "users:write",
+                "webhooks:read",
+                "webhooks:write",
             ]
             | str
         ]
@@ -289,11 +304,12 @@ class CreateWebhookRequest(TypedDict):
             "*",
             "api_key.*",
             "auth.*",
-            "backup.*",
-            "cluster.*",
+            "client.*",
+            "grant.*",
             "group.*",
             "organization.*",
             "permission.*",
+            "resource_server.*",
             "role.*",
             "session.*",
             "tenant.*",
@@ -302,19 +318,6 @@ class CreateWebhookRequest(TypedDict):
             "api_key.created",
             "api_key.updated",
             "api_key.revoked",
-            "backup.started",
-            "backup.completed",
-            "backup.failed",
-            "backup.recovery_key_set",
-            "cluster.node_joined",
-            "cluster.node_draining",
-            "cluster.node_removed",
-            "cluster.replicas_changed",
-            "cluster.rebalanced",
-            "cluster.time_set",
-            "cluster.deliveries_paused",
-            "cluster.deliveries_resumed",
-            "cluster.operator_token_reset",
             "user.email_verified",
             "auth.password_reset",
             "user.password_changed",
@@ -366,6 +369,7 @@ class CreateWebhookRequest(TypedDict):
             "organization.setup_completed",
             "tenant.created",
             "tenant.updated",
+            "tenant.deleted",
             "tenant.signing_keys_revoked",
             "tenant.restored",
             "user.created",
@@ -377,6 +381,16 @@ class CreateWebhookRequest(TypedDict):
             "webhook.updated",
             "webhook.deleted",
             "webhook.disabled",
+            "client.created",
+            "client.updated",
+            "client.deleted",
+            "client.authorized",
+            "resource_server.created",
+            "resource_server.updated",
+            "resource_server.deleted",
+            "grant.created",
+            "grant.updated",
+            "grant.revoked",
         ]
         | str
     ]
@@ -467,6 +481,14 @@ class ForgotPasswordRequest(TypedDict):
     """Email address"""
 
 
+class GrantRequest(TypedDict):
+    """A role to grant."""
+
+    role: Literal["operator", "admin", "support", "viewer"] | str
+    tenant_id: NotRequired[str | None]
+    """The tenant. Only the role `operator` has none."""
+
+
 class GrantResourceRequest(TypedDict):
     """Request to set the permissions of a member for a resource."""
 
@@ -481,6 +503,17 @@ class ImportedIdentity(TypedDict):
     """A built-in provider, or one that the tenant has configured."""
     subject: str
     """The permanent id of the account at the provider (`sub`)."""
+
+
+class InviteAdministratorRequest(TypedDict):
+    """Request to invite an administrator."""
+
+    email: str
+    """Email address"""
+    grants: list[GrantRequest]
+    """Each grant replaces the role in its tenant."""
+    name: NotRequired[str | None]
+    """Name of a new account; by default, the local part of the address."""
 
 
 class InviteRequest(TypedDict):
@@ -619,6 +652,14 @@ class ResetPasswordRequest(TypedDict):
     token: str
 
 
+class ResourceScope(TypedDict):
+    """A scope of a resource server."""
+
+    description: NotRequired[str]
+    """The text on the consent page."""
+    name: str
+
+
 class Selection(TypedDict):
     """Requirements for the authenticator that creates the passkey."""
 
@@ -699,8 +740,12 @@ class SignedResponse(TypedDict):
 
 
 class Branding(TypedDict):
+    dark_logo_url: NotRequired[str | None]
+    favicon_url: NotRequired[str | None]
     logo_url: NotRequired[str | None]
     primary_color: NotRequired[str | None]
+    privacy_url: NotRequired[str | None]
+    terms_url: NotRequired[str | None]
 
 
 class Lockout(TypedDict):
@@ -723,6 +768,12 @@ class Oauth(TypedDict):
     require_nonce: NotRequired[bool | None]
     trust_email: NotRequired[bool | None]
     trusted_audiences: NotRequired[list[str] | None]
+
+
+class OpenidProvider(TypedDict):
+    client_metadata_documents: NotRequired[bool | None]
+    dynamic_registration: NotRequired[bool | None]
+    offline_ttl: NotRequired[int | None]
 
 
 class Organizations(TypedDict):
@@ -756,6 +807,7 @@ class Webauthn(TypedDict):
 
 class TenantSettingsRequest(TypedDict):
     allowed_origins: NotRequired[list[str] | None]
+    application_url: NotRequired[str | None]
     audit_retention_days: NotRequired[int | None]
     branding: NotRequired[Branding | None]
     hide_existing_accounts: NotRequired[bool | None]
@@ -763,10 +815,12 @@ class TenantSettingsRequest(TypedDict):
     magic_link_signup: NotRequired[bool | None]
     mail: NotRequired[Mail | None]
     oauth: NotRequired[dict[str, Oauth | None] | None]
+    openid_provider: NotRequired[OpenidProvider | None]
     organizations: NotRequired[Organizations | None]
     passwords: NotRequired[Passwords | None]
     redirect_urls: NotRequired[list[str] | None]
     registration: NotRequired[Literal["open", "invite", "closed"] | str | None]
+    require_verified_email: NotRequired[bool | None]
     sms: NotRequired[Sms | None]
     tokens: NotRequired[Tokens | None]
     webauthn: NotRequired[Webauthn | None]
@@ -791,6 +845,14 @@ class UnlinkProviderRequest(TypedDict):
     password: NotRequired[str | None]
 
 
+class UpdateAdministratorRequest(TypedDict):
+    """Changes to an administrator."""
+
+    grants: NotRequired[list[GrantRequest] | None]
+    """Replaces all grants that the caller can see."""
+    name: NotRequired[str | None]
+
+
 class UpdateApiKeyRequest(TypedDict):
     """Changes to an API key: absent fields stay unchanged, `null` clears a field."""
 
@@ -801,48 +863,55 @@ class UpdateApiKeyRequest(TypedDict):
         list[
             Literal[
                 "*",
-                "users:*",
-                "organizations:*",
-                "members:*",
-                "invites:*",
-                "roles:*",
-                "settings:*",
-                "billing:*",
-                "webhooks:*",
+                "analytics:*",
                 "api_keys:*",
                 "audit:*",
-                "scim:*",
-                "content:*",
-                "analytics:*",
+                "billing:*",
                 "campaigns:*",
-                "users:read",
-                "users:write",
-                "users:delete",
-                "organizations:read",
-                "organizations:write",
-                "organizations:delete",
-                "members:read",
-                "members:write",
-                "invites:read",
-                "invites:write",
-                "roles:read",
-                "roles:write",
-                "settings:read",
-                "settings:write",
-                "billing:read",
-                "billing:write",
-                "webhooks:read",
-                "webhooks:write",
+                "clients:*",
+                "content:*",
+                "invites:*",
+                "members:*",
+                "organizations:*",
+                "roles:*",
+                "scim:*",
+                "settings:*",
+                "tenant:*",
+                "users:*",
+                "webhooks:*",
+                "analytics:read",
                 "api_keys:read",
                 "api_keys:write",
                 "audit:read",
-                "scim:read",
-                "scim:write",
-                "content:read",
-                "content:write",
-                "analytics:read",
+                "billing:read",
+                "billing:write",
                 "campaigns:read",
                 "campaigns:write",
+                "clients:read",
+                "clients:write",
+                "content:read",
+                "content:write",
+                "invites:read",
+                "invites:write",
+                "members:read",
+                "members:write",
+                "organizations:delete",
+                "organizations:read",
+                "organizations:write",
+                "roles:read",
+                "roles:write",
+                "scim:read",
+                "scim:write",
+                "settings:read",
+                "settings:write",
+                "tenant:read",
+                "tenant:write",
+                "users:delete",
+                "users:read",
+                "users:support",
+                "users:write",
+                "webhooks:read",
+                "webhooks:write",
             ]
             | str
         ]
@@ -901,6 +970,19 @@ class UpdateRequest(TypedDict):
     phone_number: NotRequired[str | None]
 
 
+class UpdateResourceServerRequest(TypedDict):
+    """Changes of a resource server: absent fields stay unchanged."""
+
+    access_ttl: NotRequired[int | None]
+    """Lifetime of its access tokens in seconds; `null` for that of the client or the tenant."""
+    allows_self_registered: NotRequired[bool | None]
+    identifier: NotRequired[str | None]
+    """Only the present identifier is accepted."""
+    name: NotRequired[str | None]
+    scopes: NotRequired[list[ResourceScope] | None]
+    """Scopes that replace all others."""
+
+
 class UpdateRoleRequest(TypedDict):
     """Changes to a role: absent fields stay unchanged."""
 
@@ -945,11 +1027,12 @@ class UpdateWebhookRequest(TypedDict):
                 "*",
                 "api_key.*",
                 "auth.*",
-                "backup.*",
-                "cluster.*",
+                "client.*",
+                "grant.*",
                 "group.*",
                 "organization.*",
                 "permission.*",
+                "resource_server.*",
                 "role.*",
                 "session.*",
                 "tenant.*",
@@ -958,19 +1041,6 @@ class UpdateWebhookRequest(TypedDict):
                 "api_key.created",
                 "api_key.updated",
                 "api_key.revoked",
-                "backup.started",
-                "backup.completed",
-                "backup.failed",
-                "backup.recovery_key_set",
-                "cluster.node_joined",
-                "cluster.node_draining",
-                "cluster.node_removed",
-                "cluster.replicas_changed",
-                "cluster.rebalanced",
-                "cluster.time_set",
-                "cluster.deliveries_paused",
-                "cluster.deliveries_resumed",
-                "cluster.operator_token_reset",
                 "user.email_verified",
                 "auth.password_reset",
                 "user.password_changed",
@@ -1022,6 +1092,7 @@ class UpdateWebhookRequest(TypedDict):
                 "organization.setup_completed",
                 "tenant.created",
                 "tenant.updated",
+                "tenant.deleted",
                 "tenant.signing_keys_revoked",
                 "tenant.restored",
                 "user.created",
@@ -1033,6 +1104,16 @@ class UpdateWebhookRequest(TypedDict):
                 "webhook.updated",
                 "webhook.deleted",
                 "webhook.disabled",
+                "client.created",
+                "client.updated",
+                "client.deleted",
+                "client.authorized",
+                "resource_server.created",
+                "resource_server.updated",
+                "resource_server.deleted",
+                "grant.created",
+                "grant.updated",
+                "grant.revoked",
             ]
             | str
         ]
@@ -1047,6 +1128,14 @@ class UpdateWebhookRequest(TypedDict):
     """A new secret, which replaces the old one at once."""
     url: NotRequired[str | None]
     """URL of the endpoint. Another URL removes the headers, unless the request contains them."""
+
+
+class VerifyEmailLinkRequest(TypedDict):
+    """Request to verify an address with the token of a mail, without a login."""
+
+    password: NotRequired[str | None]
+    """Password of the account. It proves that the reader of the mail uses the account."""
+    token: str
 
 
 class VerifyEmailRequest(TypedDict):
@@ -1077,6 +1166,22 @@ class VerifyWebhookRequest(TypedDict):
     timestamp: str | int
     webhook_id: str
     """The webhook that has received it."""
+
+
+class AdministratorsQuery(TypedDict):
+    """Parameters of `GET /admin/administrators`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    email: NotRequired[str]
+    """Selects the administrator with this address."""
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
 
 
 class BackupsQuery(TypedDict):
@@ -1228,6 +1333,34 @@ class SsoQuery(TypedDict):
     """Id of the tenant, for browsers that cannot send `X-Tenant-ID`."""
 
 
+class ClientsQuery(TypedDict):
+    """Parameters of `GET /clients`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
+
+
+class GrantsQuery(TypedDict):
+    """Parameters of `GET /clients/{clientId}/grants`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
+
+
 class EventsQuery(TypedDict):
     """Parameters of `GET /events`."""
 
@@ -1346,6 +1479,20 @@ class ResourcesQuery(TypedDict):
     """Number of items to skip."""
 
 
+class ResourceServersQuery(TypedDict):
+    """Parameters of `GET /resource-servers`."""
+
+    cursor: NotRequired[str]
+    """
+    The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+    added or removed in the meantime.
+    """
+    limit: NotRequired[int]
+    """Maximum number of items; 50 by default."""
+    offset: NotRequired[int]
+    """Number of items to skip."""
+
+
 class ScimGroupsQuery(TypedDict):
     """Parameters of `GET /scim/v2/Groups`."""
 
@@ -1420,6 +1567,15 @@ class UsersQuery(TypedDict):
     """Part of the email address, name or phone number, regardless of case, or the user's id. A user's whole address finds only that user."""
     status: NotRequired[Literal["active", "suspended"] | str]
     """Status of the account."""
+
+
+class ImportQuery(TypedDict):
+    """Parameters of `POST /users/import`."""
+
+    dry_run: NotRequired[bool]
+    """Returns the result of the import, and writes nothing."""
+    report: NotRequired[bool]
+    """Adds `results`, with one entry for each line. The body then has at most 10,000 lines."""
 
 
 class ExportQuery(TypedDict):
@@ -1503,6 +1659,60 @@ class BeginRegistrationRequest(TypedDict):
     """Current password, for a session without a recent login and without a second factor."""
 
 
+class ClientRequest(TypedDict):
+    """The fields of a client. A new client needs `name`; in a change, absent fields stay unchanged."""
+
+    access_ttl: NotRequired[int | None]
+    """Lifetime of access tokens in seconds; `null` for that of the tenant."""
+    auth_method: NotRequired[
+        Literal["client_secret_basic", "client_secret_post", "private_key_jwt", "none"] | str | None
+    ]
+    """Authentication method of a client. The two methods with a secret accept each other."""
+    backchannel_logout_uri: NotRequired[str | None]
+    """URL that receives a logout token when a session ends."""
+    enabled: NotRequired[bool | None]
+    """True by default. Disabling a client ends all its tokens."""
+    first_party: NotRequired[bool | None]
+    """True if users are not asked for consent."""
+    grant_types: NotRequired[
+        list[
+            Literal[
+                "authorization_code",
+                "refresh_token",
+                "client_credentials",
+                "urn:ietf:params:oauth:grant-type:device_code",
+            ]
+            | str
+        ]
+        | None
+    ]
+    """`authorization_code` and `refresh_token` by default."""
+    id_token_algorithm: NotRequired[Literal["RS256", "ES256"] | str | None]
+    """Signature algorithm of ID tokens and logout tokens."""
+    introspects: NotRequired[list[str] | None]
+    """Identifiers of the resource servers whose access tokens the client may introspect."""
+    jwks: NotRequired[dict[str, Any] | None]
+    """Public keys for `private_key_jwt`, as a JWK Set."""
+    jwks_uri: NotRequired[str | None]
+    """URL of that set, instead of `jwks`."""
+    logo_url: NotRequired[str | None]
+    name: NotRequired[str | None]
+    """The name on the consent page."""
+    organization_id: NotRequired[str | None]
+    """The only organization whose members may use the client."""
+    post_logout_redirect_uris: NotRequired[list[str] | None]
+    redirect_uris: NotRequired[list[str] | None]
+    """URIs with `https`, with `http` on loopback, or with the private scheme of an application."""
+    require_dpop: NotRequired[bool | None]
+    require_par: NotRequired[bool | None]
+    require_pkce: NotRequired[bool | None]
+    require_verified_email: NotRequired[bool | None]
+    """True by default: users verify their address before the client receives a code."""
+    resources: NotRequired[list[ClientResource] | None]
+    username: NotRequired[Literal["email", "id", "localPart"] | str | None]
+    """Source of the claim `preferred_username`. `localPart` is not unique across domains."""
+
+
 class ConfigureRequest(TypedDict):
     """Changes to a tenant."""
 
@@ -1532,6 +1742,19 @@ class CreateOrganizationRequest(TypedDict):
     """Name in URLs, unique in the tenant. It is derived from the name if it is absent."""
     subscription_status: NotRequired[str | None]
     """Status of the subscription. It is ignored unless a server sends it."""
+
+
+class CreateResourceServerRequest(TypedDict):
+    """Request to create a resource server."""
+
+    access_ttl: NotRequired[int | None]
+    """Lifetime of its access tokens in seconds, instead of that of the client or the tenant."""
+    allows_self_registered: NotRequired[bool | None]
+    """True if self-registered clients may use it, with all its scopes."""
+    identifier: str
+    """The `aud` of its access tokens: an absolute URI without a fragment. It cannot be changed."""
+    name: str
+    scopes: NotRequired[list[ResourceScope] | None]
 
 
 class CreateTenantRequest(TypedDict):

@@ -3,9 +3,14 @@ import type * as types from './types.gen.js';
 
 /** The operations of the API by method and path. */
 export interface Operations {
+  'DELETE /admin/administrators/{administratorId}': { input: types.DeleteAdminAdministratorsAdministratorIdData; output: types.DeleteAdminAdministratorsAdministratorIdResponse };
   'DELETE /admin/cluster/nodes/{id}': { input: types.DeleteAdminClusterNodesIdData; output: types.DeleteAdminClusterNodesIdResponse };
+  'DELETE /admin/me/passkeys/{credentialId}': { input: types.DeleteAdminMePasskeysCredentialIdData; output: types.DeleteAdminMePasskeysCredentialIdResponse };
+  'DELETE /admin/me/session': { input: types.DeleteAdminMeSessionData; output: types.DeleteAdminMeSessionResponse };
+  'DELETE /admin/me/sessions/{sessionId}': { input: types.DeleteAdminMeSessionsSessionIdData; output: types.DeleteAdminMeSessionsSessionIdResponse };
   'DELETE /admin/tenants/{tenantId}': { input: types.DeleteAdminTenantsTenantIdData; output: types.DeleteAdminTenantsTenantIdResponse };
   'DELETE /api-keys/{keyId}': { input: types.DeleteApiKeysKeyIdData; output: types.DeleteApiKeysKeyIdResponse };
+  'DELETE /clients/{clientId}': { input: types.DeleteClientsClientIdData; output: types.DeleteClientsClientIdResponse };
   'DELETE /organizations/{orgId}': { input: types.DeleteOrganizationsOrgIdData; output: types.DeleteOrganizationsOrgIdResponse };
   'DELETE /organizations/{orgId}/connections/{connectionId}': { input: types.DeleteOrganizationsOrgIdConnectionsConnectionIdData; output: types.DeleteOrganizationsOrgIdConnectionsConnectionIdResponse };
   'DELETE /organizations/{orgId}/domains/{domain}': { input: types.DeleteOrganizationsOrgIdDomainsDomainData; output: types.DeleteOrganizationsOrgIdDomainsDomainResponse };
@@ -16,6 +21,7 @@ export interface Operations {
   'DELETE /organizations/{orgId}/setup-links': { input: types.DeleteOrganizationsOrgIdSetupLinksData; output: types.DeleteOrganizationsOrgIdSetupLinksResponse };
   'DELETE /passkeys/{credentialId}': { input: types.DeletePasskeysCredentialIdData; output: types.DeletePasskeysCredentialIdResponse };
   'DELETE /permissions/{permissionId}': { input: types.DeletePermissionsPermissionIdData; output: types.DeletePermissionsPermissionIdResponse };
+  'DELETE /resource-servers/{resourceServerId}': { input: types.DeleteResourceServersResourceServerIdData; output: types.DeleteResourceServersResourceServerIdResponse };
   'DELETE /roles/{roleId}': { input: types.DeleteRolesRoleIdData; output: types.DeleteRolesRoleIdResponse };
   'DELETE /roles/{roleId}/members/{userId}': { input: types.DeleteRolesRoleIdMembersUserIdData; output: types.DeleteRolesRoleIdMembersUserIdResponse };
   'DELETE /scim/v2/Groups/{groupId}': { input: types.DeleteScimV2GroupsGroupIdData; output: types.DeleteScimV2GroupsGroupIdResponse };
@@ -23,9 +29,11 @@ export interface Operations {
   'DELETE /sessions': { input: types.DeleteSessionsData; output: types.DeleteSessionsResponse };
   'DELETE /sessions/{sessionId}': { input: types.DeleteSessionsSessionIdData; output: types.DeleteSessionsSessionIdResponse };
   'DELETE /users/me': { input: types.DeleteUsersMeData; output: types.DeleteUsersMeResponse };
+  'DELETE /users/me/grants/{grantId}': { input: types.DeleteUsersMeGrantsGrantIdData; output: types.DeleteUsersMeGrantsGrantIdResponse };
   'DELETE /users/me/identities/{provider}': { input: types.DeleteUsersMeIdentitiesProviderData; output: types.DeleteUsersMeIdentitiesProviderResponse };
   'DELETE /users/me/mfa/totp': { input: types.DeleteUsersMeMfaTotpData; output: types.DeleteUsersMeMfaTotpResponse };
   'DELETE /users/{userId}': { input: types.DeleteUsersUserIdData; output: types.DeleteUsersUserIdResponse };
+  'DELETE /users/{userId}/grants/{grantId}': { input: types.DeleteUsersUserIdGrantsGrantIdData; output: types.DeleteUsersUserIdGrantsGrantIdResponse };
   'DELETE /users/{userId}/identities/{provider}': { input: types.DeleteUsersUserIdIdentitiesProviderData; output: types.DeleteUsersUserIdIdentitiesProviderResponse };
   'DELETE /users/{userId}/mfa': { input: types.DeleteUsersUserIdMfaData; output: types.DeleteUsersUserIdMfaResponse };
   'DELETE /users/{userId}/passkeys/{credentialId}': { input: types.DeleteUsersUserIdPasskeysCredentialIdData; output: types.DeleteUsersUserIdPasskeysCredentialIdResponse };
@@ -34,12 +42,16 @@ export interface Operations {
   'DELETE /webhooks/{webhookId}': { input: types.DeleteWebhooksWebhookIdData; output: types.DeleteWebhooksWebhookIdResponse };
   'GET /.well-known/audit-keys.json': { input: types.GetWellKnownAuditKeysJsonData; output: types.GetWellKnownAuditKeysJsonResponse };
   'GET /.well-known/jwks.json': { input: types.GetWellKnownJwksJsonData; output: types.GetWellKnownJwksJsonResponse };
+  'GET /admin/administrators': { input: types.GetAdminAdministratorsData; output: types.GetAdminAdministratorsResponse };
   'GET /admin/backup': { input: types.GetAdminBackupData; output: types.GetAdminBackupResponse };
   'GET /admin/backup/recovery-key': { input: types.GetAdminBackupRecoveryKeyData; output: types.GetAdminBackupRecoveryKeyResponse };
   'GET /admin/backups': { input: types.GetAdminBackupsData; output: types.GetAdminBackupsResponse };
   'GET /admin/cluster': { input: types.GetAdminClusterData; output: types.GetAdminClusterResponse };
   'GET /admin/cluster/metrics': { input: types.GetAdminClusterMetricsData; output: types.GetAdminClusterMetricsResponse };
   'GET /admin/mail': { input: types.GetAdminMailData; output: types.GetAdminMailResponse };
+  'GET /admin/me': { input: types.GetAdminMeData; output: types.GetAdminMeResponse };
+  'GET /admin/me/passkeys': { input: types.GetAdminMePasskeysData; output: types.GetAdminMePasskeysResponse };
+  'GET /admin/me/sessions': { input: types.GetAdminMeSessionsData; output: types.GetAdminMeSessionsResponse };
   'GET /admin/outbox': { input: types.GetAdminOutboxData; output: types.GetAdminOutboxResponse };
   'GET /admin/tenants': { input: types.GetAdminTenantsData; output: types.GetAdminTenantsResponse };
   'GET /admin/tenants/{tenantId}': { input: types.GetAdminTenantsTenantIdData; output: types.GetAdminTenantsTenantIdResponse };
@@ -55,6 +67,9 @@ export interface Operations {
   'GET /auth/oauth/{provider}': { input: types.GetAuthOauthProviderData; output: void };
   'GET /auth/oauth/{provider}/callback': { input: types.GetAuthOauthProviderCallbackData; output: void };
   'GET /auth/sso/{connectionId}': { input: types.GetAuthSsoConnectionIdData; output: void };
+  'GET /clients': { input: types.GetClientsData; output: types.GetClientsResponse };
+  'GET /clients/{clientId}': { input: types.GetClientsClientIdData; output: types.GetClientsClientIdResponse };
+  'GET /clients/{clientId}/grants': { input: types.GetClientsClientIdGrantsData; output: types.GetClientsClientIdGrantsResponse };
   'GET /docs': { input: types.GetDocsData; output: types.GetDocsResponse };
   'GET /docs/{file}': { input: types.GetDocsFileData; output: types.GetDocsFileResponse };
   'GET /events': { input: types.GetEventsData; output: types.GetEventsResponse };
@@ -79,6 +94,8 @@ export interface Operations {
   'GET /passkeys': { input: types.GetPasskeysData; output: types.GetPasskeysResponse };
   'GET /permissions': { input: types.GetPermissionsData; output: types.GetPermissionsResponse };
   'GET /postman/collection.json': { input: types.GetPostmanCollectionJsonData; output: types.GetPostmanCollectionJsonResponse };
+  'GET /resource-servers': { input: types.GetResourceServersData; output: types.GetResourceServersResponse };
+  'GET /resource-servers/{resourceServerId}': { input: types.GetResourceServersResourceServerIdData; output: types.GetResourceServersResourceServerIdResponse };
   'GET /roles': { input: types.GetRolesData; output: types.GetRolesResponse };
   'GET /roles/{roleId}': { input: types.GetRolesRoleIdData; output: types.GetRolesRoleIdResponse };
   'GET /scim/v2/Groups': { input: types.GetScimV2GroupsData; output: types.GetScimV2GroupsResponse };
@@ -98,10 +115,12 @@ export interface Operations {
   'GET /users': { input: types.GetUsersData; output: types.GetUsersResponse };
   'GET /users/me': { input: types.GetUsersMeData; output: types.GetUsersMeResponse };
   'GET /users/me/export': { input: types.GetUsersMeExportData; output: types.GetUsersMeExportResponse };
+  'GET /users/me/grants': { input: types.GetUsersMeGrantsData; output: types.GetUsersMeGrantsResponse };
   'GET /users/me/identities': { input: types.GetUsersMeIdentitiesData; output: types.GetUsersMeIdentitiesResponse };
   'GET /users/me/invitations': { input: types.GetUsersMeInvitationsData; output: types.GetUsersMeInvitationsResponse };
   'GET /users/me/mfa': { input: types.GetUsersMeMfaData; output: types.GetUsersMeMfaResponse };
   'GET /users/{userId}': { input: types.GetUsersUserIdData; output: types.GetUsersUserIdResponse };
+  'GET /users/{userId}/grants': { input: types.GetUsersUserIdGrantsData; output: types.GetUsersUserIdGrantsResponse };
   'GET /users/{userId}/identities': { input: types.GetUsersUserIdIdentitiesData; output: types.GetUsersUserIdIdentitiesResponse };
   'GET /users/{userId}/mfa': { input: types.GetUsersUserIdMfaData; output: types.GetUsersUserIdMfaResponse };
   'GET /users/{userId}/organizations': { input: types.GetUsersUserIdOrganizationsData; output: types.GetUsersUserIdOrganizationsResponse };
@@ -112,19 +131,25 @@ export interface Operations {
   'GET /webhooks/event-types': { input: types.GetWebhooksEventTypesData; output: types.GetWebhooksEventTypesResponse };
   'GET /webhooks/{webhookId}': { input: types.GetWebhooksWebhookIdData; output: types.GetWebhooksWebhookIdResponse };
   'GET /webhooks/{webhookId}/deliveries': { input: types.GetWebhooksWebhookIdDeliveriesData; output: types.GetWebhooksWebhookIdDeliveriesResponse };
+  'PATCH /admin/administrators/{administratorId}': { input: types.PatchAdminAdministratorsAdministratorIdData; output: types.PatchAdminAdministratorsAdministratorIdResponse };
   'PATCH /admin/cluster': { input: types.PatchAdminClusterData; output: types.PatchAdminClusterResponse };
   'PATCH /admin/tenants/{tenantId}': { input: types.PatchAdminTenantsTenantIdData; output: types.PatchAdminTenantsTenantIdResponse };
   'PATCH /api-keys/{keyId}': { input: types.PatchApiKeysKeyIdData; output: types.PatchApiKeysKeyIdResponse };
+  'PATCH /clients/{clientId}': { input: types.PatchClientsClientIdData; output: types.PatchClientsClientIdResponse };
   'PATCH /organizations/{orgId}': { input: types.PatchOrganizationsOrgIdData; output: types.PatchOrganizationsOrgIdResponse };
   'PATCH /organizations/{orgId}/connections/{connectionId}': { input: types.PatchOrganizationsOrgIdConnectionsConnectionIdData; output: types.PatchOrganizationsOrgIdConnectionsConnectionIdResponse };
   'PATCH /passkeys/{credentialId}': { input: types.PatchPasskeysCredentialIdData; output: types.PatchPasskeysCredentialIdResponse };
   'PATCH /permissions/{permissionId}': { input: types.PatchPermissionsPermissionIdData; output: types.PatchPermissionsPermissionIdResponse };
+  'PATCH /resource-servers/{resourceServerId}': { input: types.PatchResourceServersResourceServerIdData; output: types.PatchResourceServersResourceServerIdResponse };
   'PATCH /roles/{roleId}': { input: types.PatchRolesRoleIdData; output: types.PatchRolesRoleIdResponse };
   'PATCH /scim/v2/Groups/{groupId}': { input: types.PatchScimV2GroupsGroupIdData; output: types.PatchScimV2GroupsGroupIdResponse };
   'PATCH /scim/v2/Users/{userId}': { input: types.PatchScimV2UsersUserIdData; output: types.PatchScimV2UsersUserIdResponse };
   'PATCH /tenant': { input: types.PatchTenantData; output: types.PatchTenantResponse };
   'PATCH /users/{userId}': { input: types.PatchUsersUserIdData; output: types.PatchUsersUserIdResponse };
   'PATCH /webhooks/{webhookId}': { input: types.PatchWebhooksWebhookIdData; output: types.PatchWebhooksWebhookIdResponse };
+  'POST /admin/administrators': { input: types.PostAdminAdministratorsData; output: types.PostAdminAdministratorsResponse };
+  'POST /admin/administrators/{administratorId}/link': { input: types.PostAdminAdministratorsAdministratorIdLinkData; output: types.PostAdminAdministratorsAdministratorIdLinkResponse };
+  'POST /admin/audit/events': { input: types.PostAdminAuditEventsData; output: types.PostAdminAuditEventsResponse };
   'POST /admin/cluster/rebalance': { input: types.PostAdminClusterRebalanceData; output: types.PostAdminClusterRebalanceResponse };
   'POST /admin/cluster/resume': { input: types.PostAdminClusterResumeData; output: types.PostAdminClusterResumeResponse };
   'POST /admin/cluster/time': { input: types.PostAdminClusterTimeData; output: types.PostAdminClusterTimeResponse };
@@ -155,6 +180,8 @@ export interface Operations {
   'POST /auth/sso/discover': { input: types.PostAuthSsoDiscoverData; output: types.PostAuthSsoDiscoverResponse };
   'POST /auth/verify-email': { input: types.PostAuthVerifyEmailData; output: types.PostAuthVerifyEmailResponse };
   'POST /auth/verify-email/send': { input: types.PostAuthVerifyEmailSendData; output: types.PostAuthVerifyEmailSendResponse };
+  'POST /clients': { input: types.PostClientsData; output: types.PostClientsResponse };
+  'POST /clients/{clientId}/rotate-secret': { input: types.PostClientsClientIdRotateSecretData; output: types.PostClientsClientIdRotateSecretResponse };
   'POST /organizations': { input: types.PostOrganizationsData; output: types.PostOrganizationsResponse };
   'POST /organizations/invites/accept': { input: types.PostOrganizationsInvitesAcceptData; output: types.PostOrganizationsInvitesAcceptResponse };
   'POST /organizations/{orgId}/connections': { input: types.PostOrganizationsOrgIdConnectionsData; output: types.PostOrganizationsOrgIdConnectionsResponse };
@@ -170,6 +197,7 @@ export interface Operations {
   'POST /organizations/{orgId}/switch': { input: types.PostOrganizationsOrgIdSwitchData; output: types.PostOrganizationsOrgIdSwitchResponse };
   'POST /organizations/{orgId}/transfer': { input: types.PostOrganizationsOrgIdTransferData; output: types.PostOrganizationsOrgIdTransferResponse };
   'POST /permissions': { input: types.PostPermissionsData; output: types.PostPermissionsResponse };
+  'POST /resource-servers': { input: types.PostResourceServersData; output: types.PostResourceServersResponse };
   'POST /roles': { input: types.PostRolesData; output: types.PostRolesResponse };
   'POST /roles/{roleId}/members': { input: types.PostRolesRoleIdMembersData; output: types.PostRolesRoleIdMembersResponse };
   'POST /scim/v2/.search': { input: types.PostScimV2SearchData; output: types.PostScimV2SearchResponse };
@@ -220,10 +248,12 @@ export type ErrorCode =
   | 'domain_taken'
   | 'email_already_exists'
   | 'email_domain_not_allowed'
+  | 'email_not_verified'
   | 'email_required'
   | 'external_id_taken'
   | 'headers_too_large'
   | 'idempotency_conflict'
+  | 'identifier_taken'
   | 'identity_already_linked'
   | 'insufficient_permissions'
   | 'internal_error'

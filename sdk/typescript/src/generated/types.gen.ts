@@ -33,6 +33,46 @@ export type AddMemberRequest = {
 };
 
 /**
+ * An administrator of the console.
+ */
+export type Administrator = {
+    createdAt: string;
+    email: string;
+    grants: Array<AdministratorGrant>;
+    id: string;
+    lastLoginAt: string | null;
+    methods: Array<'passkey' | 'password' | 'totp'>;
+    name: string;
+    status: 'invited' | 'active';
+};
+
+/**
+ * A role of an administrator.
+ */
+export type AdministratorGrant = {
+    role: 'operator' | 'admin' | 'support' | 'viewer';
+    /**
+     * The tenant; `null` for the role `operator`.
+     */
+    tenantId: string | null;
+};
+
+/**
+ * A single-use link that sets the login methods of an administrator.
+ */
+export type AdministratorLink = {
+    expiresAt: string;
+    url: string;
+};
+
+/**
+ * A page of administrators.
+ */
+export type Administrators = PageInfo & {
+    administrators: Array<Administrator>;
+};
+
+/**
  * An API key.
  */
 export type ApiKey = {
@@ -145,6 +185,12 @@ export type AuditEvent = {
  */
 export type AuditEvents = PageInfo & {
     events: Array<AuditEvent>;
+    /**
+     * Present names of the users, actors and organizations of these events, by id. Deleted ones are absent.
+     */
+    names: {
+        [key: string]: string;
+    };
 };
 
 /**
@@ -179,6 +225,10 @@ export type AuditHead = {
  * Conditions that events must meet, all together.
  */
 export type AuditQuery = {
+    /**
+     * The party that has caused the events, as `details.actor` names it.
+     */
+    actor?: string | null;
     /**
      * The `nextCursor` of the previous page. Unlike an offset, it repeats no event if others have arrived meanwhile.
      */
@@ -231,6 +281,44 @@ export type AuthenticatorSelection = {
 };
 
 /**
+ * A backup.
+ */
+export type Backup = {
+    /**
+     * `schedule`, `operator`, or the id of an administrator.
+     */
+    actor: string;
+    /**
+     * Size of a complete backup; otherwise 0.
+     */
+    bytes: number;
+    /**
+     * Reason of a failure.
+     */
+    error: string | null;
+    finishedAt: string | null;
+    id: string;
+    /**
+     * Fingerprint of the recovery key.
+     */
+    keyFingerprint: string;
+    /**
+     * File or object of a scheduled backup, which may have been removed since; null for a download.
+     */
+    location: string | null;
+    /**
+     * Id of the node that wrote the backup.
+     */
+    node: number;
+    /**
+     * Checksum of a complete backup.
+     */
+    sha256: string | null;
+    startedAt: string;
+    status: BackupStatus;
+};
+
+/**
  * New backup codes, returned only in this response.
  */
 export type BackupCodes = {
@@ -238,6 +326,47 @@ export type BackupCodes = {
      * Single-use codes.
      */
     backupCodes: Array<string>;
+};
+
+/**
+ * Configuration of scheduled backups.
+ */
+export type BackupSchedule = {
+    intervalSeconds: number;
+    /**
+     * Number of backups that are kept.
+     */
+    keep: number;
+    /**
+     * Directory or bucket.
+     */
+    location: string;
+};
+
+/**
+ * State of a backup.
+ */
+export type BackupStatus = 'running' | 'complete' | 'failed';
+
+/**
+ * A page of backups.
+ */
+export type Backups = PageInfo & {
+    backups: Array<Backup>;
+    /**
+     * Configuration of scheduled backups.
+     */
+    schedule: {
+        intervalSeconds: number;
+        /**
+         * Number of backups that are kept.
+         */
+        keep: number;
+        /**
+         * Directory or bucket.
+         */
+        location: string;
+    } | null;
 };
 
 /**
@@ -390,6 +519,135 @@ export type CheckedPermissions = {
 };
 
 /**
+ * Authentication method of a client. The two methods with a secret accept each other.
+ */
+export type ClientAuthMethod = 'client_secret_basic' | 'client_secret_post' | 'private_key_jwt' | 'none';
+
+/**
+ * A grant type that a client may use.
+ */
+export type ClientGrantType = 'authorization_code' | 'refresh_token' | 'client_credentials' | 'urn:ietf:params:oauth:grant-type:device_code';
+
+/**
+ * The fields of a client. A new client needs `name`; in a change, absent fields stay unchanged.
+ */
+export type ClientRequest = {
+    /**
+     * Lifetime of access tokens in seconds; `null` for that of the tenant.
+     */
+    accessTtl?: number | null;
+    /**
+     * Authentication method of a client. The two methods with a secret accept each other.
+     */
+    authMethod?: 'client_secret_basic' | 'client_secret_post' | 'private_key_jwt' | 'none' | null;
+    /**
+     * URL that receives a logout token when a session ends.
+     */
+    backchannelLogoutUri?: string | null;
+    /**
+     * True by default. Disabling a client ends all its tokens.
+     */
+    enabled?: boolean | null;
+    /**
+     * True if users are not asked for consent.
+     */
+    firstParty?: boolean | null;
+    /**
+     * `authorization_code` and `refresh_token` by default.
+     */
+    grantTypes?: Array<ClientGrantType> | null;
+    /**
+     * Signature algorithm of ID tokens and logout tokens.
+     */
+    idTokenAlgorithm?: 'RS256' | 'ES256' | null;
+    /**
+     * Identifiers of the resource servers whose access tokens the client may introspect.
+     */
+    introspects?: Array<string> | null;
+    /**
+     * Public keys for `private_key_jwt`, as a JWK Set.
+     */
+    jwks?: {
+        [key: string]: unknown;
+    } | null;
+    /**
+     * URL of that set, instead of `jwks`.
+     */
+    jwksUri?: string | null;
+    logoUrl?: string | null;
+    /**
+     * The name on the consent page.
+     */
+    name?: string | null;
+    /**
+     * The only organization whose members may use the client.
+     */
+    organizationId?: string | null;
+    postLogoutRedirectUris?: Array<string> | null;
+    /**
+     * URIs with `https`, with `http` on loopback, or with the private scheme of an application.
+     */
+    redirectUris?: Array<string> | null;
+    requireDpop?: boolean | null;
+    requirePar?: boolean | null;
+    requirePkce?: boolean | null;
+    /**
+     * True by default: users verify their address before the client receives a code.
+     */
+    requireVerifiedEmail?: boolean | null;
+    resources?: Array<ClientResource> | null;
+    /**
+     * Source of the claim `preferred_username`. `localPart` is not unique across domains.
+     */
+    username?: 'email' | 'id' | 'localPart' | null;
+};
+
+/**
+ * A resource server that a client may use.
+ */
+export type ClientResource = {
+    identifier: string;
+    /**
+     * The scopes of the resource server that the client may obtain.
+     */
+    scopes?: Array<string>;
+};
+
+/**
+ * The new secret of a client.
+ */
+export type ClientSecret = {
+    secret: string;
+};
+
+/**
+ * Origin of a client.
+ */
+export type ClientSource = 'api' | 'registration';
+
+/**
+ * Source of the claim `preferred_username`. `localPart` is not unique across domains.
+ */
+export type ClientUsername = 'email' | 'id' | 'localPart';
+
+/**
+ * A client with its new secret.
+ */
+export type ClientWithSecret = OAuthClient & {
+    /**
+     * Returned only once, when the client receives a method with a secret.
+     */
+    secret?: string;
+};
+
+/**
+ * One page of clients.
+ */
+export type Clients = PageInfo & {
+    clients: Array<OAuthClient>;
+};
+
+/**
  * The cluster.
  */
 export type Cluster = {
@@ -398,6 +656,15 @@ export type Cluster = {
      */
     agreedVersion: number;
     clusterId: string;
+    /**
+     * Time of the restore since which webhooks, mail and other deliveries are paused.
+     */
+    deliveriesPausedAt: string | null;
+    /**
+     * The last 50 elections that running nodes have observed, newest first.
+     */
+    elections: Array<ClusterElection>;
+    health: ClusterHealth;
     nodes: Array<ClusterNode>;
     /**
      * Target number of replicas for each shard. A cluster with fewer nodes has one replica on
@@ -405,20 +672,95 @@ export type Cluster = {
      */
     replicas: number;
     shards: Array<ClusterShard>;
+    /**
+     * Number of further nodes that may fail, whichever they are.
+     */
+    toleratedFailures: number;
+    /**
+     * Problems that the operator has to correct.
+     */
+    warnings: Array<string>;
+};
+
+/**
+ * A change of the leader of a shard.
+ */
+export type ClusterElection = {
+    at: string;
+    cause: ClusterElectionCause;
+    /**
+     * Id of the former leader.
+     */
+    from: number | null;
+    shard: number;
+    /**
+     * Id of the new leader.
+     */
+    to: number;
+};
+
+/**
+ * Cause of an election.
+ */
+export type ClusterElectionCause = 'start' | 'failure' | 'transfer';
+
+/**
+ * Verdict about the cluster.
+ */
+export type ClusterHealth = 'healthy' | 'degraded' | 'unavailable';
+
+/**
+ * Load of the nodes in the last hour.
+ */
+export type ClusterMetrics = {
+    nodes: Array<NodeMetrics>;
+    /**
+     * Time that one point covers.
+     */
+    stepSeconds: number;
 };
 
 /**
  * A node of the cluster.
  */
 export type ClusterNode = {
+    /**
+     * End of the certificate for clients; null without TLS.
+     */
+    certificateExpiresAt: string | null;
     clusterAddress: string;
+    /**
+     * Size of the log and of the state.
+     */
+    diskBytes: number | null;
+    /**
+     * Size of that file system.
+     */
+    diskCapacityBytes: number | null;
+    /**
+     * Free space in the file system of the data directory.
+     */
+    diskFreeBytes: number | null;
     httpAddress: string;
     id: number;
+    /**
+     * Last time at which it was reachable.
+     */
+    lastSeenAt: string | null;
     /**
      * Shards that this node leads.
      */
     leads: Array<number>;
     name: string;
+    programVersion: string;
+    /**
+     * True if the answering node has a working connection to this one.
+     */
+    reachable: boolean;
+    /**
+     * Start of the process. This field and the following ones are null if the node does not respond.
+     */
+    startedAt: string | null;
     state: ClusterNodeState;
     version: ClusterVersion;
 };
@@ -482,6 +824,21 @@ export type ClusterVersion = {
 };
 
 /**
+ * The cluster as one node observes it.
+ */
+export type ClusterView = {
+    /**
+     * Id of the answering node.
+     */
+    node: number;
+    nodes: Array<ObservedNode>;
+    /**
+     * Shards of which the node reaches no majority of voters.
+     */
+    shardsWithoutQuorum: Array<number>;
+};
+
+/**
  * Request with a second-factor code.
  */
 export type CodeRequest = {
@@ -507,10 +864,15 @@ export type ConfigureRequest = {
     name?: string | null;
     settings?: {
         allowedOrigins?: Array<string> | null;
+        applicationUrl?: string | null;
         auditRetentionDays?: number | null;
         branding?: {
+            darkLogoUrl?: string | null;
+            faviconUrl?: string | null;
             logoUrl?: string | null;
             primaryColor?: string | null;
+            privacyUrl?: string | null;
+            termsUrl?: string | null;
         } | null;
         hideExistingAccounts?: boolean | null;
         lockout?: {
@@ -534,6 +896,11 @@ export type ConfigureRequest = {
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        openidProvider?: {
+            clientMetadataDocuments?: boolean | null;
+            dynamicRegistration?: boolean | null;
+            offlineTtl?: number | null;
+        } | null;
         organizations?: {
             creation?: 'anyone' | 'servers' | null;
         } | null;
@@ -544,6 +911,7 @@ export type ConfigureRequest = {
         } | null;
         redirectUrls?: Array<string> | null;
         registration?: 'open' | 'invite' | 'closed' | null;
+        requireVerifiedEmail?: boolean | null;
         sms?: {
             webhookUrl?: string | null;
         } | null;
@@ -691,7 +1059,7 @@ export type CreateApiKeyRequest = {
     /**
      * Permissions of the key; only for secret keys.
      */
-    scopes?: Array<'*' | 'users:*' | 'organizations:*' | 'members:*' | 'invites:*' | 'roles:*' | 'settings:*' | 'billing:*' | 'webhooks:*' | 'api_keys:*' | 'audit:*' | 'scim:*' | 'content:*' | 'analytics:*' | 'campaigns:*' | 'users:read' | 'users:write' | 'users:delete' | 'organizations:read' | 'organizations:write' | 'organizations:delete' | 'members:read' | 'members:write' | 'invites:read' | 'invites:write' | 'roles:read' | 'roles:write' | 'settings:read' | 'settings:write' | 'billing:read' | 'billing:write' | 'webhooks:read' | 'webhooks:write' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'scim:read' | 'scim:write' | 'content:read' | 'content:write' | 'analytics:read' | 'campaigns:read' | 'campaigns:write'> | null;
+    scopes?: Array<'*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
     type: ApiKeyType;
 };
 
@@ -757,6 +1125,26 @@ export type CreateOrganizationRequest = {
 };
 
 /**
+ * Request to create a resource server.
+ */
+export type CreateResourceServerRequest = {
+    /**
+     * Lifetime of its access tokens in seconds, instead of that of the client or the tenant.
+     */
+    accessTtl?: number | null;
+    /**
+     * True if self-registered clients may use it, with all its scopes.
+     */
+    allowsSelfRegistered?: boolean | null;
+    /**
+     * The `aud` of its access tokens: an absolute URI without a fragment. It cannot be changed.
+     */
+    identifier: string;
+    name: string;
+    scopes?: Array<ResourceScope> | null;
+};
+
+/**
  * Request to create a role.
  */
 export type CreateRoleRequest = {
@@ -779,10 +1167,15 @@ export type CreateTenantRequest = {
     name?: string | null;
     settings?: {
         allowedOrigins?: Array<string> | null;
+        applicationUrl?: string | null;
         auditRetentionDays?: number | null;
         branding?: {
+            darkLogoUrl?: string | null;
+            faviconUrl?: string | null;
             logoUrl?: string | null;
             primaryColor?: string | null;
+            privacyUrl?: string | null;
+            termsUrl?: string | null;
         } | null;
         hideExistingAccounts?: boolean | null;
         lockout?: {
@@ -806,6 +1199,11 @@ export type CreateTenantRequest = {
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        openidProvider?: {
+            clientMetadataDocuments?: boolean | null;
+            dynamicRegistration?: boolean | null;
+            offlineTtl?: number | null;
+        } | null;
         organizations?: {
             creation?: 'anyone' | 'servers' | null;
         } | null;
@@ -816,6 +1214,7 @@ export type CreateTenantRequest = {
         } | null;
         redirectUrls?: Array<string> | null;
         registration?: 'open' | 'invite' | 'closed' | null;
+        requireVerifiedEmail?: boolean | null;
         sms?: {
             webhookUrl?: string | null;
         } | null;
@@ -839,6 +1238,12 @@ export type CreateTenantRequest = {
  * Request to create a user.
  */
 export type CreateUserRequest = {
+    /**
+     * Custom data that users cannot change.
+     */
+    appMetadata?: {
+        [key: string]: unknown;
+    } | null;
     avatar?: string | null;
     /**
      * Email address
@@ -886,7 +1291,7 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'>;
+    events: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked'>;
     /**
      * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
      */
@@ -950,6 +1355,101 @@ export type CreationOptions = {
      */
     timeout: number;
     user: PartyUser;
+};
+
+/**
+ * The tenant of the request, with the context of its settings.
+ */
+export type CurrentTenant = Tenant & {
+    defaults: {
+        allowedOrigins: Array<string>;
+        applicationUrl: string;
+        auditRetentionDays: number;
+        branding: {
+            darkLogoUrl: string;
+            faviconUrl: string;
+            logoUrl: string;
+            primaryColor: string;
+            privacyUrl: string;
+            termsUrl: string;
+        };
+        hideExistingAccounts: boolean;
+        lockout: {
+            attempts: number;
+            duration: number;
+            window: number;
+        };
+        magicLinkSignup: boolean;
+        mail: {
+            brand: string;
+            from: string;
+            locale: string;
+        };
+        oauth: {
+            [key: string]: {
+                clientId: string;
+                enabled: boolean;
+                issuer: string;
+                requireNonce: boolean;
+                trustEmail: boolean;
+                trustedAudiences: Array<string>;
+            };
+        };
+        openidProvider: {
+            clientMetadataDocuments: boolean;
+            dynamicRegistration: boolean;
+            offlineTtl: number;
+        };
+        organizations: {
+            creation: 'anyone' | 'servers';
+        };
+        passwords: {
+            breachCheck: boolean;
+            minLength: number;
+            minScore: number;
+        };
+        redirectUrls: Array<string>;
+        registration: 'open' | 'invite' | 'closed';
+        requireVerifiedEmail: boolean;
+        sms: {
+            webhookUrl: string;
+        };
+        tokens: {
+            accessTtl: number;
+            audience: string;
+            sessionTtl: number;
+            signingAlgorithm: 'ES256' | 'EdDSA' | 'RS256' | 'HS256';
+            slidingSession: boolean;
+        };
+        webauthn: {
+            origins: Array<string>;
+            rpId: string;
+            rpName: string;
+        };
+    };
+    mailServer: MailServerState;
+    /**
+     * Paths of the settings that the tenant has set, including secrets. All others have their default.
+     */
+    overrides: Array<string>;
+    providers: Array<TenantProvider>;
+    /**
+     * Base URL of the API and of the hosted pages.
+     */
+    publicUrl: string;
+};
+
+/**
+ * The counts of one day in UTC.
+ */
+export type DayStats = {
+    date: string;
+    failedLogins: number;
+    logins: number;
+    /**
+     * New accounts, without imported ones.
+     */
+    signUps: number;
 };
 
 /**
@@ -1110,11 +1610,12 @@ export type DescribedType = {
                 [key: string]: unknown;
             };
         };
+        epoch: number;
         id: string;
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked';
     };
     /**
      * Fields of `data.object` besides `id` and those of the resource.
@@ -1259,6 +1760,10 @@ export type EventTypes = {
  * Consecutive events.
  */
 export type Events = {
+    /**
+     * Present epoch of the log. It increases with a restore; a copy must then be loaded again.
+     */
+    epoch: number;
     events: Array<{
         apiVersion: string;
         data: {
@@ -1269,11 +1774,12 @@ export type Events = {
                 [key: string]: unknown;
             };
         };
+        epoch: number;
         id: string;
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked';
     }>;
     /**
      * True if there are more events now.
@@ -1366,6 +1872,18 @@ export type ExportedIdentity = {
 export type FactorMethod = 'totp' | 'backup_code' | 'passkey';
 
 /**
+ * A failed login.
+ */
+export type FailedLogin = {
+    at: string;
+    method: string;
+    /**
+     * The reason, unless it was a wrong password or code.
+     */
+    reason: string | null;
+};
+
+/**
  * Result of a login through an identity provider. It contains a session, a token for the second
  * factor, or the linked identity.
  */
@@ -1420,6 +1938,43 @@ export type ForgotPasswordRequest = {
 };
 
 /**
+ * A user's authorization of a client.
+ */
+export type Grant = {
+    /**
+     * The id of the client, or the URL of its metadata document.
+     */
+    clientId: string;
+    clientName: string;
+    createdAt: string;
+    id: string;
+    /**
+     * Time of the last authorization or token request.
+     */
+    lastUsedAt: string;
+    scopes: Array<string>;
+    /**
+     * Present in the list of a client's grants, if the caller has `users:read`.
+     */
+    userEmail?: string;
+    /**
+     * Present in the list of a client's grants.
+     */
+    userId?: string;
+};
+
+/**
+ * A role to grant.
+ */
+export type GrantRequest = {
+    role: 'operator' | 'admin' | 'support' | 'viewer';
+    /**
+     * The tenant. Only the role `operator` has none.
+     */
+    tenantId?: string | null;
+};
+
+/**
  * Request to set the permissions of a member for a resource.
  */
 export type GrantResourceRequest = {
@@ -1430,11 +1985,23 @@ export type GrantResourceRequest = {
 };
 
 /**
+ * One page of grants.
+ */
+export type Grants = PageInfo & {
+    grants: Array<Grant>;
+};
+
+/**
  * Liveness of the process.
  */
 export type Health = {
     status: string;
 };
+
+/**
+ * Signature algorithm of ID tokens and logout tokens.
+ */
+export type IdTokenAlgorithm = 'RS256' | 'ES256';
 
 /**
  * The identities of the user.
@@ -1452,13 +2019,22 @@ export type ImportError = {
      * Line number, starting at 1.
      */
     line: number;
+    /**
+     * The reason. It begins with the name of the field if the user was imported without it.
+     */
     message: string;
 };
 
 /**
- * A user to be imported.
+ * A user to be imported. A line with an unknown field fails. An absent field removes nothing.
  */
 export type ImportLine = {
+    /**
+     * Custom data that users cannot change.
+     */
+    appMetadata?: {
+        [key: string]: unknown;
+    } | null;
     avatar?: string | null;
     /**
      * Time of creation in the former system.
@@ -1472,6 +2048,10 @@ export type ImportLine = {
     externalId?: string | null | number;
     firstName?: string | null;
     id?: string | null | number;
+    /**
+     * Accounts at providers with which the user signs in; at most one for each provider.
+     */
+    identities?: Array<ImportedIdentity> | null;
     lastName?: string | null;
     /**
      * Custom data; at most 16 KiB as JSON.
@@ -1479,6 +2059,10 @@ export type ImportLine = {
     metadata?: {
         [key: string]: unknown;
     } | null;
+    /**
+     * Organizations in which the user becomes a `member`. A secret key needs `members:write` for them.
+     */
+    organizationIds?: Array<string> | null;
     /**
      * Password hash: bcrypt, scrypt, PBKDF2, Argon2 or SHA-crypt. Accepted formats are PHC, modular
      * crypt, Django, passlib, Werkzeug, WordPress, ASP.NET Identity, and Firebase as
@@ -1488,6 +2072,14 @@ export type ImportLine = {
     passwordHash?: string | null;
     phoneNumber?: string | null;
     phoneVerified?: boolean | null;
+    /**
+     * True if the user cannot sign in.
+     */
+    suspended?: boolean | null;
+    /**
+     * Secret of an authenticator app (RFC 6238 with SHA-1, 6 digits and 30 seconds): Base32 of at least 80 bits.
+     */
+    totpSecret?: string | null;
 };
 
 /**
@@ -1496,12 +2088,52 @@ export type ImportLine = {
  */
 export type Imported = {
     /**
-     * Errors of the lines; at most 1,000. A user with an invalid optional field is imported without
-     * this field.
+     * Errors of the lines; at most 1,000. A user with an invalid field of the profile is imported
+     * without this field.
      */
     errors: Array<ImportError>;
     failed: number;
+    /**
+     * Number of users who were created, updated, or imported before.
+     */
     imported: number;
+    /**
+     * The result of each line, with `report`.
+     */
+    results?: Array<ImportedLine>;
+};
+
+/**
+ * An account at a provider.
+ */
+export type ImportedIdentity = {
+    /**
+     * A built-in provider, or one that the tenant has configured.
+     */
+    provider: string;
+    /**
+     * The permanent id of the account at the provider (`sub`).
+     */
+    subject: string;
+};
+
+/**
+ * Result of one line.
+ */
+export type ImportedLine = {
+    /**
+     * All errors of the line.
+     */
+    errors: Array<ImportError>;
+    /**
+     * Id of the user. It is null for a failed line, and for a user whom a dry run would create.
+     */
+    id: string | null;
+    /**
+     * Line number, starting at 1.
+     */
+    line: number;
+    result: 'created' | 'updated' | 'unchanged' | 'failed';
 };
 
 /**
@@ -1528,6 +2160,24 @@ export type Invitations = PageInfo & {
 };
 
 /**
+ * Request to invite an administrator.
+ */
+export type InviteAdministratorRequest = {
+    /**
+     * Email address
+     */
+    email: string;
+    /**
+     * Each grant replaces the role in its tenant.
+     */
+    grants: Array<GrantRequest>;
+    /**
+     * Name of a new account; by default, the local part of the address.
+     */
+    name?: string | null;
+};
+
+/**
  * Request to invite an address.
  */
 export type InviteRequest = {
@@ -1547,6 +2197,16 @@ export type InviteRequest = {
      * Main role of the new member; `member` by default.
      */
     role?: string | null;
+};
+
+/**
+ * An invited administrator.
+ */
+export type InvitedAdministrator = Administrator & {
+    /**
+     * The mailed link of a new account. Only an operator receives it.
+     */
+    link?: AdministratorLink;
 };
 
 /**
@@ -1769,7 +2429,44 @@ export type LoggedInUser = {
     mfaEnabled: boolean;
 };
 
+/**
+ * State of mail delivery.
+ */
+export type MailDelivery = {
+    /**
+     * Time of the first failure since the last accepted mail.
+     */
+    failingSince: string | null;
+    /**
+     * Sender of tenants that have no other one.
+     */
+    from: string;
+    /**
+     * Host of the mail server; null if mails are stored in the outbox.
+     */
+    host: string | null;
+    /**
+     * Text of the last of these failures.
+     */
+    lastError: string | null;
+    /**
+     * Number of mails that the server has not accepted yet.
+     */
+    waiting: number;
+};
+
+/**
+ * State of the deployment's mail server.
+ */
+export type MailServerState = 'none' | 'working' | 'failing';
+
 export type ManagedUser = Profile & {
+    /**
+     * Custom data that only servers change.
+     */
+    appMetadata: {
+        [key: string]: unknown;
+    };
     deviceCount: number;
     /**
      * Id in another system.
@@ -1781,6 +2478,10 @@ export type ManagedUser = Profile & {
      */
     lockedUntil: string | null;
     passkeyCount: number;
+    /**
+     * The providers and connections at which an account is linked.
+     */
+    providers: Array<string>;
     sessionCount: number;
     status: UserStatus;
 };
@@ -1832,6 +2533,27 @@ export type Members = PageInfo & {
 };
 
 /**
+ * Load of a node during one step. A percentile of no values is 0.
+ */
+export type MetricsPoint = {
+    /**
+     * End of the step.
+     */
+    at: string;
+    /**
+     * Number of responses with a status from 500.
+     */
+    errors: number;
+    logSyncP99Ms: number;
+    p50Ms: number;
+    p99Ms: number;
+    /**
+     * Number of requests that the node has received from clients.
+     */
+    requests: number;
+};
+
+/**
  * A new API key, including the key itself.
  */
 export type NewKey = ApiKey & {
@@ -1871,6 +2593,68 @@ export type NewUser = {
     id: string;
     lastActiveAt: string;
     lastName: string | null;
+};
+
+/**
+ * Load of one node.
+ */
+export type NodeMetrics = {
+    id: number;
+    /**
+     * Points since the start of the node, oldest first; none if it does not respond.
+     */
+    points: Array<MetricsPoint>;
+};
+
+/**
+ * An OAuth client.
+ */
+export type OAuthClient = {
+    /**
+     * Lifetime of access tokens in seconds; `null` for that of the tenant.
+     */
+    accessTtl: number | null;
+    authMethod: ClientAuthMethod;
+    backchannelLogoutUri: string | null;
+    createdAt: string;
+    enabled: boolean;
+    firstParty: boolean;
+    grantTypes: Array<ClientGrantType>;
+    /**
+     * The `client_id`.
+     */
+    id: string;
+    idTokenAlgorithm: IdTokenAlgorithm;
+    introspects: Array<string>;
+    jwks: {
+        [key: string]: unknown;
+    } | null;
+    jwksUri: string | null;
+    logoUrl: string | null;
+    name: string;
+    organizationId: string | null;
+    postLogoutRedirectUris: Array<string>;
+    redirectUris: Array<string>;
+    requireDpop: boolean;
+    requirePar: boolean;
+    requirePkce: boolean;
+    requireVerifiedEmail: boolean;
+    resources: Array<ClientResource>;
+    source: ClientSource;
+    username: ClientUsername;
+};
+
+/**
+ * A node, as the answering node observes it.
+ */
+export type ObservedNode = {
+    id: number;
+    /**
+     * Last time at which it was reachable; null if it never was since the start of the answering node.
+     */
+    lastSeenAt: string | null;
+    name: string;
+    reachable: boolean;
 };
 
 /**
@@ -2149,6 +2933,11 @@ export type ProviderList = {
 };
 
 /**
+ * Origin of the client id of a provider.
+ */
+export type ProviderSource = 'cluster' | 'tenant';
+
+/**
  * Readiness of a node that accepts requests.
  */
 export type Ready = {
@@ -2290,6 +3079,40 @@ export type Resource = {
 };
 
 /**
+ * A scope of a resource server.
+ */
+export type ResourceScope = {
+    /**
+     * The text on the consent page.
+     */
+    description?: string;
+    name: string;
+};
+
+/**
+ * An API for which clients request access tokens.
+ */
+export type ResourceServer = {
+    accessTtl: number | null;
+    allowsSelfRegistered: boolean;
+    createdAt: string;
+    id: string;
+    /**
+     * The `aud` of its access tokens.
+     */
+    identifier: string;
+    name: string;
+    scopes: Array<ResourceScope>;
+};
+
+/**
+ * One page of resource servers.
+ */
+export type ResourceServers = PageInfo & {
+    resourceServers: Array<ResourceServer>;
+};
+
+/**
  * A page of the resources for which a member has permissions.
  */
 export type Resources = PageInfo & {
@@ -2336,6 +3159,29 @@ export type ScimError = {
     schemas: Array<string>;
     scimType?: string;
     status: string;
+};
+
+/**
+ * State of the directory of an organization.
+ */
+export type ScimState = {
+    groups: number;
+    /**
+     * Time of the last request with a token, accurate to a minute.
+     */
+    lastRequestAt: string | null;
+    /**
+     * Time at which the present token was issued; `null` if there is none.
+     */
+    tokenIssuedAt: string | null;
+    /**
+     * URL of the SCIM service, for the configuration of the directory.
+     */
+    url: string;
+    /**
+     * Number of members that were provisioned by SCIM.
+     */
+    users: number;
 };
 
 /**
@@ -2428,6 +3274,13 @@ export type SendLinkRequest = {
 };
 
 /**
+ * Request to send a mail to a user.
+ */
+export type SendMailRequest = {
+    kind: UserMailKind;
+};
+
+/**
  * Request for a verification mail to an address.
  */
 export type SendVerificationRequest = {
@@ -2483,6 +3336,10 @@ export type Session = {
      * The session of the browser in which an application has obtained this one.
      */
     browserSessionId?: string;
+    /**
+     * The OAuth client that holds the session for offline access.
+     */
+    clientId?: string;
     createdAt: string;
     deviceId: string;
     expiresAt: string;
@@ -2688,14 +3545,24 @@ export type SwitchedSession = {
  * A tenant with its settings.
  */
 export type Tenant = {
+    createdAt: string;
+    /**
+     * Version of name and settings, as in the header `ETag`. With it as `If-Match`, an update overwrites no other one.
+     */
+    etag: string;
     id: string;
     name: string;
     settings: {
         allowedOrigins: Array<string>;
+        applicationUrl: string;
         auditRetentionDays: number;
         branding: {
+            darkLogoUrl: string;
+            faviconUrl: string;
             logoUrl: string;
             primaryColor: string;
+            privacyUrl: string;
+            termsUrl: string;
         };
         hideExistingAccounts: boolean;
         lockout: {
@@ -2719,6 +3586,11 @@ export type Tenant = {
                 trustedAudiences: Array<string>;
             };
         };
+        openidProvider: {
+            clientMetadataDocuments: boolean;
+            dynamicRegistration: boolean;
+            offlineTtl: number;
+        };
         organizations: {
             creation: 'anyone' | 'servers';
         };
@@ -2729,6 +3601,7 @@ export type Tenant = {
         };
         redirectUrls: Array<string>;
         registration: 'open' | 'invite' | 'closed';
+        requireVerifiedEmail: boolean;
         sms: {
             webhookUrl: string;
         };
@@ -2745,7 +3618,47 @@ export type Tenant = {
             rpName: string;
         };
     };
+    /**
+     * The shard that contains its data.
+     */
+    shard: number;
     slug: string;
+    /**
+     * Number of its users.
+     */
+    users: number;
+};
+
+/**
+ * An identity provider that the tenant can use.
+ */
+export type TenantProvider = {
+    /**
+     * The redirect URI to register at the provider.
+     */
+    callbackUrl: string;
+    /**
+     * True if users can sign in with it.
+     */
+    enabled: boolean;
+    id: string;
+    name: string;
+    /**
+     * Origin of the client id of a provider.
+     */
+    source: 'cluster' | 'tenant' | null;
+};
+
+/**
+ * Statistics of a tenant.
+ */
+export type TenantStats = {
+    /**
+     * Every day of the period, oldest first.
+     */
+    days: Array<DayStats>;
+    organizations: number;
+    users: number;
 };
 
 /**
@@ -2765,10 +3678,15 @@ export type TenantWithKeys = {
     secretKey: string;
     settings: {
         allowedOrigins: Array<string>;
+        applicationUrl: string;
         auditRetentionDays: number;
         branding: {
+            darkLogoUrl: string;
+            faviconUrl: string;
             logoUrl: string;
             primaryColor: string;
+            privacyUrl: string;
+            termsUrl: string;
         };
         hideExistingAccounts: boolean;
         lockout: {
@@ -2792,6 +3710,11 @@ export type TenantWithKeys = {
                 trustedAudiences: Array<string>;
             };
         };
+        openidProvider: {
+            clientMetadataDocuments: boolean;
+            dynamicRegistration: boolean;
+            offlineTtl: number;
+        };
         organizations: {
             creation: 'anyone' | 'servers';
         };
@@ -2802,6 +3725,7 @@ export type TenantWithKeys = {
         };
         redirectUrls: Array<string>;
         registration: 'open' | 'invite' | 'closed';
+        requireVerifiedEmail: boolean;
         sms: {
             webhookUrl: string;
         };
@@ -2826,6 +3750,30 @@ export type TenantWithKeys = {
  */
 export type Tenants = PageInfo & {
     tenants: Array<Tenant>;
+};
+
+/**
+ * Request for a test mail.
+ */
+export type TestMailRequest = {
+    /**
+     * Email address
+     */
+    to: string;
+};
+
+/**
+ * Result of a test mail.
+ */
+export type TestMailResult = {
+    /**
+     * True if the mail server has accepted the mail.
+     */
+    delivered: boolean;
+    /**
+     * Reply of the mail server, or the reason why there is none.
+     */
+    reply: string;
 };
 
 /**
@@ -2880,13 +3828,24 @@ export type Unready = {
 };
 
 /**
+ * Changes to an administrator.
+ */
+export type UpdateAdministratorRequest = {
+    /**
+     * Replaces all grants that the caller can see.
+     */
+    grants?: Array<GrantRequest> | null;
+    name?: string | null;
+};
+
+/**
  * Changes to an API key: absent fields stay unchanged, `null` clears a field.
  */
 export type UpdateApiKeyRequest = {
     expiresAt?: string | null;
     name?: string | null;
     rateLimit?: string | null | number;
-    scopes?: Array<'*' | 'users:*' | 'organizations:*' | 'members:*' | 'invites:*' | 'roles:*' | 'settings:*' | 'billing:*' | 'webhooks:*' | 'api_keys:*' | 'audit:*' | 'scim:*' | 'content:*' | 'analytics:*' | 'campaigns:*' | 'users:read' | 'users:write' | 'users:delete' | 'organizations:read' | 'organizations:write' | 'organizations:delete' | 'members:read' | 'members:write' | 'invites:read' | 'invites:write' | 'roles:read' | 'roles:write' | 'settings:read' | 'settings:write' | 'billing:read' | 'billing:write' | 'webhooks:read' | 'webhooks:write' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'scim:read' | 'scim:write' | 'content:read' | 'content:write' | 'analytics:read' | 'campaigns:read' | 'campaigns:write'> | null;
+    scopes?: Array<'*' | 'analytics:*' | 'api_keys:*' | 'audit:*' | 'billing:*' | 'campaigns:*' | 'clients:*' | 'content:*' | 'invites:*' | 'members:*' | 'organizations:*' | 'roles:*' | 'scim:*' | 'settings:*' | 'tenant:*' | 'users:*' | 'webhooks:*' | 'analytics:read' | 'api_keys:read' | 'api_keys:write' | 'audit:read' | 'billing:read' | 'billing:write' | 'campaigns:read' | 'campaigns:write' | 'clients:read' | 'clients:write' | 'content:read' | 'content:write' | 'invites:read' | 'invites:write' | 'members:read' | 'members:write' | 'organizations:delete' | 'organizations:read' | 'organizations:write' | 'roles:read' | 'roles:write' | 'scim:read' | 'scim:write' | 'settings:read' | 'settings:write' | 'tenant:read' | 'tenant:write' | 'users:delete' | 'users:read' | 'users:support' | 'users:write' | 'webhooks:read' | 'webhooks:write'> | null;
 };
 
 /**
@@ -2980,6 +3939,26 @@ export type UpdateRequest = {
 };
 
 /**
+ * Changes of a resource server: absent fields stay unchanged.
+ */
+export type UpdateResourceServerRequest = {
+    /**
+     * Lifetime of its access tokens in seconds; `null` for that of the client or the tenant.
+     */
+    accessTtl?: number | null;
+    allowsSelfRegistered?: boolean | null;
+    /**
+     * Only the present identifier is accepted.
+     */
+    identifier?: string | null;
+    name?: string | null;
+    /**
+     * Scopes that replace all others.
+     */
+    scopes?: Array<ResourceScope> | null;
+};
+
+/**
  * Changes to a role: absent fields stay unchanged.
  */
 export type UpdateRoleRequest = {
@@ -2995,6 +3974,12 @@ export type UpdateRoleRequest = {
  * Changes to a user: absent fields stay unchanged, `null` clears a field, `metadata` is replaced.
  */
 export type UpdateUserRequest = {
+    /**
+     * Custom data that users cannot change. It is replaced.
+     */
+    appMetadata?: {
+        [key: string]: unknown;
+    } | null;
     avatar?: string | null;
     /**
      * New email address. It is unverified unless `emailVerified` is true.
@@ -3039,7 +4024,7 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'group.*' | 'organization.*' | 'permission.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled'> | null;
+    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked'> | null;
     /**
      * Headers that replace all others; `null` or `{}` removes them.
      */
@@ -3077,6 +4062,38 @@ export type UpdatedProfile = {
 };
 
 /**
+ * Purpose of a mail to a user.
+ */
+export type UserMailKind = 'password_reset' | 'verification' | 'magic_link';
+
+/**
+ * A user with everything that affects their logins.
+ */
+export type UserOverview = {
+    /**
+     * End of the lock after too many wrong codes of a second factor.
+     */
+    codesLockedUntil: string | null;
+    identities: Array<LinkedIdentity>;
+    /**
+     * A failed login.
+     */
+    lastFailedLogin: {
+        at: string;
+        method: string;
+        /**
+         * The reason, unless it was a wrong password or code.
+         */
+        reason: string | null;
+    } | null;
+    mfa: SecondFactorStatus;
+    organizations: Array<OrganizationSummary>;
+    passkeys: Array<Passkey>;
+    sessions: Array<Session>;
+    user: ManagedUser;
+};
+
+/**
  * Status of an account.
  */
 export type UserStatus = 'active' | 'suspended';
@@ -3096,6 +4113,17 @@ export type Verified = {
      * Always true: an invalid signature is an error.
      */
     valid: boolean;
+};
+
+/**
+ * Request to verify an address with the token of a mail, without a login.
+ */
+export type VerifyEmailLinkRequest = {
+    /**
+     * Password of the account. It proves that the reader of the mail uses the account.
+     */
+    password?: string | null;
+    token: string;
 };
 
 /**
@@ -3148,6 +4176,10 @@ export type VerifyWebhookRequest = {
  */
 export type Webhook = {
     active: boolean;
+    /**
+     * Number of its events that have had no attempt yet.
+     */
+    backlog: number;
     createdAt: string;
     description?: string;
     /**
@@ -3156,10 +4188,18 @@ export type Webhook = {
     disabledAt?: string;
     events: Array<string>;
     /**
+     * Time of the first failed attempt after the last successful one.
+     */
+    failingSince: string | null;
+    /**
      * Names of the further headers of deliveries. Absent if there are none.
      */
     headerNames?: Array<string>;
     id: string;
+    /**
+     * Time of the last successful attempt.
+     */
+    lastSuccessAt: string | null;
     ordering: WebhookOrdering;
     /**
      * The organization whose events it receives. Absent if it receives those of the whole tenant.
@@ -3187,10 +4227,15 @@ export type ConfigureRequestWritable = {
     name?: string | null;
     settings?: {
         allowedOrigins?: Array<string> | null;
+        applicationUrl?: string | null;
         auditRetentionDays?: number | null;
         branding?: {
+            darkLogoUrl?: string | null;
+            faviconUrl?: string | null;
             logoUrl?: string | null;
             primaryColor?: string | null;
+            privacyUrl?: string | null;
+            termsUrl?: string | null;
         } | null;
         hideExistingAccounts?: boolean | null;
         lockout?: {
@@ -3215,6 +4260,11 @@ export type ConfigureRequestWritable = {
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        openidProvider?: {
+            clientMetadataDocuments?: boolean | null;
+            dynamicRegistration?: boolean | null;
+            offlineTtl?: number | null;
+        } | null;
         organizations?: {
             creation?: 'anyone' | 'servers' | null;
         } | null;
@@ -3225,6 +4275,7 @@ export type ConfigureRequestWritable = {
         } | null;
         redirectUrls?: Array<string> | null;
         registration?: 'open' | 'invite' | 'closed' | null;
+        requireVerifiedEmail?: boolean | null;
         sms?: {
             secret?: string | null;
             webhookUrl?: string | null;
@@ -3258,10 +4309,15 @@ export type CreateTenantRequestWritable = {
     name?: string | null;
     settings?: {
         allowedOrigins?: Array<string> | null;
+        applicationUrl?: string | null;
         auditRetentionDays?: number | null;
         branding?: {
+            darkLogoUrl?: string | null;
+            faviconUrl?: string | null;
             logoUrl?: string | null;
             primaryColor?: string | null;
+            privacyUrl?: string | null;
+            termsUrl?: string | null;
         } | null;
         hideExistingAccounts?: boolean | null;
         lockout?: {
@@ -3286,6 +4342,11 @@ export type CreateTenantRequestWritable = {
                 trustedAudiences?: Array<string> | null;
             } | null;
         } | null;
+        openidProvider?: {
+            clientMetadataDocuments?: boolean | null;
+            dynamicRegistration?: boolean | null;
+            offlineTtl?: number | null;
+        } | null;
         organizations?: {
             creation?: 'anyone' | 'servers' | null;
         } | null;
@@ -3296,6 +4357,7 @@ export type CreateTenantRequestWritable = {
         } | null;
         redirectUrls?: Array<string> | null;
         registration?: 'open' | 'invite' | 'closed' | null;
+        requireVerifiedEmail?: boolean | null;
         sms?: {
             secret?: string | null;
             webhookUrl?: string | null;
@@ -3362,6 +4424,144 @@ export type GetWellKnownJwksJsonResponses = {
 
 export type GetWellKnownJwksJsonResponse = GetWellKnownJwksJsonResponses[keyof GetWellKnownJwksJsonResponses];
 
+export type GetAdminAdministratorsData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Selects the administrator with this address.
+         */
+        email?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/admin/administrators';
+};
+
+export type GetAdminAdministratorsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Administrators;
+        success: boolean;
+    };
+};
+
+export type GetAdminAdministratorsResponse = GetAdminAdministratorsResponses[keyof GetAdminAdministratorsResponses];
+
+export type PostAdminAdministratorsData = {
+    body: InviteAdministratorRequest;
+    path?: never;
+    query?: never;
+    url: '/admin/administrators';
+};
+
+export type PostAdminAdministratorsResponses = {
+    /**
+     * Created
+     */
+    201: {
+        data: InvitedAdministrator;
+        success: boolean;
+    };
+};
+
+export type PostAdminAdministratorsResponse = PostAdminAdministratorsResponses[keyof PostAdminAdministratorsResponses];
+
+export type DeleteAdminAdministratorsAdministratorIdData = {
+    body?: never;
+    path: {
+        administratorId: string;
+    };
+    query?: never;
+    url: '/admin/administrators/{administratorId}';
+};
+
+export type DeleteAdminAdministratorsAdministratorIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteAdminAdministratorsAdministratorIdResponse = DeleteAdminAdministratorsAdministratorIdResponses[keyof DeleteAdminAdministratorsAdministratorIdResponses];
+
+export type PatchAdminAdministratorsAdministratorIdData = {
+    body: UpdateAdministratorRequest;
+    path: {
+        administratorId: string;
+    };
+    query?: never;
+    url: '/admin/administrators/{administratorId}';
+};
+
+export type PatchAdminAdministratorsAdministratorIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Administrator;
+        success: boolean;
+    };
+};
+
+export type PatchAdminAdministratorsAdministratorIdResponse = PatchAdminAdministratorsAdministratorIdResponses[keyof PatchAdminAdministratorsAdministratorIdResponses];
+
+export type PostAdminAdministratorsAdministratorIdLinkData = {
+    body?: never;
+    path: {
+        administratorId: string;
+    };
+    query?: never;
+    url: '/admin/administrators/{administratorId}/link';
+};
+
+export type PostAdminAdministratorsAdministratorIdLinkResponses = {
+    /**
+     * Created
+     */
+    201: {
+        data: AdministratorLink;
+        success: boolean;
+    };
+};
+
+export type PostAdminAdministratorsAdministratorIdLinkResponse = PostAdminAdministratorsAdministratorIdLinkResponses[keyof PostAdminAdministratorsAdministratorIdLinkResponses];
+
+export type PostAdminAuditEventsData = {
+    body?: AuditQuery;
+    path?: never;
+    query?: never;
+    url: '/admin/audit/events';
+};
+
+export type PostAdminAuditEventsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: AuditEvents;
+        success: boolean;
+    };
+};
+
+export type PostAdminAuditEventsResponse = PostAdminAuditEventsResponses[keyof PostAdminAuditEventsResponses];
+
 export type GetAdminBackupData = {
     body?: never;
     path?: never;
@@ -3416,6 +4616,39 @@ export type PutAdminBackupRecoveryKeyResponses = {
 
 export type PutAdminBackupRecoveryKeyResponse = PutAdminBackupRecoveryKeyResponses[keyof PutAdminBackupRecoveryKeyResponses];
 
+export type GetAdminBackupsData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/admin/backups';
+};
+
+export type GetAdminBackupsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Backups;
+        success: boolean;
+    };
+};
+
+export type GetAdminBackupsResponse = GetAdminBackupsResponses[keyof GetAdminBackupsResponses];
+
 export type GetAdminClusterData = {
     body?: never;
     path?: never;
@@ -3453,6 +4686,25 @@ export type PatchAdminClusterResponses = {
 };
 
 export type PatchAdminClusterResponse = PatchAdminClusterResponses[keyof PatchAdminClusterResponses];
+
+export type GetAdminClusterMetricsData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/admin/cluster/metrics';
+};
+
+export type GetAdminClusterMetricsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ClusterMetrics;
+        success: boolean;
+    };
+};
+
+export type GetAdminClusterMetricsResponse = GetAdminClusterMetricsResponses[keyof GetAdminClusterMetricsResponses];
 
 export type DeleteAdminClusterNodesIdData = {
     body?: never;
@@ -3494,6 +4746,25 @@ export type PostAdminClusterRebalanceResponses = {
 
 export type PostAdminClusterRebalanceResponse = PostAdminClusterRebalanceResponses[keyof PostAdminClusterRebalanceResponses];
 
+export type PostAdminClusterResumeData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/admin/cluster/resume';
+};
+
+export type PostAdminClusterResumeResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type PostAdminClusterResumeResponse = PostAdminClusterResumeResponses[keyof PostAdminClusterResumeResponses];
+
 export type PostAdminClusterTimeData = {
     body?: never;
     path?: never;
@@ -3512,6 +4783,162 @@ export type PostAdminClusterTimeResponses = {
 };
 
 export type PostAdminClusterTimeResponse = PostAdminClusterTimeResponses[keyof PostAdminClusterTimeResponses];
+
+export type GetAdminMailData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/admin/mail';
+};
+
+export type GetAdminMailResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: MailDelivery;
+        success: boolean;
+    };
+};
+
+export type GetAdminMailResponse = GetAdminMailResponses[keyof GetAdminMailResponses];
+
+export type PostAdminMailTestData = {
+    body: TestMailRequest;
+    path?: never;
+    query?: never;
+    url: '/admin/mail/test';
+};
+
+export type PostAdminMailTestResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: TestMailResult;
+        success: boolean;
+    };
+};
+
+export type PostAdminMailTestResponse = PostAdminMailTestResponses[keyof PostAdminMailTestResponses];
+
+export type GetAdminMeData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/admin/me';
+};
+
+export type GetAdminMeResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Administrator;
+        success: boolean;
+    };
+};
+
+export type GetAdminMeResponse = GetAdminMeResponses[keyof GetAdminMeResponses];
+
+export type GetAdminMePasskeysData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/admin/me/passkeys';
+};
+
+export type GetAdminMePasskeysResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Passkeys;
+        success: boolean;
+    };
+};
+
+export type GetAdminMePasskeysResponse = GetAdminMePasskeysResponses[keyof GetAdminMePasskeysResponses];
+
+export type DeleteAdminMePasskeysCredentialIdData = {
+    body?: never;
+    path: {
+        credentialId: string;
+    };
+    query?: never;
+    url: '/admin/me/passkeys/{credentialId}';
+};
+
+export type DeleteAdminMePasskeysCredentialIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteAdminMePasskeysCredentialIdResponse = DeleteAdminMePasskeysCredentialIdResponses[keyof DeleteAdminMePasskeysCredentialIdResponses];
+
+export type DeleteAdminMeSessionData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/admin/me/session';
+};
+
+export type DeleteAdminMeSessionResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteAdminMeSessionResponse = DeleteAdminMeSessionResponses[keyof DeleteAdminMeSessionResponses];
+
+export type GetAdminMeSessionsData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/admin/me/sessions';
+};
+
+export type GetAdminMeSessionsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: OwnSessions;
+        success: boolean;
+    };
+};
+
+export type GetAdminMeSessionsResponse = GetAdminMeSessionsResponses[keyof GetAdminMeSessionsResponses];
+
+export type DeleteAdminMeSessionsSessionIdData = {
+    body?: never;
+    path: {
+        sessionId: string;
+    };
+    query?: never;
+    url: '/admin/me/sessions/{sessionId}';
+};
+
+export type DeleteAdminMeSessionsSessionIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteAdminMeSessionsSessionIdResponse = DeleteAdminMeSessionsSessionIdResponses[keyof DeleteAdminMeSessionsSessionIdResponses];
 
 export type GetAdminOutboxData = {
     body?: never;
@@ -3567,6 +4994,10 @@ export type GetAdminTenantsData = {
          * Number of items to skip.
          */
         offset?: number;
+        /**
+         * Part of the name, slug or id, regardless of case.
+         */
+        search?: string;
     };
     url: '/admin/tenants';
 };
@@ -4469,7 +5900,7 @@ export type GetAuthSsoConnectionIdData = {
 };
 
 export type PostAuthVerifyEmailData = {
-    body: VerifyEmailRequest;
+    body: VerifyEmailLinkRequest;
     path?: never;
     query?: never;
     url: '/auth/verify-email';
@@ -4505,6 +5936,177 @@ export type PostAuthVerifyEmailSendResponses = {
 };
 
 export type PostAuthVerifyEmailSendResponse = PostAuthVerifyEmailSendResponses[keyof PostAuthVerifyEmailSendResponses];
+
+export type GetClientsData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/clients';
+};
+
+export type GetClientsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Clients;
+        success: boolean;
+    };
+};
+
+export type GetClientsResponse = GetClientsResponses[keyof GetClientsResponses];
+
+export type PostClientsData = {
+    body: ClientRequest;
+    path?: never;
+    query?: never;
+    url: '/clients';
+};
+
+export type PostClientsResponses = {
+    /**
+     * Created
+     */
+    201: {
+        data: ClientWithSecret;
+        success: boolean;
+    };
+};
+
+export type PostClientsResponse = PostClientsResponses[keyof PostClientsResponses];
+
+export type DeleteClientsClientIdData = {
+    body?: never;
+    path: {
+        clientId: string;
+    };
+    query?: never;
+    url: '/clients/{clientId}';
+};
+
+export type DeleteClientsClientIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteClientsClientIdResponse = DeleteClientsClientIdResponses[keyof DeleteClientsClientIdResponses];
+
+export type GetClientsClientIdData = {
+    body?: never;
+    path: {
+        clientId: string;
+    };
+    query?: never;
+    url: '/clients/{clientId}';
+};
+
+export type GetClientsClientIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: OAuthClient;
+        success: boolean;
+    };
+};
+
+export type GetClientsClientIdResponse = GetClientsClientIdResponses[keyof GetClientsClientIdResponses];
+
+export type PatchClientsClientIdData = {
+    body: ClientRequest;
+    path: {
+        clientId: string;
+    };
+    query?: never;
+    url: '/clients/{clientId}';
+};
+
+export type PatchClientsClientIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ClientWithSecret;
+        success: boolean;
+    };
+};
+
+export type PatchClientsClientIdResponse = PatchClientsClientIdResponses[keyof PatchClientsClientIdResponses];
+
+export type GetClientsClientIdGrantsData = {
+    body?: never;
+    path: {
+        clientId: string;
+    };
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/clients/{clientId}/grants';
+};
+
+export type GetClientsClientIdGrantsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Grants;
+        success: boolean;
+    };
+};
+
+export type GetClientsClientIdGrantsResponse = GetClientsClientIdGrantsResponses[keyof GetClientsClientIdGrantsResponses];
+
+export type PostClientsClientIdRotateSecretData = {
+    body?: never;
+    path: {
+        clientId: string;
+    };
+    query?: never;
+    url: '/clients/{clientId}/rotate-secret';
+};
+
+export type PostClientsClientIdRotateSecretResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ClientSecret;
+        success: boolean;
+    };
+};
+
+export type PostClientsClientIdRotateSecretResponse = PostClientsClientIdRotateSecretResponses[keyof PostClientsClientIdRotateSecretResponses];
 
 export type GetDocsData = {
     body?: never;
@@ -4590,6 +6192,25 @@ export type GetEventsStreamResponses = {
 };
 
 export type GetEventsStreamResponse = GetEventsStreamResponses[keyof GetEventsStreamResponses];
+
+export type GetHealthClusterData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/health/cluster';
+};
+
+export type GetHealthClusterResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ClusterView;
+        success: boolean;
+    };
+};
+
+export type GetHealthClusterResponse = GetHealthClusterResponses[keyof GetHealthClusterResponses];
 
 export type GetHealthLiveData = {
     body?: never;
@@ -5428,6 +7049,27 @@ export type PostOrganizationsOrgIdMembersUserIdRoleResponses = {
 
 export type PostOrganizationsOrgIdMembersUserIdRoleResponse = PostOrganizationsOrgIdMembersUserIdRoleResponses[keyof PostOrganizationsOrgIdMembersUserIdRoleResponses];
 
+export type GetOrganizationsOrgIdScimData = {
+    body?: never;
+    path: {
+        orgId: string;
+    };
+    query?: never;
+    url: '/organizations/{orgId}/scim';
+};
+
+export type GetOrganizationsOrgIdScimResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ScimState;
+        success: boolean;
+    };
+};
+
+export type GetOrganizationsOrgIdScimResponse = GetOrganizationsOrgIdScimResponses[keyof GetOrganizationsOrgIdScimResponses];
+
 export type DeleteOrganizationsOrgIdScimTokenData = {
     body?: never;
     path: {
@@ -5712,6 +7354,121 @@ export type GetPostmanCollectionJsonResponses = {
 };
 
 export type GetPostmanCollectionJsonResponse = GetPostmanCollectionJsonResponses[keyof GetPostmanCollectionJsonResponses];
+
+export type GetResourceServersData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/resource-servers';
+};
+
+export type GetResourceServersResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ResourceServers;
+        success: boolean;
+    };
+};
+
+export type GetResourceServersResponse = GetResourceServersResponses[keyof GetResourceServersResponses];
+
+export type PostResourceServersData = {
+    body: CreateResourceServerRequest;
+    path?: never;
+    query?: never;
+    url: '/resource-servers';
+};
+
+export type PostResourceServersResponses = {
+    /**
+     * Created
+     */
+    201: {
+        data: ResourceServer;
+        success: boolean;
+    };
+};
+
+export type PostResourceServersResponse = PostResourceServersResponses[keyof PostResourceServersResponses];
+
+export type DeleteResourceServersResourceServerIdData = {
+    body?: never;
+    path: {
+        resourceServerId: string;
+    };
+    query?: never;
+    url: '/resource-servers/{resourceServerId}';
+};
+
+export type DeleteResourceServersResourceServerIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteResourceServersResourceServerIdResponse = DeleteResourceServersResourceServerIdResponses[keyof DeleteResourceServersResourceServerIdResponses];
+
+export type GetResourceServersResourceServerIdData = {
+    body?: never;
+    path: {
+        resourceServerId: string;
+    };
+    query?: never;
+    url: '/resource-servers/{resourceServerId}';
+};
+
+export type GetResourceServersResourceServerIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ResourceServer;
+        success: boolean;
+    };
+};
+
+export type GetResourceServersResourceServerIdResponse = GetResourceServersResourceServerIdResponses[keyof GetResourceServersResourceServerIdResponses];
+
+export type PatchResourceServersResourceServerIdData = {
+    body: UpdateResourceServerRequest;
+    path: {
+        resourceServerId: string;
+    };
+    query?: never;
+    url: '/resource-servers/{resourceServerId}';
+};
+
+export type PatchResourceServersResourceServerIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: ResourceServer;
+        success: boolean;
+    };
+};
+
+export type PatchResourceServersResourceServerIdResponse = PatchResourceServersResourceServerIdResponses[keyof PatchResourceServersResourceServerIdResponses];
 
 export type GetRolesData = {
     body?: never;
@@ -6422,6 +8179,87 @@ export type DeleteSessionsSessionIdResponses = {
 
 export type DeleteSessionsSessionIdResponse = DeleteSessionsSessionIdResponses[keyof DeleteSessionsSessionIdResponses];
 
+export type GetTenantData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/tenant';
+};
+
+export type GetTenantResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: CurrentTenant;
+        success: boolean;
+    };
+};
+
+export type GetTenantResponse = GetTenantResponses[keyof GetTenantResponses];
+
+export type PatchTenantData = {
+    body: ConfigureRequestWritable;
+    path?: never;
+    query?: never;
+    url: '/tenant';
+};
+
+export type PatchTenantResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: CurrentTenant;
+        success: boolean;
+    };
+};
+
+export type PatchTenantResponse = PatchTenantResponses[keyof PatchTenantResponses];
+
+export type PostTenantSigningKeysRotateData = {
+    body?: never;
+    path?: never;
+    query?: never;
+    url: '/tenant/signing-keys/rotate';
+};
+
+export type PostTenantSigningKeysRotateResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: SigningKey;
+        success: boolean;
+    };
+};
+
+export type PostTenantSigningKeysRotateResponse = PostTenantSigningKeysRotateResponses[keyof PostTenantSigningKeysRotateResponses];
+
+export type GetTenantStatsData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * Number of days up to today; 30 by default.
+         */
+        days?: number;
+    };
+    url: '/tenant/stats';
+};
+
+export type GetTenantStatsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: TenantStats;
+        success: boolean;
+    };
+};
+
+export type GetTenantStatsResponse = GetTenantStatsResponses[keyof GetTenantStatsResponses];
+
 export type GetTenantsTenantIdWellKnownJwksJsonData = {
     body?: never;
     path: {
@@ -6482,6 +8320,14 @@ export type GetUsersData = {
          */
         offset?: number;
         /**
+         * Order by creation time; `oldest` first by default.
+         */
+        order?: 'newest' | 'oldest';
+        /**
+         * Beginning of the email address, first name or last name, regardless of case, or the user's id. Unlike `search`, it uses an index.
+         */
+        prefix?: string;
+        /**
          * Part of the email address, name or phone number, regardless of case, or the user's id. A user's whole address finds only that user.
          */
         search?: string;
@@ -6530,7 +8376,16 @@ export type PostUsersImportData = {
      */
     body: string;
     path?: never;
-    query?: never;
+    query?: {
+        /**
+         * Returns the result of the import, and writes nothing.
+         */
+        dryRun?: boolean;
+        /**
+         * Adds `results`, with one entry for each line. The body then has at most 10,000 lines.
+         */
+        report?: boolean;
+    };
     url: '/users/import';
 };
 
@@ -6651,6 +8506,60 @@ export type GetUsersMeExportResponses = {
 };
 
 export type GetUsersMeExportResponse = GetUsersMeExportResponses[keyof GetUsersMeExportResponses];
+
+export type GetUsersMeGrantsData = {
+    body?: never;
+    path?: never;
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/users/me/grants';
+};
+
+export type GetUsersMeGrantsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Grants;
+        success: boolean;
+    };
+};
+
+export type GetUsersMeGrantsResponse = GetUsersMeGrantsResponses[keyof GetUsersMeGrantsResponses];
+
+export type DeleteUsersMeGrantsGrantIdData = {
+    body?: never;
+    path: {
+        grantId: string;
+    };
+    query?: never;
+    url: '/users/me/grants/{grantId}';
+};
+
+export type DeleteUsersMeGrantsGrantIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteUsersMeGrantsGrantIdResponse = DeleteUsersMeGrantsGrantIdResponses[keyof DeleteUsersMeGrantsGrantIdResponses];
 
 export type GetUsersMeIdentitiesData = {
     body?: never;
@@ -6978,6 +8887,127 @@ export type PatchUsersUserIdResponses = {
 
 export type PatchUsersUserIdResponse = PatchUsersUserIdResponses[keyof PatchUsersUserIdResponses];
 
+export type GetUsersUserIdGrantsData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/users/{userId}/grants';
+};
+
+export type GetUsersUserIdGrantsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Grants;
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdGrantsResponse = GetUsersUserIdGrantsResponses[keyof GetUsersUserIdGrantsResponses];
+
+export type DeleteUsersUserIdGrantsGrantIdData = {
+    body?: never;
+    path: {
+        userId: string;
+        grantId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/grants/{grantId}';
+};
+
+export type DeleteUsersUserIdGrantsGrantIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteUsersUserIdGrantsGrantIdResponse = DeleteUsersUserIdGrantsGrantIdResponses[keyof DeleteUsersUserIdGrantsGrantIdResponses];
+
+export type GetUsersUserIdIdentitiesData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/identities';
+};
+
+export type GetUsersUserIdIdentitiesResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: IdentityList;
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdIdentitiesResponse = GetUsersUserIdIdentitiesResponses[keyof GetUsersUserIdIdentitiesResponses];
+
+export type DeleteUsersUserIdIdentitiesProviderData = {
+    body?: never;
+    path: {
+        userId: string;
+        provider: string;
+    };
+    query?: never;
+    url: '/users/{userId}/identities/{provider}';
+};
+
+export type DeleteUsersUserIdIdentitiesProviderResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteUsersUserIdIdentitiesProviderResponse = DeleteUsersUserIdIdentitiesProviderResponses[keyof DeleteUsersUserIdIdentitiesProviderResponses];
+
+export type PostUsersUserIdMailsData = {
+    body: SendMailRequest;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/mails';
+};
+
+export type PostUsersUserIdMailsResponses = {
+    /**
+     * Accepted
+     */
+    202: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type PostUsersUserIdMailsResponse = PostUsersUserIdMailsResponses[keyof PostUsersUserIdMailsResponses];
+
 export type DeleteUsersUserIdMfaData = {
     body?: never;
     path: {
@@ -6998,6 +9028,126 @@ export type DeleteUsersUserIdMfaResponses = {
 };
 
 export type DeleteUsersUserIdMfaResponse = DeleteUsersUserIdMfaResponses[keyof DeleteUsersUserIdMfaResponses];
+
+export type GetUsersUserIdMfaData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/mfa';
+};
+
+export type GetUsersUserIdMfaResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: SecondFactorStatus;
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdMfaResponse = GetUsersUserIdMfaResponses[keyof GetUsersUserIdMfaResponses];
+
+export type GetUsersUserIdOrganizationsData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: {
+        /**
+         * The `nextCursor` of the previous page. Unlike an offset, it neither skips nor repeats an item if others are
+         * added or removed in the meantime.
+         */
+        cursor?: string;
+        /**
+         * Maximum number of items; 50 by default.
+         */
+        limit?: number;
+        /**
+         * Number of items to skip.
+         */
+        offset?: number;
+    };
+    url: '/users/{userId}/organizations';
+};
+
+export type GetUsersUserIdOrganizationsResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Organizations;
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdOrganizationsResponse = GetUsersUserIdOrganizationsResponses[keyof GetUsersUserIdOrganizationsResponses];
+
+export type GetUsersUserIdOverviewData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/overview';
+};
+
+export type GetUsersUserIdOverviewResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: UserOverview;
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdOverviewResponse = GetUsersUserIdOverviewResponses[keyof GetUsersUserIdOverviewResponses];
+
+export type GetUsersUserIdPasskeysData = {
+    body?: never;
+    path: {
+        userId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/passkeys';
+};
+
+export type GetUsersUserIdPasskeysResponses = {
+    /**
+     * Success
+     */
+    200: {
+        data: Passkeys;
+        success: boolean;
+    };
+};
+
+export type GetUsersUserIdPasskeysResponse = GetUsersUserIdPasskeysResponses[keyof GetUsersUserIdPasskeysResponses];
+
+export type DeleteUsersUserIdPasskeysCredentialIdData = {
+    body?: never;
+    path: {
+        userId: string;
+        credentialId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/passkeys/{credentialId}';
+};
+
+export type DeleteUsersUserIdPasskeysCredentialIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteUsersUserIdPasskeysCredentialIdResponse = DeleteUsersUserIdPasskeysCredentialIdResponses[keyof DeleteUsersUserIdPasskeysCredentialIdResponses];
 
 export type PostUsersUserIdPermissionsCheckData = {
     body: CheckPermissionsRequest;
@@ -7096,6 +9246,28 @@ export type GetUsersUserIdSessionsResponses = {
 };
 
 export type GetUsersUserIdSessionsResponse = GetUsersUserIdSessionsResponses[keyof GetUsersUserIdSessionsResponses];
+
+export type DeleteUsersUserIdSessionsSessionIdData = {
+    body?: never;
+    path: {
+        userId: string;
+        sessionId: string;
+    };
+    query?: never;
+    url: '/users/{userId}/sessions/{sessionId}';
+};
+
+export type DeleteUsersUserIdSessionsSessionIdResponses = {
+    /**
+     * Success
+     */
+    200: {
+        message: string;
+        success: boolean;
+    };
+};
+
+export type DeleteUsersUserIdSessionsSessionIdResponse = DeleteUsersUserIdSessionsSessionIdResponses[keyof DeleteUsersUserIdSessionsSessionIdResponses];
 
 export type PostUsersUserIdSuspendData = {
     body?: never;

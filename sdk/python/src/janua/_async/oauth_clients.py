@@ -10,7 +10,7 @@ from .resource import AsyncList, AsyncResource
 class AsyncClients(AsyncResource):
     """OAuth clients of the tenant."""
 
-    def list(self, **query: Unpack[params.ClientsQuery]) -> AsyncList[models.Clients, models.Client]:
+    def list(self, **query: Unpack[params.ClientsQuery]) -> AsyncList[models.Clients, models.OAuthClient]:
         """List the clients."""
         return self._list(models.Clients, "clients", "/clients", encode(params.ClientsQuery, query))
 
@@ -18,9 +18,9 @@ class AsyncClients(AsyncResource):
         """Create a client; the response contains its secret only once."""
         return await self._call(models.ClientWithSecret, "POST", "/clients", encode(params.ClientRequest, fields))
 
-    async def get(self, client_id: str) -> models.Client:
+    async def get(self, client_id: str) -> models.OAuthClient:
         """Get a client."""
-        return await self._call(models.Client, "GET", f"/clients/{segment(client_id)}")
+        return await self._call(models.OAuthClient, "GET", f"/clients/{segment(client_id)}")
 
     async def update(self, client_id: str, **fields: Unpack[params.ClientRequest]) -> models.ClientWithSecret:
         """Update a client; disabling it ends all its tokens."""

@@ -7,6 +7,7 @@ from typing_extensions import Unpack
 from .. import models, params
 from .._requests import Request
 from .._wire import encode, segment
+from .administrators import Administrators
 from .resource import List, Resource
 from .transport import Transport
 
@@ -16,12 +17,25 @@ class Admin(Resource):
 
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport)
+        self.administrators = Administrators(transport)
         self.tenants = Tenants(transport)
         self.cluster = Cluster(transport)
 
     def backup(self) -> Iterator[bytes]:
         """Create a backup, encrypted to the recovery key."""
         return self._transport.stream(Request("GET", "/admin/backup", is_stream=True))
+
+    def backups(self, **query: Unpack[params.BackupsQuery]) -> List[models.Backups, models.Backup]:
+        """List the last 50 backups, newest first."""
+        return self._list(models.Backups, "backups", "/admin/backups", encode(params.BackupsQuery, query))
+
+    def mail_status(self) -> models.MailDelivery:
+        """Get the state of the mail server."""
+        return self._call(models.MailDelivery, "GET", "/admin/mail")
+
+    def send_test_mail(self, **fields: Unpack[params.TestMailRequest]) -> models.TestMailResult:
+        """Send a test mail, and return the reply of the mail server."""
+        return self._call(models.TestMailResult, "POST", "/admin/mail/test", encode(params.TestMailRequest, fields))
 
     def recovery_key(self) -> models.RecoveryKey:
         """Get the recovery key of backups."""
@@ -78,6 +92,18 @@ class Cluster(Resource):
     def get(self) -> models.Cluster:
         """Get the nodes of the cluster, and the leader and replicas of each shard."""
         return self._call(models.Cluster, "GET", "/admin/cluster")
+
+    def local_view(self) -> models.ClusterView:
+        """Get the view of one node, which needs no quorum and no token."""
+        return self._call(models.ClusterView, "GET", "/health/cluster")
+
+    def metrics(self) -> models.ClusterMetrics:
+        """Get the requests and latencies of each node in the last hour."""
+        return self._call(models.ClusterMetrics, "GET", "/admin/cluster/metrics")
+
+    def resume(self) -> None:
+        """Resume webhooks, mail and other deliveries after a restore."""
+        self._run("POST", "/admin/cluster/resume")
 
     def update(self, **fields: Unpack[params.ChangeClusterRequest]) -> models.Cluster:
         """Set the number of replicas per shard; they are moved in the background."""

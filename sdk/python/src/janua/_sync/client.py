@@ -21,6 +21,7 @@ from .auth import Auth
 from .events import Events, Webhooks
 from .keys import Keys
 from .me import Passkeys, Sessions
+from .oauth_clients import Clients, ResourceServers
 from .organizations import Organizations
 from .roles import Permissions, Roles
 from .scim import Scim
@@ -81,6 +82,8 @@ class JanuaClient:
         self.roles = Roles(transport)
         self.permissions = Permissions(transport)
         self.api_keys = ApiKeys(transport)
+        self.clients = Clients(transport)
+        self.resource_servers = ResourceServers(transport)
         self.webhooks = Webhooks(transport)
         self.events = Events(transport)
         self.audit = Audit(transport)

@@ -10,6 +10,7 @@ from .._requests import RECONNECTION_DELAY, Request
 from .._sync_runtime import sleep
 from .._wire import encode, segment
 from ..errors import APIConnectionError, AuthenticationError, ServerError, is_session_end
+from .oauth_clients import OwnGrants
 from .resource import List, Resource
 from .transport import Transport
 
@@ -19,6 +20,7 @@ class CurrentUser(Resource):
 
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport)
+        self.grants = OwnGrants(transport)
         self.identities = Identities(transport)
         self.mfa = SecondFactors(transport)
 

@@ -9,6 +9,7 @@ from .. import models, params
 from .._requests import Request
 from .._wire import encode, segment
 from .me import CurrentUser
+from .oauth_clients import Grants
 from .resource import List, Resource
 from .transport import Transport
 
@@ -19,6 +20,7 @@ class Users(Resource):
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport)
         self.me = CurrentUser(transport)
+        self.grants = Grants(transport)
 
     def list(self, **query: Unpack[params.UsersQuery]) -> List[models.Users, models.ManagedUser]:
         """List or search users, ordered by creation time."""
@@ -117,10 +119,11 @@ class Users(Resource):
             encode(params.CheckPermissionsRequest, fields),
         )
 
-    def import_users(self, users: Iterable[params.ImportLine]) -> models.Imported:
-        """Import users with their password hashes."""
+    def import_users(self, users: Iterable[params.ImportLine], **query: Unpack[params.ImportQuery]) -> models.Imported:
+        """Import or update users of another system, with their password hashes."""
         lines = [json.dumps(encode(params.ImportLine, user)) for user in users]
         headers = {"Content-Type": "application/x-ndjson"}
-        request = Request("POST", "/users/import", content="\n".join(lines).encode(), headers=headers)
+        content, options = "\n".join(lines).encode(), encode(params.ImportQuery, query)
+        request = Request("POST", "/users/import", query=options, content=content, headers=headers)
         response = self._transport.send(request)
         return models.Imported.model_validate(response.json()["data"])

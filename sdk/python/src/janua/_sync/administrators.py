@@ -1,0 +1,43 @@
+"""Administrators of the console."""
+
+from typing_extensions import Unpack
+
+from .. import models, params
+from .._wire import encode, segment
+from .resource import List, Resource
+
+_PATH = "/admin/administrators"
+
+
+class Administrators(Resource):
+    """The accounts of the console."""
+
+    def list(self, **query: Unpack[params.AdministratorsQuery]) -> List[models.Administrators, models.Administrator]:
+        """List the administrators."""
+        return self._list(models.Administrators, "administrators", _PATH, encode(params.AdministratorsQuery, query))
+
+    def invite(self, **fields: Unpack[params.InviteAdministratorRequest]) -> models.InvitedAdministrator:
+        """Invite an administrator, or add roles to the account of an address."""
+        body = encode(params.InviteAdministratorRequest, fields)
+        return self._call(models.InvitedAdministrator, "POST", _PATH, body)
+
+    def update(
+        self, administrator_id: str, **fields: Unpack[params.UpdateAdministratorRequest]
+    ) -> models.Administrator:
+        """Change the name or the roles of an administrator."""
+        body = encode(params.UpdateAdministratorRequest, fields)
+        return self._call(models.Administrator, "PATCH", f"{_PATH}/{segment(administrator_id)}", body)
+
+    def delete(self, administrator_id: str) -> None:
+        """Delete the account of an administrator."""
+        self._run("DELETE", f"{_PATH}/{segment(administrator_id)}")
+
+    def create_link(self, administrator_id: str) -> models.AdministratorLink:
+        """Create a link that replaces the login methods of an administrator."""
+        return self._call(models.AdministratorLink, "POST", f"{_PATH}/{segment(administrator_id)}/link")
+
+    def events(self, **fields: Unpack[params.AuditQuery]) -> List[models.AuditEvents, models.AuditEvent]:
+        """Find events about administrators, tenants and the cluster, newest first."""
+        return self._list(
+            models.AuditEvents, "events", "/admin/audit/events", encode(params.AuditQuery, fields), method="POST"
+        )

@@ -1,0 +1,96 @@
+"""Clients, resource servers and grants of the OpenID provider."""
+
+from typing_extensions import Unpack
+
+from .. import models, params
+from .._wire import encode, segment
+from .resource import List, Resource
+
+
+class Clients(Resource):
+    """OAuth clients of the tenant."""
+
+    def list(self, **query: Unpack[params.ClientsQuery]) -> List[models.Clients, models.OAuthClient]:
+        """List the clients."""
+        return self._list(models.Clients, "clients", "/clients", encode(params.ClientsQuery, query))
+
+    def create(self, **fields: Unpack[params.ClientRequest]) -> models.ClientWithSecret:
+        """Create a client; the response contains its secret only once."""
+        return self._call(models.ClientWithSecret, "POST", "/clients", encode(params.ClientRequest, fields))
+
+    def get(self, client_id: str) -> models.OAuthClient:
+        """Get a client."""
+        return self._call(models.OAuthClient, "GET", f"/clients/{segment(client_id)}")
+
+    def update(self, client_id: str, **fields: Unpack[params.ClientRequest]) -> models.ClientWithSecret:
+        """Update a client; disabling it ends all its tokens."""
+        path = f"/clients/{segment(client_id)}"
+        return self._call(models.ClientWithSecret, "PATCH", path, encode(params.ClientRequest, fields))
+
+    def delete(self, client_id: str) -> None:
+        """Delete a client, and end all its tokens."""
+        self._run("DELETE", f"/clients/{segment(client_id)}")
+
+    def rotate_secret(self, client_id: str) -> models.ClientSecret:
+        """Replace the secret; the previous one stays valid for 24 hours."""
+        return self._call(models.ClientSecret, "POST", f"/clients/{segment(client_id)}/rotate-secret")
+
+    def grants(self, client_id: str, **query: Unpack[params.GrantsQuery]) -> List[models.Grants, models.Grant]:
+        """List the grants of a client."""
+        path = f"/clients/{segment(client_id)}/grants"
+        return self._list(models.Grants, "grants", path, encode(params.GrantsQuery, query))
+
+
+class ResourceServers(Resource):
+    """APIs for which the provider issues access tokens."""
+
+    def list(self, **query: Unpack[params.ResourceServersQuery]) -> List[models.ResourceServers, models.ResourceServer]:
+        """List the resource servers."""
+        encoded = encode(params.ResourceServersQuery, query)
+        return self._list(models.ResourceServers, "resource_servers", "/resource-servers", encoded)
+
+    def create(self, **fields: Unpack[params.CreateResourceServerRequest]) -> models.ResourceServer:
+        """Create a resource server."""
+        body = encode(params.CreateResourceServerRequest, fields)
+        return self._call(models.ResourceServer, "POST", "/resource-servers", body)
+
+    def get(self, resource_server_id: str) -> models.ResourceServer:
+        """Get a resource server."""
+        return self._call(models.ResourceServer, "GET", f"/resource-servers/{segment(resource_server_id)}")
+
+    def update(
+        self, resource_server_id: str, **fields: Unpack[params.UpdateResourceServerRequest]
+    ) -> models.ResourceServer:
+        """Update a resource server."""
+        body = encode(params.UpdateResourceServerRequest, fields)
+        path = f"/resource-servers/{segment(resource_server_id)}"
+        return self._call(models.ResourceServer, "PATCH", path, body)
+
+    def delete(self, resource_server_id: str) -> None:
+        """Delete a resource server."""
+        self._run("DELETE", f"/resource-servers/{segment(resource_server_id)}")
+
+
+class Grants(Resource):
+    """The clients that a user has authorized, for servers with a secret key."""
+
+    def list(self, user_id: str, **query: Unpack[params.GrantsQuery]) -> List[models.Grants, models.Grant]:
+        """List the grants of a user."""
+        path = f"/users/{segment(user_id)}/grants"
+        return self._list(models.Grants, "grants", path, encode(params.GrantsQuery, query))
+
+    def revoke(self, user_id: str, grant_id: str) -> None:
+        """End the tokens of a grant, and forget the consent."""
+        self._run("DELETE", f"/users/{segment(user_id)}/grants/{segment(grant_id)}")
+
+
+class OwnGrants(Resource):
+    """The clients that the current user has authorized."""
+
+    def list(self, **query: Unpack[params.GrantsQuery]) -> List[models.Grants, models.Grant]:
+        """List the grants of the current user."""
+        return self._list(models.Grants, "grants", "/users/me/grants", encode(params.GrantsQuery, query))
+
+    def revoke(self, grant_id: str) -> None:
+        """End the tokens of a grant, and forget the consent."""
+        self._run("DELETE", f"/users/me/grants/{segment(grant_id)}")
