@@ -92,6 +92,11 @@ def test_the_cache_of_django_stores_no_page_of_a_user() -> None:
     assert Client().get("/cached").status_code == 401
 
 
+def test_a_guard_without_parentheses_admits_nobody() -> None:
+    app.get("/mistake", dependencies=[Depends(janua.fastapi.require_auth)])(lambda: "secret")
+    assert TestClient(app, raise_server_exceptions=False).get("/mistake").status_code == 500
+
+
 def test_an_invalid_option_is_named() -> None:
     with pytest.raises(ValueError, match="32 characters"):
         Settings({**OPTIONS, "cookie_secret": "short"})

@@ -54,8 +54,11 @@ async def current_visitor(request: Request) -> Visitor:
     return visitor
 
 
-def require_auth(permission: str | None = None) -> Callable[[Request], Awaitable[SessionUser]]:
-    """Returns a dependency that returns the user. It accepts only users who have the permission, if there is one."""
+def require_auth(permission: str | None = None, /) -> Callable[[Request], Awaitable[SessionUser]]:
+    """Returns a dependency that returns the user. It accepts only users who have the permission, if there is one.
+
+    Decision: the parameter is positional only. `Depends(require_auth)` without a call then fails, and admits nobody.
+    """
 
     async def guard(request: Request) -> SessionUser:
         visitor = await current_visitor(request)

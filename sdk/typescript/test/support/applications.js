@@ -16,6 +16,7 @@ export const FRAMEWORKS = resolve('../../target/peers/frameworks');
 const PYTHON = resolve('../../target/peers/python/venv/bin/python');
 const NEXT = join(FRAMEWORKS, 'node_modules/next/dist/bin/next');
 const VITE = join(FRAMEWORKS, 'node_modules/vite/bin/vite.js');
+const DJANGO = 'django.core.asgi:get_asgi_application';
 
 export const newSecret = () => randomBytes(32).toString('base64');
 
@@ -25,7 +26,8 @@ const EXAMPLES = {
   nextjs: { build: [NEXT, 'build'], start: () => ['node', NEXT, 'start'] },
   express: { start: () => ['node', 'server.js'] },
   fastapi: { start: (port) => [PYTHON, '-m', 'uvicorn', 'fastapi_app:app', '--port', port] },
-  django: { start: (port) => [PYTHON, '-m', 'django', 'runserver', '--noreload', '--settings=mysite.settings', port] },
+  // The queue of Django's development server holds only 10 connections.
+  django: { start: (port) => [PYTHON, '-m', 'uvicorn', '--factory', DJANGO, '--port', port] },
   'webhooks.js': { start: () => ['node', resolve('examples/webhooks.js')] },
   'webhooks.py': { start: (port) => [PYTHON, '-m', 'uvicorn', 'webhooks:app', '--port', port] },
 };
@@ -44,6 +46,7 @@ export async function startExample(context, name, tenant, variables = {}) {
     VITE_JANUA_URL: baseUrl,
     VITE_JANUA_TENANT_ID: tenant.id,
     NEXT_TELEMETRY_DISABLED: '1',
+    DJANGO_SETTINGS_MODULE: 'mysite.settings',
     PYTHONPATH: resolve('../python/src'),
     PYTHONUNBUFFERED: '1',
     ...variables,

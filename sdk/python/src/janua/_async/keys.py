@@ -62,7 +62,8 @@ class AsyncKeys:
         arrival = monotonic()
         while key_id not in (self._keys or {}) and self._finished < arrival:
             if self._start_load():
-                await self._load()
+                # Other callers wait for this load too, so it continues if this one is cancelled.
+                await run_in_background(self._load, self._longest_load)
                 return
             await sleep(0.05)
 

@@ -62,7 +62,8 @@ class Keys:
         arrival = monotonic()
         while key_id not in (self._keys or {}) and self._finished < arrival:
             if self._start_load():
-                self._load()
+                # Other callers wait for this load too, so it continues if this one is cancelled.
+                run_in_background(self._load, self._longest_load)
                 return
             sleep(0.05)
 
