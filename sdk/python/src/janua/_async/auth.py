@@ -61,9 +61,9 @@ class AsyncAuth(AsyncResource):
             models.PasswordChanged, "POST", "/auth/password/reset", encode(params.ResetPasswordRequest, fields)
         )
 
-    async def verify_email(self, **fields: Unpack[params.VerifyEmailRequest]) -> None:
+    async def verify_email(self, **fields: Unpack[params.VerifyEmailLinkRequest]) -> None:
         """Verify an address with a mailed token, without a login."""
-        await self._run("POST", "/auth/verify-email", encode(params.VerifyEmailRequest, fields))
+        await self._run("POST", "/auth/verify-email", encode(params.VerifyEmailLinkRequest, fields))
 
     async def send_verification_email(self, **fields: Unpack[params.SendVerificationRequest]) -> None:
         """Send a verification mail to an unverified address, without a login."""

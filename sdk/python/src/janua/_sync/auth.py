@@ -57,9 +57,9 @@ class Auth(Resource):
             models.PasswordChanged, "POST", "/auth/password/reset", encode(params.ResetPasswordRequest, fields)
         )
 
-    def verify_email(self, **fields: Unpack[params.VerifyEmailRequest]) -> None:
+    def verify_email(self, **fields: Unpack[params.VerifyEmailLinkRequest]) -> None:
         """Verify an address with a mailed token, without a login."""
-        self._run("POST", "/auth/verify-email", encode(params.VerifyEmailRequest, fields))
+        self._run("POST", "/auth/verify-email", encode(params.VerifyEmailLinkRequest, fields))
 
     def send_verification_email(self, **fields: Unpack[params.SendVerificationRequest]) -> None:
         """Send a verification mail to an unverified address, without a login."""
