@@ -87,3 +87,19 @@ async fn a_pushed_request_starts_within_a_minute() {
     machine.pass(2_000);
     assert_eq!(scene.open(&late).await.status, 400);
 }
+
+#[tokio::test]
+async fn an_opened_pushed_request_continues_but_does_not_start_again() {
+    let machine = Machine::default();
+    let mut scene = Scene::new(&machine).await;
+    let (address, cookies) = (scene.push().await, std::mem::take(&mut scene.cookies));
+    machine.pass(30_000);
+    let login = scene.open(&address).await;
+    let pending = login.header("location").replace("/ui/sign-in?", "/ui/authorize?");
+    machine.pass(29_000);
+    assert_eq!(scene.open(&address).await.status, 303);
+    machine.pass(2_000);
+    scene.cookies = cookies;
+    assert_eq!(scene.open(&address).await.status, 400);
+    assert!(scene.open(&pending).await.header("refresh").contains("?code="));
+}

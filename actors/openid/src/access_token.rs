@@ -186,7 +186,7 @@ impl Provider {
         let (_, live) = self.live_family(key).await?.ok_or_else(ended)?;
         let claims = self.check(|view| {
             let user = live.claims(view, &granted, self.now())?;
-            let mut claims = Claims::of_subject(view, &user)?;
+            let mut claims = Claims::of_subject(view, &user, &granted)?;
             claims.add_profile(&user, &granted, live.client.settings.username);
             Ok(claims.finish())
         });

@@ -89,7 +89,7 @@ impl Provider {
         Ok(pushed.await?.with_secrets()?.1)
     }
 
-    /// Returns the parameters of a client's pushed request. After the first call, the user has time for the pages.
+    /// Returns the parameters of a client's pushed request that can start. After the first call, the user has time for the pages.
     pub async fn open_pushed_request(
         &self,
         context: &Context,
@@ -98,6 +98,7 @@ impl Provider {
     ) -> Result<Option<String>, RequestError> {
         let (hash, client) = (reference.hash(), client.id);
         let found = self.read(|view| PushedRequest::find(view, hash, client, self.now())).await?;
+        let found = found.filter(|request| request.can_start(self.now()));
         if found.as_ref().is_some_and(|request| !request.is_opened) {
             match self.tenant.propose(&context.for_step(), OpenPushed { hash, client }).await {
                 Err(RequestError::Rejected(Rejection::InvalidToken, _)) => return Ok(None),

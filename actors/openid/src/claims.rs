@@ -37,15 +37,28 @@ impl Claims {
     }
 
     /// `sub`, and the claims of the scopes `organization` and `groups`.
-    pub fn of_subject(view: &View<'_>, user: &UserClaims) -> Result<Self, StorageError> {
+    pub fn of_subject(
+        view: &View<'_>,
+        user: &UserClaims,
+        granted: &[String],
+    ) -> Result<Self, StorageError> {
         let mut claims = Self::default();
         claims.set("sub", user.profile.id.to_string()).set("groups", user.groups.clone());
-        if let Some((id, grants)) = &user.organization {
+        if granted.iter().any(|name| name == scopes::ORGANIZATION)
+            && let Some((id, grants)) = &user.organization
+        {
             let OrganizationClaims { org, roles, permissions } =
                 OrganizationClaims::of(view, *id, grants)?;
             claims.set("org", org).set("roles", roles).set("permissions", permissions);
         }
         Ok(claims)
+    }
+
+    /// Returns the claims for an access token. That of a restricted login has `org` also without its scope.
+    pub fn for_access_token(&self, user: &UserClaims) -> Self {
+        let mut claims = self.clone();
+        claims.set("org", user.organization.as_ref().map(|(id, _)| id.to_string()));
+        claims
     }
 
     /// Adds the claims about the login.

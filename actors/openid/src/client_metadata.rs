@@ -122,6 +122,15 @@ impl Provider {
             ..ClientSettings::default()
         };
         self.check_client(&settings).map_err(of_request_error)?;
+        for (field, uris) in [
+            ("redirectUris", &settings.redirect_uris),
+            ("postLogoutRedirectUris", &settings.post_logout_redirect_uris),
+        ] {
+            if uris.iter().any(|uri| self.is_own_origin(uri)) {
+                let rule = "must not be on the origin of this server";
+                return Err(of_detail(&Detail::new(field, rule)));
+            }
+        }
         Ok(settings)
     }
 }

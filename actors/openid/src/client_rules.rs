@@ -1,7 +1,7 @@
 //! Rules for the settings of a client, whatever its source. Errors name the fields of the management API.
 
 use janua_actors::error::{Detail, REQUIRED, RequestError};
-use janua_openid_state::{AuthMethod, ClientSettings, GrantType};
+use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
 use janua_services::outbound::{is_loopback, is_web_url};
 use janua_services::upstream::jws::ProviderKeys;
 use janua_state::capability::tenants::Algorithm;
@@ -65,7 +65,7 @@ fn without_port(uri: &str) -> Option<(&str, &str, &str)> {
 }
 
 /// True if a URI equals a registered one as text. Only the port on loopback may differ (RFC 8252 §7.3).
-pub fn matches_redirect_uri(registered: &[String], given: &str) -> bool {
+fn matches_redirect_uri(registered: &[String], given: &str) -> bool {
     let loopback = without_port(given);
     registered
         .iter()
@@ -94,6 +94,27 @@ fn require(is_met: bool, rule: &'static str) -> Check {
 }
 
 impl Provider {
+    /// True if a URI is on the origin of this server or of its console. All names of loopback count as one host.
+    pub(crate) fn is_own_origin(&self, uri: &str) -> bool {
+        let Ok(url) = Url::parse(uri) else { return false };
+        let (public, admin) = (&self.tenant.node().issuer, &self.shared.options.admin_url);
+        let own = [Url::parse(public).ok(), admin.as_deref().and_then(|it| Url::parse(it).ok())];
+        own.iter().flatten().any(|own| {
+            own.scheme() == url.scheme()
+                && own.port() == url.port()
+                && (own.host() == url.host() || (is_loopback(own) && is_loopback(&url)))
+        })
+    }
+
+    /// True if a browser may be sent to a URI, given one of the client's two lists.
+    ///
+    /// Invariant: a self-registered client cannot make a browser post to the forms of this server. The registration
+    /// alone cannot ensure this, because a request selects the port on loopback.
+    pub fn allows_redirect(&self, client: &Client, registered: &[String], uri: &str) -> bool {
+        matches_redirect_uri(registered, uri)
+            && !(client.is_self_registered() && self.is_own_origin(uri))
+    }
+
     /// Checks the settings of a client, and lists all invalid fields.
     pub fn check_client(&self, settings: &ClientSettings) -> Result<(), RequestError> {
         let mut details = Vec::new();

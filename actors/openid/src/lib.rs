@@ -50,7 +50,6 @@ pub use self::authorization::{
 };
 pub use self::claims::{ACR_MFA, ACR_SINGLE, CLAIMS};
 pub use self::client_metadata::ClientMetadata;
-pub use self::client_rules::matches_redirect_uri;
 pub use self::clients::RequestedResource;
 pub use self::device::{DeviceCodes, POLL_INTERVAL};
 pub use self::dpop::DpopProof;
@@ -72,6 +71,8 @@ pub struct ProviderOptions {
     pub grants_per_user: u32,
     /// Times of the further back-channel logout requests, since the first failure.
     pub logout_retries: Vec<Duration>,
+    /// Base URL of the console, if it has its own.
+    pub admin_url: Option<String>,
 }
 
 impl Default for ProviderOptions {
@@ -80,6 +81,7 @@ impl Default for ProviderOptions {
             unused_registrations: 10_000,
             grants_per_user: 200,
             logout_retries: [5, 60, 600].map(Duration::from_secs).into(),
+            admin_url: None,
         }
     }
 }

@@ -206,10 +206,10 @@ impl Provider {
         issuance: Issuance,
     ) -> Result<Tokens, RequestError> {
         let Issuance { family, claims: user, scopes, audience, resource_ttl, nonce, .. } = issuance;
-        let mut claims = self.read(|view| Claims::of_subject(view, &user)).await?;
+        let mut claims = self.read(|view| Claims::of_subject(view, &user, &scopes)).await?;
         claims.add_login(&user);
         let content = AccessTokenContent {
-            claims: claims.clone(),
+            claims: claims.for_access_token(&user),
             owner: family.as_bytes().into(),
             scope: scopes.join(" "),
             audience,

@@ -8,7 +8,7 @@ use janua_base::ids::UserId;
 use janua_base::pkce::Challenge;
 use janua_openid_actors::{
     ACR_MFA, AuthorizationRequest, Callback, CodeRequest, ErrorCode, LoginRequirements, OAuthError,
-    Prompt, Provider, Target, matches_redirect_uri,
+    Prompt, Provider, Target,
 };
 use janua_openid_state::{Client, GrantType};
 use janua_pages::hosted_flow::parameter;
@@ -55,16 +55,21 @@ const MAX_LENGTHS: [(&str, usize); 7] = [
 ];
 
 /// Returns the destination of the response. An error of this function must not cause a redirect.
-pub(crate) fn callback(client: &Client, text: &str) -> Result<Callback, OAuthError> {
+pub(crate) fn callback(
+    provider: &Provider,
+    client: &Client,
+    text: &str,
+) -> Result<Callback, OAuthError> {
     let redirect_uri = parameter(text, "redirect_uri");
     let redirect_uri = redirect_uri.ok_or_else(|| invalid("Send redirect_uri exactly once"))?;
-    if !matches_redirect_uri(&client.settings.redirect_uris, &redirect_uri) {
+    if !provider.allows_redirect(client, &client.settings.redirect_uris, &redirect_uri) {
         return Err(invalid(
             "redirect_uri is not registered; add it to the redirect URIs of the client",
         ));
     }
     let is_form_post = parameter(text, "response_mode").is_some_and(|mode| mode == "form_post");
-    Ok(Callback { redirect_uri, state: parameter(text, "state"), is_form_post })
+    let state = parameter(text, "state").filter(|state| state.len() <= MAX_STATE_LENGTH);
+    Ok(Callback { redirect_uri, state, is_form_post })
 }
 
 /// Validates a request. `pushed` is its secret, if it comes from `/par`.

@@ -57,7 +57,7 @@ async fn store(
     if text.len() > MAX_BYTES {
         return Err(invalid(format!("The encoded parameters must have at most {MAX_BYTES} bytes")));
     }
-    let callback = authorization_parameters::callback(client, &text)?;
+    let callback = authorization_parameters::callback(provider, client, &text)?;
     authorization_parameters::parse(provider, client, &text, callback, None).await?;
     Ok(provider.push_request(&call.context(), client, text).await?)
 }

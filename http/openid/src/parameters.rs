@@ -29,6 +29,8 @@ impl Parameters {
                 let is_resource = name == "resource";
                 let code =
                     if is_resource { ErrorCode::InvalidTarget } else { ErrorCode::InvalidRequest };
+                // The description may reach a client through a redirect.
+                let name = name.replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "?");
                 return Err(OAuthError::new(code, format!("Send {name:.40} only once")));
             }
             parameters.0.push((name.into_owned(), value.into_owned()));

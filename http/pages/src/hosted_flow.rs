@@ -54,13 +54,16 @@ pub struct HostedFlow {
     pub pending: Option<String>,
     /// Initial value of the address field.
     pub login_hint: Option<String>,
+    /// True if an identity provider must ask for the login again, although it has a session.
+    pub reauthenticate: bool,
 }
 
-/// Returns the value of a query parameter. A duplicate parameter counts as absent.
+/// Returns the value of a query parameter. An empty one counts as absent, and so does a duplicate one.
 pub fn parameter(query: &str, name: &str) -> Option<String> {
-    let mut values = form_urlencoded::parse(query.as_bytes()).filter(|(known, _)| known == name);
+    let pairs = form_urlencoded::parse(query.as_bytes());
+    let mut values = pairs.filter(|(known, value)| known == name && !value.is_empty());
     let (_, value) = values.next()?;
-    values.next().is_none().then(|| value.into_owned()).filter(|value| !value.is_empty())
+    values.next().is_none().then(|| value.into_owned())
 }
 
 impl HostedFlow {
@@ -88,6 +91,7 @@ impl HostedFlow {
             return_to: short("return_to", MAX_TEXT_LENGTH).filter(|address| is_local(address)),
             pending: short("pending", MAX_PENDING_LENGTH),
             login_hint: short("login_hint", MAX_TEXT_LENGTH),
+            reauthenticate: parameter(query, "reauthenticate").is_some(),
         })
     }
 
@@ -194,6 +198,9 @@ impl HostedFlow {
         }
         if let Some(language) = language {
             query.append_pair("lang", language.tag());
+        }
+        if self.reauthenticate {
+            query.append_pair("reauthenticate", "1");
         }
         let texts = [
             ("provider", &self.provider),

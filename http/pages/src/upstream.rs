@@ -135,6 +135,7 @@ fn start(page: &Page, call: &Call) -> FlowParams {
         // The application's own challenge applies to the code that the application receives later.
         challenge: Some(Challenge::of(&page.verifier())),
         login_hint: None,
+        reauthenticate: page.frame.flow.reauthenticate,
     }
 }
 

@@ -199,6 +199,7 @@ fn extension_options(config: &Config) -> ExtensionOptions {
             unused_registrations: saturate(config.openid.unused_registrations),
             grants_per_user: saturate(config.openid.grants_per_user),
             logout_retries: config.openid.logout_retries.iter().map(|retry| retry.0).collect(),
+            admin_url: config.admin_url().map(|url| url.as_str().into()),
         },
     }
 }

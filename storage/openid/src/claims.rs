@@ -45,7 +45,7 @@ pub struct UserClaims {
     pub profile: Profile,
     /// `updated_at`, with the scope `profile`.
     pub updated: Option<Timestamp>,
-    /// `org` with the sources of `roles` and `permissions`, with the scope `organization`.
+    /// `org` with the sources of `roles` and `permissions`, with the scope `organization` or a restricted login.
     pub organization: Option<(OrganizationId, Grants)>,
     /// `groups`, with that scope.
     pub groups: Option<Vec<String>>,
@@ -63,6 +63,7 @@ impl LiveFamily {
     /// Reads the claims of some scopes.
     ///
     /// Invariant: a token grants what the server would grant. It names no organization that would reject the session.
+    /// A restricted login receives no token instead: a client would take it for an ordinary one.
     pub fn claims(
         &self,
         view: &View<'_>,
@@ -88,15 +89,22 @@ impl LiveFamily {
             let update = view.get::<ProfileUpdate>(authorization.user)?;
             claims.updated = Some(update.map_or(claims.profile.created, |update| update.0));
         }
-        if !has(scopes::ORGANIZATION) && !has(scopes::GROUPS) {
+        let restriction = access::restriction(view, authorization.user, authorization.connection)?;
+        let names_organization = has(scopes::ORGANIZATION) || restriction.is_some();
+        if !names_organization && !has(scopes::GROUPS) {
             return Ok(claims);
         }
         let members = self.accepted_memberships(view, now)?;
         let selected = authorization.membership.map(|(organization, _)| organization);
-        if has(scopes::ORGANIZATION)
+        if names_organization
             && let Some(member) = members.iter().find(|one| Some(one.organization) == selected)
         {
             claims.organization = Some((member.organization, view.grants(member)?));
+        }
+        if restriction.is_some()
+            && (claims.organization.is_none() || self.client.settings.organization != restriction)
+        {
+            return Err(Denial::Ended.into());
         }
         if has(scopes::GROUPS) {
             claims.groups = Some(self.groups(view, &members)?);

@@ -16,7 +16,7 @@ use crate::ClientId;
 /// Time within which a browser must open a pushed request.
 pub const PUSHED_TTL: Duration = Duration::from_secs(60);
 
-/// Time that the user has for the pages of an opened request.
+/// Further time that the user has for the pages of an opened request.
 const OPENED_TTL: Duration = Duration::from_secs(3600);
 
 /// A pushed request that has yielded no code yet, under the hash of its reference.
@@ -48,6 +48,11 @@ impl PushedRequest {
         now: Timestamp,
     ) -> Result<Option<Self>, StorageError> {
         Ok(view.get::<Self>(hash)?.filter(|found| found.client == client && found.expires > now))
+    }
+
+    /// True within [`PUSHED_TTL`] after the push. Later, only the pages of a started request continue.
+    pub fn can_start(&self, now: Timestamp) -> bool {
+        self.expires > if self.is_opened { now.after(OPENED_TTL) } else { now }
     }
 }
 
@@ -87,7 +92,7 @@ impl Command for OpenPushed {
         let found = PushedRequest::find(&context.view(), self.hash, self.client, context.now)?;
         let mut request = found.ok_or(Rejection::InvalidToken)?;
         if !request.is_opened {
-            (request.is_opened, request.expires) = (true, context.now.after(OPENED_TTL));
+            (request.is_opened, request.expires) = (true, request.expires.after(OPENED_TTL));
             context.put::<PushedRequest>(self.hash, &request)?;
         }
         Ok(())

@@ -101,3 +101,27 @@ async fn a_user_revokes_an_application_on_the_account_page() {
     tab.open(&notes.address(&[])).await;
     tab.expect_consent();
 }
+
+#[tokio::test]
+async fn only_the_redirect_uri_of_the_request_forces_consent() {
+    let native = "http://127.0.0.1/cb";
+    let uris = [super::BACK, native];
+    let settings = json!({ "authMethod": "none", "redirectUris": uris, "firstParty": false });
+    let (_node, notes, _, mut tab) = scene(settings).await;
+    tab.open(&notes.address(&[])).await;
+    tab.decide("allow").await;
+    notes.tokens(&mut tab, &[]).await;
+    tab.open(&notes.address(&[("redirect_uri", native)])).await;
+    tab.expect_consent();
+}
+
+#[tokio::test]
+async fn a_silent_request_without_consent_reveals_no_membership() {
+    let (node, notes, alice, mut tab) = scene(json!({ "firstParty": false })).await;
+    alice.session.creates_organization("Acme").await;
+    node.register("bob").await.session.creates_organization("Globex").await;
+    for slug in ["acme", "globex", "unknown"] {
+        tab.open(&notes.address(&[("prompt", "none"), ("organization", slug)])).await;
+        tab.expect_error("consent_required");
+    }
+}

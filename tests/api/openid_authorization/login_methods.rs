@@ -93,3 +93,26 @@ async fn a_login_through_a_provider_returns_with_the_longest_state() {
     assert_eq!(tab.answer()["state"], state);
     assert_eq!(notes.redeem(&tab).await.claim("amr"), json!(["fed"]));
 }
+
+#[tokio::test]
+async fn a_demand_for_a_new_login_reaches_the_provider() {
+    let issuer = Issuer::start().await;
+    let node = issuer.known_as("acme", Node::prepare()).start().await;
+    let notes = Application::create(&node, json!({})).await;
+    let alice = node.register("alice").await;
+    let (stranger, signed_in) = (Tab::new(&node).await, Tab::signed_in(&node, &alice).await);
+    for (browser, demand, is_sent) in [
+        (&stranger, ("prompt", ""), false),
+        (&stranger, ("prompt", "login"), true),
+        (&stranger, ("max_age", "60"), true),
+        (&signed_in, ("prompt", "login"), true),
+        (&signed_in, ("max_age", "0"), true),
+    ] {
+        let mut tab = browser.clone();
+        tab.open(&notes.address(&[demand])).await;
+        tab.submit("/ui/provider", &[]).await;
+        let address = tab.destination();
+        let sent = ["&prompt=login", "&max_age=0"].map(|text| address.contains(text));
+        assert_eq!(sent, [is_sent; 2], "{demand:?}: {address}");
+    }
+}

@@ -132,3 +132,11 @@ async fn requests_in_two_tabs_do_not_disturb_each_other() {
     assert_eq!(browser.answer()["state"], "first");
     assert_eq!(notes.redeem(&browser).await.claim("sid"), second.claim("sid"));
 }
+
+#[tokio::test]
+async fn a_user_with_only_a_passkey_need_not_use_it_for_the_acr_mfa() {
+    let (_node, notes, alice, mut tab) = scene(json!({})).await;
+    alice.session.register_passkey().await;
+    let tokens = notes.tokens(&mut tab, &[("acr_values", "urn:janua:acr:mfa")]).await;
+    assert_eq!(tokens.claim("acr"), "urn:janua:acr:single");
+}

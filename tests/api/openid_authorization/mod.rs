@@ -2,6 +2,7 @@
 
 mod consent;
 mod devices;
+mod guests;
 mod login_methods;
 mod logins;
 mod logout;
@@ -143,7 +144,11 @@ impl Tokens {
 
     /// Returns a claim of the ID token.
     fn claim(&self, name: &str) -> Value {
-        let payload = self.get("id_token").split('.').nth(1).expect("an ID token");
+        self.claim_of("id_token", name)
+    }
+
+    fn claim_of(&self, token: &str, name: &str) -> Value {
+        let payload = self.get(token).split('.').nth(1).expect("a token");
         let payload = URL_SAFE_NO_PAD.decode(payload).expect("base64url");
         serde_json::from_slice::<Value>(&payload).expect("JSON")[name].clone()
     }

@@ -44,7 +44,6 @@ async fn every_other_error_returns_to_the_client() {
         ("response_type", "token", "unsupported_response_type"),
         ("response_type", "code id_token", "unsupported_response_type"),
         ("response_mode", "fragment", "invalid_request"),
-        ("state", &long, "invalid_request"),
         ("nonce", &long[..513], "invalid_request"),
         ("code_challenge_method", "plain", "invalid_request"),
         ("code_challenge_method", "", "invalid_request"),
@@ -61,8 +60,13 @@ async fn every_other_error_returns_to_the_client() {
         tab.open(&notes.address(&[(name, value)])).await;
         tab.expect_error(error);
     }
-    tab.open(&format!("{}&scope=email", notes.address(&[]))).await;
-    tab.expect_error("invalid_request");
+    for repeated in ["scope=email", "unknown=1&unknown=2", "%22%C3%A9=1&%22%C3%A9=1"] {
+        tab.open(&format!("{}&{repeated}", notes.address(&[]))).await;
+        tab.expect_error("invalid_request");
+    }
+    tab.open(&notes.address(&[("state", &long)])).await;
+    assert_eq!(tab.answer()["error"], "invalid_request");
+    assert_eq!(tab.answer().get("state"), None);
 
     let without_pkce = [("code_challenge", ""), ("code_challenge_method", "")];
     tab.open(&notes.address(&without_pkce)).await;
@@ -80,7 +84,7 @@ async fn every_other_error_returns_to_the_client() {
 #[tokio::test]
 async fn a_request_that_needs_no_page_is_answered_with_one_redirect() {
     let (_node, notes, alice, mut tab) = scene(json!({})).await;
-    let ignored = "&display=popup&claims=%7B%7D&unknown=1&unknown=2&max_age=&lang=es&tenant=other";
+    let ignored = "&display=popup&claims=%7B%7D&unknown=1&unknown=&client_id=&redirect_uri=&max_age=&lang=es&tenant=other";
     let address =
         notes.address(&[("scope", "email  unknown openid email"), ("nonce", "n")]) + ignored;
     let request = tab.0.request(Method::GET, &address);

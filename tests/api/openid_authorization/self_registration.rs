@@ -169,3 +169,31 @@ async fn a_document_is_not_fetched_from_a_private_address() {
     }
     assert_eq!(fetches.load(Ordering::Relaxed), 0);
 }
+
+#[tokio::test]
+async fn a_self_registered_client_cannot_lead_to_this_server() {
+    let node = Node::with("http.admin_url", "https://admin.example.com").start().await;
+    node.configure(json!({ "openidProvider": { "dynamicRegistration": true } })).await;
+    let own = "http://localhost:3000/ui/sign-in";
+    for uri in [own, "http://127.0.0.1:3000/", "https://ADMIN.example.com:443/console/"] {
+        let rejected = register(&node, json!({ "redirect_uris": [BACK, uri] })).await;
+        assert_eq!(rejected.body["error"], "invalid_redirect_uri", "{uri}");
+        let metadata = json!({ "redirect_uris": [BACK], "post_logout_redirect_uris": [uri] });
+        assert_eq!(register(&node, metadata).await.body["error"], "invalid_client_metadata");
+    }
+
+    let other_port = "http://localhost:4711/ui/sign-in";
+    let metadata =
+        json!({ "redirect_uris": [other_port], "post_logout_redirect_uris": [other_port] });
+    let registered = register(&node, metadata).await;
+    let id = registered.body["client_id"].as_str().expect("an id").to_owned();
+    let agent = Application { api: node.api.clone(), id, secret: String::new() };
+    let mut tab = Tab::new(&node).await;
+    tab.open(&agent.address(&[("redirect_uri", own), ("response_mode", "form_post")])).await;
+    tab.expect_problem("not registered");
+    for (uri, location) in [(own, ""), (other_port, other_port)] {
+        let query = super::encode(&[("client_id", &agent.id), ("post_logout_redirect_uri", uri)]);
+        let request = tab.0.request(Method::GET, &format!("{OAUTH}/logout?{query}"));
+        assert_eq!(answer(request).await.header("location"), location);
+    }
+}

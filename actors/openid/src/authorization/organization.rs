@@ -34,6 +34,11 @@ pub(super) fn select(
     }
     let memberships = view.organizations_of(user.profile.id)?;
     if let Some((default, _)) = organizations::select(&memberships, session.session.organization) {
+        // Invariant: an owner cannot keep a guest from a client that has no use for the organization.
+        let is_used = request.access.has(scopes::ORGANIZATION);
+        if !is_used && !view.manages(default.id, &user.profile.email)? {
+            return Ok(Selection::Done(None));
+        }
         return apply_rules(view, default.clone(), user, session, false);
     }
     let visible =

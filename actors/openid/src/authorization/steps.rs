@@ -70,6 +70,14 @@ impl Provider {
         if needs_login(request, caller, now)? {
             return Ok(Step::Login);
         }
+        let needs_consent = self.needs_consent(request, client, caller).await?;
+        // Invariant: the error of a silent request reveals no membership to a client that lacks the user's consent.
+        if request.prompt.none
+            && needs_consent
+            && let Some(error) = Step::Consent(None).error_without_page()
+        {
+            return Err(error);
+        }
         if active.restriction.is_some_and(|only| client.settings.organization != Some(only)) {
             let reason = "The session of a guest authorizes only the clients of its organization";
             return Err(OAuthError::new(ErrorCode::AccessDenied, reason));
@@ -92,7 +100,7 @@ impl Provider {
         if client.settings.requires_verified_email && !active.user.owner_verified {
             return Ok(Step::VerifyEmail);
         }
-        if self.needs_consent(request, client, caller).await? {
+        if needs_consent {
             return Ok(Step::Consent(organization));
         }
         Ok(Step::Ready(organization.map(|organization| organization.id)))
@@ -109,7 +117,8 @@ impl Provider {
         if client.settings.is_first_party {
             return Ok(false);
         }
-        // Any program on the user's device can receive such a redirect (RFC 8252 §8.6).
+        // Any program on the user's device can receive such a redirect (RFC 8252 §8.6). The code goes only to the URI
+        // of this request, so the client's other URIs do not matter.
         let can_be_impersonated =
             client.is_public() && !callback.redirect_uri.starts_with("https:");
         if request.prompt.consent || can_be_impersonated {

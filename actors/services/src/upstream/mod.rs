@@ -62,6 +62,8 @@ pub struct AuthorizationRequest<'a> {
     pub scopes: Option<Vec<String>>,
     /// `login_hint`: the address that the user has entered.
     pub login_hint: Option<String>,
+    /// True if a session at the provider is not sufficient. Only OpenID Connect can express this.
+    pub reauthenticate: bool,
 }
 
 /// Parameters of a callback, and the values that were stored for it.

@@ -37,6 +37,9 @@ const SCOPES: &str = "email profile";
 /// Entry of `trustedAudiences` that accepts every further audience.
 const ANY_AUDIENCE: &str = "*";
 
+/// Host of Google's authorization endpoint, which does not support `prompt=login`.
+const GOOGLE_HOST: &str = "accounts.google.com";
+
 /// Issuers with a second name in some tokens or documents, and their usual names.
 const SECOND_NAMES: [(&str, &str); 2] = [
     ("accounts.google.com", "https://accounts.google.com"),
@@ -65,6 +68,7 @@ pub fn authorization_url(
     let scopes = wanted.iter().map(String::as_str).filter(|scope| *scope != "openid");
     let scope = ["openid"].into_iter().chain(scopes).collect::<Vec<_>>().join(" ");
     let mut url = build_authorization_url(provider, endpoint, &request, &scope)?;
+    let supports_prompt = url.host_str() != Some(GOOGLE_HOST);
     let mut query = url.query_pairs_mut();
     query.append_pair("nonce", request.nonce);
     if quirks.posts_response {
@@ -75,6 +79,12 @@ pub fn authorization_url(
     }
     if let Some(hint) = &request.login_hint {
         query.append_pair("login_hint", hint);
+    }
+    if request.reauthenticate {
+        query.append_pair("max_age", "0");
+        if supports_prompt {
+            query.append_pair("prompt", "login");
+        }
     }
     drop(query);
     Ok(url)

@@ -49,6 +49,8 @@ pub struct FlowParams {
     pub challenge: Option<Challenge>,
     /// Address that the user has entered, for the form of the provider.
     pub login_hint: Option<String>,
+    /// True if a session at the provider is not sufficient.
+    pub reauthenticate: bool,
 }
 
 /// Flow that has started.
@@ -152,6 +154,7 @@ impl TenantRef {
             verifier: verifier.expose(),
             scopes,
             login_hint: short(start.login_hint, "login_hint", MAX_HINT_LENGTH)?,
+            reauthenticate: start.reauthenticate,
         };
         let location =
             node.upstream.authorization_url(party, provider, authorization).await?.to_string();

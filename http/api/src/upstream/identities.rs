@@ -88,6 +88,7 @@ async fn link(
         // Only the session that starts the link flow can exchange its code.
         challenge: None,
         login_hint: None,
+        reauthenticate: false,
     };
     let password = body.password.value()?;
     let context = call.context();

@@ -207,6 +207,7 @@ pub(crate) async fn start_login(
         scope: query.scope,
         challenge: pkce::challenge(challenge.as_deref(), method.as_deref())?,
         login_hint: query.login_hint,
+        reauthenticate: false,
     };
     let started = tenant.start_oauth(&call.context(), provider, start).await?;
     let cookies = vec![flow_cookie::set(call, &started)?];

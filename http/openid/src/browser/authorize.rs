@@ -9,7 +9,6 @@ use janua_http::output::Raw;
 use janua_openid_actors::{ErrorCode, OAuthError, Provider};
 use janua_openid_state::Client;
 use janua_pages::hosted_flow::parameter;
-use url::form_urlencoded;
 
 use super::interaction::Interaction;
 use super::response::Responder;
@@ -55,7 +54,7 @@ async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
         let client = provider.client(id).await?;
         subject.client_name = Some(client.settings.name.clone());
         let source = source(call, &provider, &client, sent).await?;
-        let callback = authorization_parameters::callback(&client, &source.text)?;
+        let callback = authorization_parameters::callback(&provider, &client, &source.text)?;
         Ok::<_, OAuthError>((client, source, callback))
     };
     // Invariant: no redirect happens before the client and its redirect URI are verified.
@@ -95,7 +94,7 @@ async fn source(
     let request_uri = parameter(sent, "request_uri");
     let Some(secret) = request_uri.as_deref().and_then(|uri| uri.strip_prefix(PUSHED_PREFIX))
     else {
-        return Ok(Source { text: known_parameters(sent), pushed: None });
+        return Ok(Source { text: sent.into(), pushed: None });
     };
     let context = call.context().for_step();
     match provider.open_pushed_request(&context, client, &Secret::given(secret)).await? {
@@ -105,13 +104,4 @@ async fn source(
             "request_uri has expired, was used, or belongs to another client; push the request again",
         )),
     }
-}
-
-/// Keeps the known parameters that have a value.
-fn known_parameters(sent: &str) -> String {
-    let is_known =
-        |name: &str| name == "request_uri" || authorization_parameters::NAMES.contains(&name);
-    let pairs = form_urlencoded::parse(sent.as_bytes());
-    let pairs = pairs.filter(|(name, value)| is_known(name) && !value.is_empty());
-    form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
 }

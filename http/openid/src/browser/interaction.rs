@@ -11,7 +11,6 @@ use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
 use janua_openid_actors::{
     AuthorizationRequest, Completion, ErrorCode, OAuthError, Provider, Step, Target,
-    matches_redirect_uri,
 };
 use janua_openid_state::Client;
 use janua_pages::hosted_flow::MAX_PENDING_LENGTH;
@@ -111,7 +110,9 @@ async fn current_client(
     let client = provider.client(&request.client_id).await?;
     let registered = &client.settings.redirect_uris;
     match request.callback() {
-        Some(callback) if !matches_redirect_uri(registered, &callback.redirect_uri) => {
+        Some(callback)
+            if !provider.allows_redirect(&client, registered, &callback.redirect_uri) =>
+        {
             Err(invalid("redirect_uri is no longer registered for the client"))
         }
         _ => Ok(client),
@@ -270,6 +271,7 @@ impl Interaction<'_> {
         }
         let frame = &mut self.page.frame;
         (frame.flow.pending, frame.flow.return_to) = (Some(pending), Some(PATH.into()));
+        frame.flow.reauthenticate = request.login.max_age.is_some();
         frame.path = Some(PATH);
         Ok(())
     }

@@ -10,7 +10,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_openid_actors::{OAuthError, Pending, Provider, matches_redirect_uri};
+use janua_openid_actors::{OAuthError, Pending, Provider};
 use janua_pages::cookies::Cookie;
 use janua_pages::frame::Frame;
 use janua_pages::notice::{Anchor, Notice};
@@ -142,7 +142,9 @@ async fn is_registered(
 ) -> Result<bool, OAuthError> {
     let Some(client_id) = client_id else { return Ok(false) };
     match provider.client(client_id).await {
-        Ok(client) => Ok(matches_redirect_uri(&client.settings.post_logout_redirect_uris, uri)),
+        Ok(client) => {
+            Ok(provider.allows_redirect(&client, &client.settings.post_logout_redirect_uris, uri))
+        }
         Err(OAuthError::Rejected(..)) => Ok(false),
         Err(error) => Err(error),
     }

@@ -228,10 +228,28 @@ fn a_request_has_a_challenge_unless_the_provider_rejects_it() {
             verifier: "verifier",
             scopes: None,
             login_hint: None,
+            reauthenticate: false,
         };
         let provider = built_in(name, TokenPolicy::default());
         let url = authorization_url(&provider, ISSUER, None, request).expect("a URL");
         assert_eq!(url.as_str().contains("code_challenge="), has_challenge, "{url}");
         assert!(url.as_str().contains("nonce=n"), "{url}");
     }
+}
+
+#[test]
+fn google_is_asked_for_a_new_login_without_prompt() {
+    let request = AuthorizationRequest {
+        redirect_uri: "https://id.example/callback",
+        state: &Secret::given("state"),
+        nonce: "n",
+        verifier: "verifier",
+        scopes: None,
+        login_hint: None,
+        reauthenticate: true,
+    };
+    let provider = built_in("google", TokenPolicy::default());
+    let endpoint = "https://accounts.google.com/o/oauth2/v2/auth";
+    let url = authorization_url(&provider, endpoint, None, request).expect("a URL");
+    assert!(url.as_str().contains("max_age=0") && !url.as_str().contains("prompt="), "{url}");
 }

@@ -52,7 +52,8 @@ pub struct Browser {
     pub previous_cookie: Option<SecretHash>,
     /// Time of the last [`RecordVisit`].
     pub visited: Timestamp,
-    /// The sessions of applications. Those that have ended are removed when another one is added.
+    /// The sessions of applications, and the browser's session before a restricted login. Those that have ended are
+    /// removed when another one is added.
     pub applications: Vec<SessionId>,
 }
 
@@ -76,6 +77,9 @@ pub struct BrowserLogin {
 impl BrowserLogin {
     /// Makes `session` the browser's only one. It continues a former session of the same user; that of another user ends.
     /// Returns true if it continues one.
+    ///
+    /// Invariant: an organization gains no power over an earlier login. A restricted login therefore continues only a
+    /// session with the same restriction. Another session remains, and ends with the browser's logout.
     pub(super) fn bind(
         self,
         context: &mut ApplyContext<'_, '_>,
@@ -85,6 +89,9 @@ impl BrowserLogin {
         let mut browser =
             Browser { cookie, previous_cookie: None, visited, applications: Vec::new() };
         match self.former_session(context)? {
+            Some(former) if session.restricts(&context.view(), &former)? => {
+                browser.applications.push(former.id);
+            }
             Some(Session { id, user, created, expires, organization, holder, .. })
                 if user == session.user =>
             {
@@ -194,6 +201,14 @@ impl Session {
         }
     }
 
+    /// True if this session has a restriction that another one of the same user lacks.
+    fn restricts(&self, view: &View<'_>, other: &Self) -> Result<bool, StorageError> {
+        let restriction = access::restriction(view, self.user, self.connection)?;
+        Ok(self.user == other.user
+            && restriction.is_some()
+            && restriction != access::restriction(view, other.user, other.connection)?)
+    }
+
     /// Reads the browser's session to which this one belongs.
     pub(super) fn read_browser(&self, view: &View<'_>) -> Result<Option<Self>, StorageError> {
         self.browser_session().map_or(Ok(None), |id| view.get::<Self>((self.user, id)))
@@ -208,7 +223,7 @@ impl Session {
     /// Reads the sessions that end with this one.
     ///
     /// Invariant: an organization cannot sign a guest out elsewhere. It can end a restricted session, but the
-    /// applications from an earlier login in that browser continue.
+    /// sessions from an earlier login in that browser continue.
     pub(super) fn dependents(
         &self,
         view: &View<'_>,

@@ -113,10 +113,10 @@ fn a_restricted_browser_restricts_new_applications_and_does_not_end_earlier_ones
         next: NextStep::LogIn(new),
     };
     world.propose(login).expect("a login");
-    world.open_application(1, new_session(5));
+    world.open_application(4, new_session(5));
     assert_eq!(world.select(restricted(), 2), Err(Rejection::RestrictedSession));
     world.set_up(1, RemoveMember { user: user(1) });
-    assert_eq!(world.live_sessions(), [2, 3]);
+    assert_eq!(world.live_sessions(), [1, 2, 3]);
 }
 
 #[test]

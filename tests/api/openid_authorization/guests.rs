@@ -1,0 +1,109 @@
+//! An organization has no power over its guests at other clients.
+
+use janua_tests::customers::Customer;
+use janua_tests::issuer::Issuer;
+use janua_tests::node::answer;
+use janua_tests::{Node, User};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::{Application, OAUTH, Tab, Tokens, scene};
+
+#[tokio::test]
+async fn the_rules_of_a_default_organization_do_not_keep_a_guest_from_other_clients() {
+    let (node, notes, alice, mut tab) = scene(json!({})).await;
+    let acme = Customer::create(&node, "acme").await;
+    node.adds_member(&acme.id, &alice, "member").await;
+    let silent = ("prompt", "none");
+    for (settings, error) in [
+        (json!({ "mfaRequired": true }), "interaction_required"),
+        (json!({ "allowedIpRanges": ["10.0.0.0/8"] }), "access_denied"),
+    ] {
+        configure(&node, &acme, settings).await;
+        notes.tokens(&mut tab, &[silent, ("scope", "openid email")]).await;
+        for reason in [("scope", "openid organization"), ("organization", "acme")] {
+            tab.open(&notes.address(&[silent, reason])).await;
+            tab.expect_error(error);
+        }
+    }
+    node.verifies_domain(&acme.id, alice.email.split_once('@').expect("a domain").1).await;
+    tab.open(&notes.address(&[silent])).await;
+    tab.expect_error("access_denied");
+}
+
+/// Changes the settings by the secret key, because they may lock the owner out.
+async fn configure(node: &Node, customer: &Customer, settings: Value) {
+    let request = node.server(Method::PUT, &format!("/organizations/{}", customer.id));
+    answer(request.json(&json!({ "settings": settings }))).await.expect_ok(200);
+}
+
+/// A guest who has authorized an unrelated client, and then a client of the organization through its connection.
+struct Scene {
+    node: Node,
+    acme: Customer,
+    guest: User,
+    tab: Tab,
+    unrelated: (Application, Tokens),
+    restricted: (Application, Tokens),
+}
+
+impl Scene {
+    async fn new() -> Self {
+        let node = Node::with("webhooks.allow_private_addresses", true).start().await;
+        let (acme, issuer) = (Customer::create(&node, "acme").await, Issuer::start().await);
+        node.verifies_domain(&acme.id, &acme.domain).await;
+        acme.connect(&issuer, json!({})).await;
+        let notes = Application::create(&node, json!({})).await;
+        let of_acme = Application::create(&node, json!({ "organizationId": acme.id })).await;
+        let guest = node.register("guest").await;
+        node.adds_member(&acme.id, &guest, "member").await;
+        acme.configure(json!({ "ssoRequired": true })).await;
+
+        let mut tab = Tab::signed_in(&node, &guest).await;
+        let earlier = notes.tokens(&mut tab, &[]).await;
+        tab.open(&of_acme.address(&[])).await;
+        let claims = json!({ "sub": "guest", "email": guest.email, "email_verified": true });
+        for action in ["/ui/link", "/ui/provider"] {
+            tab.follow_link("/ui/identities").await;
+            tab.submit(action, &[]).await;
+            let back = issuer.approve(&tab.destination().parse().expect("a URL"), &claims);
+            tab.open(back.as_str()).await;
+        }
+        let tokens = of_acme.redeem(&tab).await;
+        Self { node, acme, guest, tab, unrelated: (notes, earlier), restricted: (of_acme, tokens) }
+    }
+}
+
+#[tokio::test]
+async fn the_tokens_of_a_restricted_login_name_the_organization_or_are_denied() {
+    let Scene { node, acme, restricted: (client, tokens), .. } = Scene::new().await;
+    assert_eq!(tokens.claim_of("access_token", "org"), acme.id);
+    assert!(tokens.claim_of("access_token", "roles").is_null() && tokens.claim("org").is_null());
+
+    let refresh = [("grant_type", "refresh_token"), ("refresh_token", tokens.get("refresh_token"))];
+    configure(&node, &acme, json!({ "allowedIpRanges": ["10.0.0.0/8"] })).await;
+    assert_eq!(client.post("token", &refresh).await.body["error"], "invalid_grant");
+    assert!(!client.is_active(&tokens).await);
+    configure(&node, &acme, json!({ "allowedIpRanges": [] })).await;
+    let refreshed = Tokens::of(client.post("token", &refresh).await);
+    assert_eq!(refreshed.claim_of("access_token", "org"), acme.id);
+}
+
+#[tokio::test]
+async fn the_removal_of_a_guest_ends_no_tokens_of_an_earlier_login() {
+    let Scene { node, acme, guest, unrelated, restricted, .. } = Scene::new().await;
+    let path = format!("/organizations/{}/members/{}", acme.id, guest.id);
+    let removed = answer(node.server(Method::DELETE, &path)).await;
+    assert!(removed.status < 300, "{}", removed.text);
+    assert!(!restricted.0.is_active(&restricted.1).await);
+    assert!(unrelated.0.is_active(&unrelated.1).await);
+}
+
+#[tokio::test]
+async fn the_logout_of_a_guest_ends_the_tokens_of_an_earlier_login() {
+    let Scene { node: _node, mut tab, unrelated, restricted, .. } = Scene::new().await;
+    assert!(unrelated.0.is_active(&unrelated.1).await);
+    tab.open(&format!("{OAUTH}/logout?id_token_hint={}", restricted.1.get("id_token"))).await;
+    assert!(!restricted.0.is_active(&restricted.1).await);
+    assert!(!unrelated.0.is_active(&unrelated.1).await);
+}
