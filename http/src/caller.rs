@@ -251,7 +251,8 @@ async fn authenticate(
         },
         Access::Client | Access::ClientOr(_) => {
             let (headers, body) = (claimed.headers, claimed.body);
-            let request = ClientRequest { app, headers, body, claims, credentials, admitted };
+            let request =
+                ClientRequest { app, endpoint, headers, body, claims, credentials, admitted };
             endpoint.protocol.authenticate(request).await
         }
         Access::Public => anonymous(app, &claims, admitted).await,

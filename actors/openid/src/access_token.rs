@@ -59,7 +59,7 @@ pub fn claimed_client(token: &str) -> Option<ClientId> {
     struct Claimed {
         client_id: String,
     }
-    jwt::claims::<Claimed>(token)?.client_id.parse().ok()
+    Some(ClientId::of(&jwt::claims::<Claimed>(token)?.client_id))
 }
 
 impl AccessToken {

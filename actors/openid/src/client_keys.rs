@@ -11,6 +11,7 @@ use janua_services::upstream::jws::ProviderKeys;
 use quick_cache::sync::Cache;
 use serde_json::Value;
 use tokio::sync::Mutex;
+use tokio::task::JoinSet;
 
 use crate::Provider;
 
@@ -36,10 +37,24 @@ struct Fetched {
     keys: Option<(Arc<ProviderKeys>, Timestamp)>,
     /// The earliest time of the next fetch; `None` before the first one.
     next_fetch: Option<Timestamp>,
+    /// The fetch in progress. It outlives its request: anybody can cause a reload and then disconnect.
+    running: JoinSet<Option<(Arc<ProviderKeys>, Timestamp)>>,
 }
 
-/// Keys by tenant and URL. The lock lets concurrent requests share one fetch.
-pub(crate) struct ClientKeys(Cache<(TenantNumber, String), Arc<Mutex<Fetched>>>);
+impl Fetched {
+    /// Waits for the fetch in progress, if there is one, and keeps its keys.
+    async fn finish(&mut self) {
+        if let Some(Ok(Some(keys))) = self.running.join_next().await {
+            self.keys = Some(keys);
+        }
+    }
+}
+
+/// A tenant, true for self-registered clients, and a URL.
+type Key = (TenantNumber, bool, String);
+
+/// The lock lets concurrent requests share one fetch.
+pub(crate) struct ClientKeys(Cache<Key, Arc<Mutex<Fetched>>>);
 
 impl Default for ClientKeys {
     fn default() -> Self {
@@ -63,22 +78,27 @@ impl Provider {
         let Some(url) = &client.settings.jwks_uri else {
             return Ok(client.settings.jwks.as_ref().and_then(|text| parse(text.as_bytes())));
         };
-        let id = (self.tenant.number(), url.clone());
+        let id = (self.tenant.number(), client.is_self_registered(), url.clone());
         let create = || Ok::<_, RequestError>(Arc::default());
         let entry = self.shared.client_keys.0.get_or_insert_with(&id, create)?;
         let mut fetched = entry.lock().await;
+        fetched.finish().await;
         let now = self.now();
         fetched.keys.take_if(|(_, since)| now.since(*since) > MAX_AGE);
         let keys = fetched.keys.as_ref();
         let is_known = keys.is_some_and(|(keys, _)| kid.is_none_or(|kid| keys.contains(kid)));
         if !is_known && fetched.next_fetch.is_none_or(|next| next <= now) {
-            let _slot = self.tenant.node().outbound.slot(self.tenant.party(None)).await?;
+            let party = self.party(client.is_self_registered());
+            let slot = self.tenant.node().outbound.slot(party).await?;
             // The first fetch is no reload.
             let pause = fetched.next_fetch.map_or(Duration::ZERO, |_| RELOAD_INTERVAL);
             fetched.next_fetch = Some(now.after(pause));
-            if let Some(keys) = self.fetch_keys(url).await {
-                fetched.keys = Some((keys, now));
-            }
+            let (provider, url) = (self.clone(), url.clone());
+            fetched.running.spawn(async move {
+                let _slot = slot;
+                Some((provider.fetch_keys(&url).await?, now))
+            });
+            fetched.finish().await;
         }
         Ok(fetched.keys.as_ref().map(|(keys, _)| keys.clone()))
     }

@@ -11,6 +11,9 @@ use serde_json::{Map, Value};
 
 use crate::{ErrorCode, OAuthError, Provider};
 
+/// Maximum size of a registration or a document, in bytes. Work on all grants of a user reads each client.
+pub(crate) const MAX_METADATA_BYTES: usize = 16 * 1024;
+
 /// Name of a client that has not stated one.
 const UNNAMED: &str = "Unnamed application";
 
@@ -50,6 +53,11 @@ pub struct ClientMetadata {
 impl ClientMetadata {
     /// Parses a JSON object. An empty text counts as absent.
     pub fn parse(body: &[u8]) -> Result<Self, OAuthError> {
+        if body.len() > MAX_METADATA_BYTES {
+            return Err(invalid(format!(
+                "The metadata must have at most {MAX_METADATA_BYTES} bytes"
+            )));
+        }
         let members = serde_json::from_slice::<Map<String, Value>>(body);
         let mut members = members.map_err(|_| invalid("The metadata must be a JSON object"))?;
         members.retain(|_, value| value != "");

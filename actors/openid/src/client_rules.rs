@@ -2,6 +2,7 @@
 
 use janua_actors::error::{Detail, REQUIRED, RequestError};
 use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
+use janua_services::fair::Party;
 use janua_services::outbound::{is_loopback, is_web_url};
 use janua_services::upstream::jws::ProviderKeys;
 use janua_state::capability::tenants::Algorithm;
@@ -89,6 +90,16 @@ fn check_jwks(text: &str) -> Check {
     require(!ProviderKeys::of(&set).is_empty(), "must contain an RSA, P-256 or Ed25519 signing key")
 }
 
+/// True for characters that hide text, or change its direction or layout.
+fn is_invisible(character: char) -> bool {
+    matches!(
+        u32::from(character),
+        0xAD | 0x34F | 0x61C | 0x115F..=0x1160 | 0x17B4..=0x17B5 | 0x180B..=0x180F | 0x200B..=0x200F
+            | 0x2028..=0x202E | 0x2060..=0x206F | 0x3164 | 0xFEFF | 0xFFA0 | 0xFFF0..=0xFFFB
+            | 0x13430..=0x1343F | 0x1BCA0..=0x1BCA3 | 0x1D173..=0x1D17A | 0xE0000..=0xE00FF
+    )
+}
+
 fn require(is_met: bool, rule: &'static str) -> Check {
     if is_met { Ok(()) } else { Err(rule) }
 }
@@ -125,6 +136,7 @@ impl Provider {
         check("name", require(!name.is_empty(), REQUIRED));
         let is_plain = name.chars().count() <= MAX_NAME_LENGTH && !name.contains(char::is_control);
         check("name", require(is_plain, "must be plain text of at most 100 characters"));
+        check("name", require(!name.contains(is_invisible), "must have no invisible characters"));
         for (field, uris) in [
             ("redirectUris", &settings.redirect_uris),
             ("postLogoutRedirectUris", &settings.post_logout_redirect_uris),
@@ -173,12 +185,13 @@ impl Provider {
         &self,
         settings: &ClientSettings,
         before: &ClientSettings,
+        party: Party,
     ) -> Result<(), RequestError> {
         self.check_client(settings)?;
         let (outbound, known) = (&self.tenant.node().outbound, called_urls(before));
         for called @ (field, url) in called_urls(settings) {
             if !known.contains(&called) {
-                let _slot = outbound.slot(self.tenant.party(None)).await?;
+                let _slot = outbound.slot(party).await?;
                 outbound
                     .check_endpoint(url)
                     .await

@@ -80,6 +80,12 @@ impl Provider {
         Err(OAuthError::new(ErrorCode::InvalidClient, "The client is unknown or disabled"))
     }
 
+    /// True if the tenant knows a client. The records may be stale.
+    pub fn knows_client(&self, id: ClientId) -> Result<bool, RequestError> {
+        let records = self.tenant.shard().follow()?;
+        Ok(Client::is_known(&self.tenant.view(&records), id)?)
+    }
+
     /// Finds a stored client, also a disabled one.
     pub async fn stored_client(&self, id: ClientId) -> Result<Client, RequestError> {
         let found = self.read(|view| view.get::<Client>(id)?.map(|it| shown(view, it)).transpose());
@@ -122,7 +128,8 @@ impl Provider {
         max_unused: Option<u32>,
     ) -> Result<(Client, Option<Secret>), RequestError> {
         let created = self.tenant.propose_with(context, async {
-            self.check_with_addresses(&settings, &ClientSettings::default()).await?;
+            let party = self.party(max_unused.is_some());
+            self.check_with_addresses(&settings, &ClientSettings::default(), party).await?;
             // The first login then need not wait for them.
             self.current_keys().await?;
             let (id, secret) = (self.new_id(ClientId::new), self.new_secret(Purpose::ClientSecret));
@@ -152,7 +159,7 @@ impl Provider {
                 if let Some(resources) = resources {
                     settings.resources = self.resolve_resources(resources).await?;
                 }
-                self.check_with_addresses(&settings, &before).await?;
+                self.check_with_addresses(&settings, &before, self.party(false)).await?;
                 let secret = self.new_secret(Purpose::ClientSecret);
                 let update = UpdateClient { id, revision, settings, secret: secret.hash() };
                 Ok(PreparedCommand::new(&update)?.with_secrets(secret))

@@ -12,14 +12,11 @@ use janua_services::outbound::{OutboundError, Response};
 use quick_cache::sync::Cache;
 use url::Url;
 
-use crate::client_metadata::ClientMetadata;
+use crate::client_metadata::{ClientMetadata, MAX_METADATA_BYTES};
 use crate::{ErrorCode, OAuthError, Provider};
 
 /// Maximum duration of a fetch.
 const TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Maximum size of a document, in bytes.
-const MAX_DOCUMENT_BYTES: usize = 16 * 1024;
 
 /// Maximum length of the URL of a document.
 const MAX_URL_LENGTH: usize = 1024;
@@ -66,10 +63,8 @@ impl Provider {
         }
         let request = http::Request::get(url).header(ACCEPT, "application/json").body(Vec::new());
         let request = request.map_err(|_| invalid("Its URL is malformed"))?;
-        // Anybody can cause a fetch, so it waits for the tenant's other calls.
-        let party = self.tenant.party(None).in_background();
-        let _slot = outbound.slot(party).await.map_err(RequestError::from)?;
-        let too_large = || invalid(format!("It must have at most {MAX_DOCUMENT_BYTES} bytes"));
+        let _slot = outbound.slot(self.party(true)).await.map_err(RequestError::from)?;
+        let too_large = || invalid(format!("It must have at most {MAX_METADATA_BYTES} bytes"));
         let response = match tokio::time::timeout(TIMEOUT, outbound.send(request, None)).await {
             Ok(Ok(response)) => response,
             Ok(Err(OutboundError::TooLarge(_))) => return Err(too_large()),
@@ -82,7 +77,7 @@ impl Provider {
             let status = response.status().as_u16();
             return Err(invalid(format!("Its server must respond with status 200, not {status}")));
         }
-        if response.body().len() > MAX_DOCUMENT_BYTES { Err(too_large()) } else { Ok(response) }
+        if response.body().len() > MAX_METADATA_BYTES { Err(too_large()) } else { Ok(response) }
     }
 
     fn read_document(&self, url: &str, body: &[u8]) -> Result<ClientSettings, OAuthError> {

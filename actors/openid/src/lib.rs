@@ -34,6 +34,7 @@ use janua_base::error::StorageError;
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{Failure, Logout, Verdict};
+use janua_services::fair::Party;
 use janua_services::outbound::{DeliveryClient, DeliverySettings};
 use janua_state::effect::Effect;
 use janua_state::record::Record;
@@ -152,6 +153,12 @@ impl Provider {
         rule: impl FnOnce(&View<'_>) -> Result<T, Failure>,
     ) -> Result<Verdict<T>, RequestError> {
         self.read(|view| Verdict::of(rule(view))).await
+    }
+
+    /// The share of outgoing calls for a client. Anybody can register one with a slow server.
+    pub(crate) fn party(&self, is_self_registered: bool) -> Party {
+        let tenant = self.tenant.party(None);
+        if is_self_registered { tenant.in_background() } else { tenant }
     }
 
     pub(crate) fn new_secret(&self, purpose: Purpose) -> Secret {

@@ -31,7 +31,7 @@ use crate::{Provider, Shared};
 /// Lifetime of a logout token, in seconds.
 const TOKEN_TTL: u64 = 120;
 
-/// Maximum number of a tenant's logouts in memory. Further ones wait in storage.
+/// Maximum number of logouts in memory, for each queue of a tenant. Further ones wait in storage.
 const MAX_RUNNING: usize = 10_000;
 
 /// Delay before a failed read or write is repeated.
@@ -43,8 +43,8 @@ pub(crate) enum LogoutMessage {
     LeadershipChanged(ShardId),
     /// A tenant has new logouts.
     Added(TenantNumber),
-    /// No attempt remains for the logout with this sequence.
-    Finished(TenantNumber, u64),
+    /// No attempt remains for the logout with this queue and sequence.
+    Finished(TenantNumber, bool, u64),
 }
 
 /// The message never leaves the node.
@@ -56,11 +56,11 @@ pub(crate) struct LogoutSender;
 pub(crate) struct State {
     node: Arc<LocalNode>,
     shared: Arc<Shared>,
-    tenants: HashMap<TenantNumber, Running>,
+    queues: HashMap<(TenantNumber, bool), Running>,
     _watchers: JoinSet<()>,
 }
 
-/// The logouts of one tenant that are in progress.
+/// The logouts of one queue that are in progress.
 struct Running {
     provider: Provider,
     /// Sequence of the last logout that was started.
@@ -87,7 +87,7 @@ impl Actor for LogoutSender {
                 sender.cast(LogoutMessage::LeadershipChanged(id)).is_ok()
             }));
         }
-        Ok(State { node, shared, tenants: HashMap::new(), _watchers: watchers })
+        Ok(State { node, shared, queues: HashMap::new(), _watchers: watchers })
     }
 
     async fn handle(
@@ -99,11 +99,11 @@ impl Actor for LogoutSender {
         let started = match message {
             LogoutMessage::LeadershipChanged(shard) => state.restart_shard(shard, &myself),
             LogoutMessage::Added(tenant) => state.start_new(tenant, &myself),
-            LogoutMessage::Finished(tenant, sequence) => {
-                if let Some(running) = state.tenants.get_mut(&tenant) {
+            LogoutMessage::Finished(tenant, queue, sequence) => {
+                if let Some(running) = state.queues.get_mut(&(tenant, queue)) {
                     running.tasks.remove(&sequence);
                 }
-                state.start_new(tenant, &myself)
+                state.start_queue(tenant, queue, &myself)
             }
         };
         if let Err(error) = started {
@@ -121,7 +121,7 @@ impl State {
         myself: &ActorRef<LogoutMessage>,
     ) -> Result<(), RequestError> {
         let shards = &self.node.shards;
-        self.tenants.retain(|tenant, _| shards.shard_of(*tenant) != id);
+        self.queues.retain(|(tenant, _), _| shards.shard_of(*tenant) != id);
         let Some(shard) = shards.get(id).filter(|shard| shard.is_leader()) else { return Ok(()) };
         let tenants = View::new(&shard.follow()?, TenantNumber::CLUSTER).tenants_here()?;
         tenants.into_iter().try_for_each(|tenant| self.start_new(tenant, myself))
@@ -133,6 +133,15 @@ impl State {
         number: TenantNumber,
         myself: &ActorRef<LogoutMessage>,
     ) -> Result<(), RequestError> {
+        Logout::QUEUES.into_iter().try_for_each(|queue| self.start_queue(number, queue, myself))
+    }
+
+    fn start_queue(
+        &mut self,
+        number: TenantNumber,
+        queue: bool,
+        myself: &ActorRef<LogoutMessage>,
+    ) -> Result<(), RequestError> {
         let shard = self.node.shards.of(number);
         if !shard.is_leader() {
             return Ok(());
@@ -140,17 +149,17 @@ impl State {
         let records = shard.follow()?;
         let view = View::new(&records, number);
         let Some(tenant) = view.tenant()? else {
-            self.tenants.remove(&number);
+            self.queues.remove(&(number, queue));
             return Ok(());
         };
-        let running = self.tenants.entry(number).or_insert_with(|| {
+        let running = self.queues.entry((number, queue)).or_insert_with(|| {
             let tenant = TenantRef::detached(tenant.id, number, self.node.clone());
             let provider = Provider { tenant, shared: self.shared.clone() };
             Running { provider, cursor: 0, tasks: HashMap::new() }
         });
-        let after = record::key::<Logout>(number, running.cursor);
+        let after = record::key::<Logout>(number, (queue, running.cursor));
         for (_, logout) in
-            view.next::<Logout>((), Some(&after), MAX_RUNNING - running.tasks.len())?
+            view.next::<Logout>(queue, Some(&after), MAX_RUNNING - running.tasks.len())?
         {
             let (provider, sender) = (running.provider.clone(), myself.clone());
             running.cursor = logout.sequence;
@@ -158,11 +167,11 @@ impl State {
                 let deliveries = logout.deliveries.iter();
                 join_all(deliveries.map(|delivery| provider.deliver(&logout, *delivery))).await;
                 // A stopped sender needs no message.
-                let _ = sender.cast(LogoutMessage::Finished(number, logout.sequence));
+                let _ = sender.cast(LogoutMessage::Finished(number, queue, logout.sequence));
             });
         }
         if running.tasks.is_empty() {
-            self.tenants.remove(&number);
+            self.queues.remove(&(number, queue));
         }
         Ok(())
     }
@@ -215,15 +224,17 @@ impl Provider {
         logout: &Logout,
         delivery: LogoutDelivery,
     ) -> Result<bool, RequestError> {
-        let client = self.read(|view| view.get::<Client>(delivery.client)).await?;
-        let Some(Client { id, settings, .. }) = client else { return Ok(true) };
+        let client = self.read(|view| Client::of_user(view, logout.user, delivery.client)).await?;
+        let Some(client) = client else { return Ok(true) };
+        let party = self.party(client.is_self_registered());
+        let (client_id, Client { id, settings, .. }) = (client.client_id(), client);
         let Some(url) = settings.backchannel_logout_uri else { return Ok(true) };
         let sender = &self.shared.logout_client;
-        let _slot = sender.slot(self.tenant.party(None), delivery.failures > 0).await?;
+        let _slot = sender.slot(party, delivery.failures > 0).await?;
         let now = self.now().unix_seconds();
         let claims = json!({
             "iss": self.issuer(),
-            "aud": id.to_string(),
+            "aud": client_id,
             "sub": logout.user.to_string(),
             "sid": logout.session.to_string(),
             "iat": now,

@@ -1,14 +1,12 @@
 //! Dynamic client registration (RFC 7591).
 
 use http::StatusCode;
-use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::Error;
 use janua_http::input::{Input, Schemas};
 use janua_http::output::Raw;
-use janua_openid_actors::{ClientMetadata, ErrorCode, OAuthError};
-use janua_state::command::Rejection;
+use janua_openid_actors::{ClientMetadata, OAuthError};
 use serde::Serialize;
 use utoipa::openapi::request_body::RequestBody;
 
@@ -56,15 +54,8 @@ async fn register(call: Call, Metadata(metadata): Metadata) -> Result<Raw, Error
         return Err(Error::new(protocol::NOT_FOUND, message));
     }
     let metadata = metadata.map_err(oauth_error)?;
-    let (client, secret) = provider.register(&call.context(), metadata).await.map_err(|error| {
-        oauth_error(match error {
-            OAuthError::Request(RequestError::Rejected(Rejection::TooMany, _)) => OAuthError::new(
-                ErrorCode::InvalidClientMetadata,
-                "The tenant has too many unused registrations; try again later",
-            ),
-            error => error,
-        })
-    })?;
+    let (client, secret) =
+        provider.register(&call.context(), metadata).await.map_err(oauth_error)?;
     let registration = Registration {
         metadata: ClientMetadata::of(&client),
         client_id_issued_at: client.created.0 / 1000,

@@ -13,6 +13,7 @@ use janua_state::authorization::Principal;
 
 use super::{Caller, Claims, Credential};
 use crate::app::App;
+use crate::endpoint::Endpoint;
 use crate::error::Error;
 use crate::limits::key::{Key, Network};
 use crate::output::Response;
@@ -48,6 +49,7 @@ pub trait Client: Any + Send + Sync {
 pub struct ClientRequest<'a> {
     /// The state of the HTTP layer.
     pub app: &'a App,
+    pub endpoint: &'a Endpoint,
     pub headers: &'a HeaderMap,
     /// The body; empty unless the protocol has credentials in it.
     pub body: &'a [u8],

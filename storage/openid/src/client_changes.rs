@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use janua_state::capability::audit::Snapshot;
 use janua_state::capability::organizations::Organization;
 use janua_state::command::{ApplyError, Command, Rejection};
@@ -31,6 +32,15 @@ impl Record for UnusedRegistrations {
     type Key<'a> = ();
 }
 
+/// Index of the registrations without a grant, by their expiry.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct UnusedClient(ClientId);
+
+impl Record for UnusedClient {
+    const KIND: u8 = 217;
+    type Key<'a> = (Timestamp, ClientId);
+}
+
 /// Creates a client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateClient {
@@ -38,7 +48,7 @@ pub struct CreateClient {
     pub settings: ClientSettings,
     /// Hash of the secret, in case the client needs one.
     pub secret: SecretHash,
-    /// Set if the client registers itself: the maximum number of registrations without a grant.
+    /// Set if the client registers itself: the number of registrations without a grant at which it replaces the oldest.
     pub max_unused: Option<u32>,
 }
 
@@ -71,11 +81,13 @@ impl Command for CreateClient {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Client, ApplyError> {
         let unused = context.get::<UnusedRegistrations>(())?.unwrap_or_default();
-        let source = match self.max_unused {
-            Some(max) if unused.0 >= max => return Err(Rejection::TooMany.into()),
-            Some(_) => Source::Registration,
-            None => Source::Api,
-        };
+        if self.max_unused.is_some_and(|max| unused.0 >= max)
+            && let Some((_, UnusedClient(id))) = context.view().first::<UnusedClient>((), 1)?.pop()
+            && let Some(oldest) = context.get::<Client>(id)?
+        {
+            oldest.delete(context)?;
+        }
+        let source = if self.max_unused.is_some() { Source::Registration } else { Source::Api };
         require_organization(context, &self.settings)?;
         let mut client = Client::new(self.id, source, self.settings, context.now);
         client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
@@ -160,7 +172,13 @@ impl Client {
         if self.source != Source::Registration || self.expires.is_some() == is_unused {
             return Ok(false);
         }
-        self.expires = is_unused.then(|| context.now.after(UNUSED_TTL));
+        if let Some(expires) = self.expires.take() {
+            context.delete::<UnusedClient>((expires, self.id));
+        } else {
+            let expires = context.now.after(UNUSED_TTL);
+            context.put::<UnusedClient>((expires, self.id), &UnusedClient(self.id))?;
+            self.expires = Some(expires);
+        }
         let UnusedRegistrations(count) =
             context.get::<UnusedRegistrations>(())?.unwrap_or_default();
         let count = if is_unused { count + 1 } else { count.saturating_sub(1) };

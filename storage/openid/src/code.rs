@@ -101,13 +101,21 @@ impl Command for RedeemCode {
 }
 
 impl RedeemCode {
-    /// Invariant: a request that fails a binding changes nothing. The thief of a code cannot end the tokens of its owner.
+    /// Invariant: a request that fails a binding uses up no code. Each use by the client after the first ends the tokens.
     fn redeem(self, context: &mut ApplyContext<'_, '_>) -> Result<Box<Issuance>, Failure> {
         let found = context.get::<Code>(self.code)?;
         let is_valid =
             |code: &Code| code.authorization.client == self.client && code.expires > context.now;
         let mut code = found.filter(is_valid).ok_or(Denial::Unknown)?;
         let Code { authorization, binding, .. } = &code;
+        if let Some(first) = code.family {
+            if let Some(family) =
+                context.get::<Family>((authorization.user, (self.client, first)))?
+            {
+                family.end(context, EndReason::ReuseDetected)?;
+            }
+            return Err(Denial::Reused.into());
+        }
         if self.redirect_uri.as_ref() != Some(&binding.redirect_uri) {
             return Err(Denial::RedirectUri.into());
         }
@@ -116,14 +124,6 @@ impl RedeemCode {
         }
         if binding.dpop_key.is_some() && binding.dpop_key != self.family.dpop_key {
             return Err(Denial::DpopKey.into());
-        }
-        if let Some(first) = code.family {
-            if let Some(family) =
-                context.get::<Family>((authorization.user, (self.client, first)))?
-            {
-                family.end(context, EndReason::ReuseDetected)?;
-            }
-            return Err(Denial::Reused.into());
         }
         let is_offline = authorization.access.has(scopes::OFFLINE_ACCESS);
         let mut issuance = self.family.start(context, authorization.clone(), is_offline)?;

@@ -9,7 +9,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::refresh_token::TokenHashes;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::{Member, Organization, Timeouts};
+use janua_state::capability::organizations::{Member, Organization, Timeouts, access};
 use janua_state::capability::sessions::{EndReason, Session};
 use janua_state::command::{ApplyError, Command, Reply};
 use janua_state::record::Record;
@@ -87,6 +87,11 @@ impl Authorization {
         let client = client.ok_or(Denial::Ended)?;
         let only = client.settings.organization;
         if only.is_some() && only != self.membership.map(|(organization, _)| organization) {
+            return Err(Denial::Ended.into());
+        }
+        // The organization of the login may have stopped managing the user since the approval.
+        if access::restriction(view, self.user, self.connection)?.is_some_and(|id| Some(id) != only)
+        {
             return Err(Denial::Ended.into());
         }
         if let Some((id, joined)) = self.membership {

@@ -100,16 +100,12 @@ impl Grant {
         user: UserId,
         request: &PageRequest,
     ) -> Result<Page<GrantInfo>, StorageError> {
-        let mut all = Vec::new();
-        for grant in view.list::<Self>(user)? {
-            all.extend(grant.read_client(view)?.map(|client| GrantInfo {
-                grant,
-                client,
-                email: None,
-            }));
-        }
-        all.sort_by_key(|info| info.grant.id);
-        Ok(Page::of(all, request, |info| info.grant.id))
+        let mut all = view.list::<Self>(user)?;
+        all.sort_by_key(|grant| grant.id);
+        Page::of(all, request, |grant| grant.id).try_filter_map(|grant| {
+            let client = grant.read_client(view)?;
+            Ok(client.map(|client| GrantInfo { grant, client, email: None }))
+        })
     }
 
     /// One page of a client's grants, in the order of their users.
@@ -217,6 +213,25 @@ impl Grant {
             .with("grantId", self.id.to_string().as_str())
             .with("clientId", client.client_id().as_str())
             .with_snapshot(snapshot)
+    }
+}
+
+impl Client {
+    /// True if the tenant stores the client, or a grant of its metadata document.
+    pub fn is_known(view: &View<'_>, id: ClientId) -> Result<bool, StorageError> {
+        Ok(view.get::<Self>(id)?.is_some() || !view.first::<ClientUser>(id, 1)?.is_empty())
+    }
+
+    /// Reads a stored client, or the metadata document in a user's grant.
+    pub fn of_user(
+        view: &View<'_>,
+        user: UserId,
+        id: ClientId,
+    ) -> Result<Option<Self>, StorageError> {
+        match view.get::<Grant>((user, id))? {
+            Some(grant) => grant.read_client(view),
+            None => view.get::<Self>(id),
+        }
     }
 }
 

@@ -81,6 +81,7 @@ pub static CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<Client>(),
         RecordType::of::<client_changes::UnusedRegistrations>(),
+        RecordType::of::<client_changes::UnusedClient>(),
         RecordType::of::<client_removal::ClientRemoval>(),
         RecordType::of::<ResourceServer>(),
         RecordType::of::<resource::IdentifierOwner>(),

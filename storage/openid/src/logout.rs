@@ -11,12 +11,12 @@ use janua_state::record::Record;
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
-use crate::{Client, ClientId, Family, Grant, LiveFamily, Source};
+use crate::{Client, ClientId, Family, Grant, LiveFamily};
 
 /// Number of clients of a session above which those without a grant are removed.
 const MANY_CLIENTS: usize = 200;
 
-/// The stored clients that have received tokens in a browser's session.
+/// The clients that have received tokens in a browser's session.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SessionClients(Vec<ClientId>);
 
@@ -32,7 +32,7 @@ impl SessionClients {
     ) -> Result<(), StorageError> {
         let key @ (user, _) = (live.session.user, live.session.id);
         let Self(mut clients) = context.get::<Self>(key)?.unwrap_or_default();
-        if clients.contains(&live.client.id) || matches!(live.client.source, Source::Document(_)) {
+        if clients.contains(&live.client.id) {
             return Ok(());
         }
         if clients.len() >= MANY_CLIENTS {
@@ -45,6 +45,8 @@ impl SessionClients {
 }
 
 /// An ended session whose clients are not all notified yet.
+///
+/// Invariant: self-registered clients have a queue of their own, so that their backlog delays no other client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Logout {
     /// Sequence of the event of the session's end. Later records have higher ones.
@@ -56,7 +58,13 @@ pub struct Logout {
 
 impl Record for Logout {
     const KIND: u8 = 215;
-    type Key<'a> = u64;
+    /// The queue and the sequence.
+    type Key<'a> = (bool, u64);
+}
+
+impl Logout {
+    /// The queues of a tenant. That of self-registered clients is `true`.
+    pub const QUEUES: [bool; 2] = [false, true];
 }
 
 /// The pending notification of one client.
@@ -83,17 +91,21 @@ impl Command for ReportLogout {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let Some(mut logout) = context.get::<Logout>(self.sequence)? else { return Ok(()) };
-        let pending = logout.deliveries.len();
-        logout.deliveries.retain(|delivery| delivery.client != self.delivery.client);
-        if !self.is_final && logout.deliveries.len() < pending {
-            logout.deliveries.push(self.delivery);
+        for queue in Logout::QUEUES {
+            let key = (queue, self.sequence);
+            let Some(mut logout) = context.get::<Logout>(key)? else { continue };
+            let pending = logout.deliveries.len();
+            logout.deliveries.retain(|delivery| delivery.client != self.delivery.client);
+            if !self.is_final && logout.deliveries.len() < pending {
+                logout.deliveries.push(self.delivery);
+            }
+            if logout.deliveries.is_empty() {
+                context.delete::<Logout>(key);
+            } else {
+                context.put::<Logout>(key, &logout)?;
+            }
         }
-        if logout.deliveries.is_empty() {
-            context.delete::<Logout>(self.sequence);
-            return Ok(());
-        }
-        Ok(context.put::<Logout>(self.sequence, &logout)?)
+        Ok(())
     }
 }
 
@@ -113,17 +125,22 @@ pub(crate) fn end_session(
     if reason == EndReason::Expired {
         return Ok(());
     }
-    let mut deliveries = Vec::new();
+    let mut queues = [Vec::new(), Vec::new()];
     for client in clients {
-        let found = context.get::<Client>(client)?;
-        if found.is_some_and(|found| found.settings.backchannel_logout_uri.is_some()) {
-            deliveries.push(LogoutDelivery { client, failures: 0, failing_since: context.now });
+        if let Some(found) = Client::of_user(&context.view(), user, client)?
+            && found.settings.backchannel_logout_uri.is_some()
+        {
+            let delivery = LogoutDelivery { client, failures: 0, failing_since: context.now };
+            queues[usize::from(found.is_self_registered())].push(delivery);
         }
     }
-    if !deliveries.is_empty() {
-        let sequence = context.last_sequence()?;
-        context.put::<Logout>(sequence, &Logout { sequence, user, session: id, deliveries })?;
-        context.records_changed::<Logout>(None);
+    for (queue, deliveries) in Logout::QUEUES.into_iter().zip(queues) {
+        if !deliveries.is_empty() {
+            let sequence = context.last_sequence()?;
+            let logout = Logout { sequence, user, session: id, deliveries };
+            context.put::<Logout>((queue, sequence), &logout)?;
+            context.records_changed::<Logout>(None);
+        }
     }
     Ok(())
 }

@@ -89,9 +89,11 @@ impl Refresh {
 
         if family.is_offline {
             live.session.expires = now.after(self.lifetimes.offline);
+            live.session.renew(context, None)?;
+        } else if !live.client.is_self_registered() {
+            // A stranger's server must not keep an unattended browser signed in.
+            live.session.renew(context, self.lifetimes.sliding_ttl_ms)?;
         }
-        let sliding_ttl_ms = self.lifetimes.sliding_ttl_ms.filter(|_| !family.is_offline);
-        live.session.renew(context, sliding_ttl_ms)?;
         live.grant.record_use(context)?;
         let predecessor = std::mem::replace(&mut family.token.secret, self.successor);
         family.rotation = Some(Rotation { predecessor, salt: self.salt });

@@ -2,6 +2,7 @@
 
 mod clients;
 mod families;
+mod strangers;
 
 use std::time::Duration;
 
@@ -294,7 +295,7 @@ fn a_logout_remains_until_its_last_attempt() {
     assert_eq!((*ended, deliveries.len()), (session(1), 1));
     let delivery = LogoutDelivery { failures: 1, ..deliveries[0] };
     scene.propose(ReportLogout { sequence: *sequence, delivery, is_final: false }).unwrap();
-    assert_eq!(scene.get::<Logout>(*sequence).unwrap().deliveries, [delivery]);
+    assert_eq!(scene.get::<Logout>((false, *sequence)).unwrap().deliveries, [delivery]);
     scene.propose(ReportLogout { sequence: *sequence, delivery, is_final: true }).unwrap();
     assert_eq!(scene.count::<Logout>(), 0);
 }

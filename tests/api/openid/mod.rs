@@ -3,6 +3,7 @@
 mod credentials;
 mod management;
 mod metadata;
+mod strangers;
 mod tokens;
 
 use janua_tests::Node;

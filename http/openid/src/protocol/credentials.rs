@@ -6,7 +6,7 @@ use http::HeaderMap;
 use http::header::AUTHORIZATION;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
-use janua_http::endpoint::Limit;
+use janua_http::endpoint::{Endpoint, Limit};
 use janua_http::error::Error;
 use janua_http::limits::key::Network;
 use janua_openid_actors::{
@@ -17,9 +17,7 @@ use percent_encoding::percent_decode_str;
 
 use super::oauth_error;
 use crate::parameters::Parameters;
-
-/// The part of a body that is searched for the client before the rate limit applies, in bytes.
-const SEARCHED_BYTES: usize = 16 * 1024;
+use crate::userinfo;
 
 /// Returns the value of the `Authorization` header, if it has this scheme.
 pub(crate) fn authorization<'a>(headers: &'a HeaderMap, scheme: &str) -> Option<&'a str> {
@@ -37,22 +35,25 @@ fn decode_basic(encoded: &str) -> Option<(String, Secret)> {
     Some((decode(id), Secret::given(&decode(secret))))
 }
 
-/// Returns the stored client that a request names. Nothing is verified.
-pub(super) fn claimed_client(headers: &HeaderMap, body: &[u8]) -> Option<ClientId> {
-    if let Some(encoded) = authorization(headers, "Basic") {
-        return decode_basic(encoded)?.0.parse().ok();
+/// Returns the client that a request names. Nothing is verified.
+///
+/// Invariant: it is the client that the handler uses. A credential that the endpoint ignores selects no rate limit.
+pub(super) fn claimed_client(
+    endpoint: &Endpoint,
+    headers: &HeaderMap,
+    body: &[u8],
+) -> Option<ClientId> {
+    if endpoint.path == userinfo::PATH {
+        return match authorization(headers, "Bearer").or_else(|| authorization(headers, "DPoP")) {
+            Some(token) => janua_openid_actors::claimed_client(token),
+            None => janua_openid_actors::claimed_client(
+                Parameters::parse(body).ok()?.get("access_token")?,
+            ),
+        };
     }
-    if let Some(token) = authorization(headers, "Bearer").or_else(|| authorization(headers, "DPoP"))
-    {
-        return janua_openid_actors::claimed_client(token);
-    }
-    let mut form = url::form_urlencoded::parse(body.get(..SEARCHED_BYTES).unwrap_or(body));
-    form.find_map(|(name, value)| match &*name {
-        "client_id" => value.parse().ok(),
-        "client_assertion" => claimed_subject(&value)?.parse().ok(),
-        "access_token" => janua_openid_actors::claimed_client(&value),
-        _ => None,
-    })
+    let form = Parameters::parse(body).ok().filter(|_| endpoint.takes_body)?;
+    let (id, _) = read(headers, &form).ok()?;
+    Some(ClientId::of(&id))
 }
 
 /// Reads the `client_id` and the credentials. A request may use only one method (RFC 6749 §2.3).

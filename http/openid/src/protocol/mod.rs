@@ -98,7 +98,12 @@ impl Protocol for OAuthProtocol {
                 request.claims.tenant.as_ref().or(request.app.settings.default_tenant.as_ref());
             let tenant = request.app.runtime()?.tenant_by_id(id.ok_or(NOT_FOUND)?).await?;
             let tenant = tenant.ok_or(NOT_FOUND)?;
-            let client = credentials::claimed_client(request.headers, request.body);
+            let named =
+                credentials::claimed_client(request.endpoint, request.headers, request.body);
+            let client = match named {
+                Some(id) if Provider::of(&tenant)?.knows_client(id)? => Some(id),
+                _ => None,
+            };
             let claimed = ClaimedClient { tenant: tenant.number(), client };
             request.accept(tenant, Arc::new(claimed))
         })
@@ -117,7 +122,7 @@ impl Protocol for OAuthProtocol {
 /// The sender of a request, before its authentication.
 struct ClaimedClient {
     tenant: TenantNumber,
-    /// `None` if the request names no stored client.
+    /// `None` if the request names no client that the tenant knows.
     client: Option<ClientId>,
 }
 

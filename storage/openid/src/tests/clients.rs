@@ -16,16 +16,21 @@ fn registrations_without_a_grant_are_limited_and_expire() {
     for number in [1, 2] {
         assert!(scene.propose(create_client(id(number), Some(2))).unwrap().needs_pkce());
     }
-    assert_eq!(scene.propose(create_client(id(3), Some(2))), Err(Rejection::TooMany));
     scene.propose_as(acting(1), approval_of(id(1), 1)).unwrap();
-    scene.propose(create_client(id(3), Some(2))).unwrap();
+    for number in [4, 3, 5] {
+        scene.pass(HOUR);
+        scene.propose(create_client(id(number), Some(2))).unwrap();
+    }
+    let ids: Vec<_> = scene.list::<Client>(()).iter().map(|it| it.id).collect();
+    assert_eq!(ids, [id(1), id(3), id(5), APP], "the oldest unused ones have made room");
     scene.pass(DAY);
     scene.remove_expired();
     assert_eq!(scene.list::<Client>(()).iter().map(|it| it.id).collect::<Vec<_>>(), [id(1), APP]);
     scene.revoke_grant(1).unwrap();
     scene.pass(DAY);
     scene.remove_expired();
-    assert_eq!((scene.count::<Client>(), scene.count_events("client.deleted")), (1, 3));
+    assert_eq!((scene.count::<Client>(), scene.count_events("client.deleted")), (1, 5));
+    assert_eq!(scene.count::<client_changes::UnusedClient>(), 0);
 }
 
 #[test]

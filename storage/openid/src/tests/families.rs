@@ -16,17 +16,18 @@ fn a_code_is_bound_to_its_request_and_a_second_use_ends_its_tokens() {
         (RedeemCode { redirect_uri: None, ..redeem(2) }, Denial::RedirectUri),
         (RedeemCode { proof: Proof::None, ..redeem(2) }, Denial::Verifier),
     ];
-    for (command, denial) in wrong.clone() {
-        assert_eq!(scene.issue(command), Err(denial));
-    }
-    scene.issue(redeem(2)).unwrap();
     for (command, denial) in wrong {
         assert_eq!(scene.issue(command), Err(denial));
     }
+    scene.issue(redeem(2)).unwrap();
+    let of_other_client = RedeemCode { client: ClientId::new(1, 1), ..redeem(2) };
+    assert_eq!(scene.issue(of_other_client), Err(Denial::Unknown));
     scene.pass(Duration::from_secs(90));
     assert!(scene.is_alive(2));
-    assert_eq!(scene.issue(redeem(2)), Err(Denial::Reused));
+    let unbound = RedeemCode { redirect_uri: None, proof: Proof::None, ..redeem(2) };
+    assert_eq!(scene.issue(unbound), Err(Denial::Reused));
     assert!(!scene.is_alive(2));
+    assert_eq!(scene.issue(redeem(2)), Err(Denial::Reused));
     scene.propose_as(acting(1), issue_code(3, approval(1, "openid"))).unwrap();
     scene.pass(Duration::from_secs(60));
     assert_eq!(scene.issue(redeem(3)), Err(Denial::Unknown));
@@ -138,6 +139,19 @@ fn a_family_with_an_organization_ends_with_the_membership() {
     scene.add(1, RoleId::System(SystemRole::Member)).unwrap();
     assert_eq!([3, 4, 5].map(|number| scene.is_alive(number)), [false, false, true]);
     assert_eq!(scene.user(1).sessions, 1);
+}
+
+#[test]
+fn a_login_of_an_organization_that_no_longer_manages_the_user_serves_only_its_clients() {
+    let mut scene = in_organization();
+    scene.authorize(3, within("organization offline_access"));
+    let mut family = scene.list::<Family>(()).remove(0);
+    family.authorization.connection = Some((org(1), janua_base::ids::ConnectionId::new(1, 1)));
+    scene.change(|context| Ok(context.put::<Family>(family.key(), &family)?));
+    assert_eq!(scene.issue(refresh(3, 3, 4)), Err(Denial::Ended));
+    assert!(!scene.is_alive(3));
+    scene.change_client(|client| client.organization = Some(org(1)));
+    assert!(scene.is_alive(3));
 }
 
 #[test]

@@ -311,6 +311,8 @@ pub(crate) fn end_restricted(
 /// Ends the oldest sessions of `user` until `new` is within the limit. The browser's session of `new` remains.
 ///
 /// Invariant: restricted sessions end first, so that the provider of an organization cannot sign a guest out elsewhere.
+/// Offline sessions end next, and displace only each other, so that an OAuth client cannot either. Without another
+/// one, an offline session exceeds the limit by one.
 pub(super) fn make_room(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
@@ -319,17 +321,21 @@ pub(super) fn make_room(
 ) -> Result<(), StorageError> {
     let (view, id) = (context.view(), user.profile.id);
     let max = max.max(1);
-    let surplus = (user.sessions + 1).saturating_sub(max) as usize;
-    if surplus == 0 {
+    if user.sessions < max {
         return Ok(());
     }
-    // Only members have restricted sessions.
-    let candidates = if view.organization_ids(id)?.is_empty() { surplus + 1 } else { usize::MAX };
     let new_restriction = access::restriction(&view, id, new.connection)?;
     let mut sessions = Vec::new();
-    for (_, session) in view.first::<Session>(id, candidates)? {
+    for session in view.list::<Session>(id)? {
+        let is_ordinary = session.client_id().is_none();
+        if is_ordinary && new.client_id().is_some() {
+            continue;
+        }
+        let is_of_other_client =
+            new.client_id().is_some() && session.client_id() != new.client_id();
         let restriction = access::restriction(&view, id, session.connection)?;
-        sessions.push(((restriction.is_none(), restriction != new_restriction), session));
+        let by_restriction = (restriction.is_none(), restriction != new_restriction);
+        sessions.push(((is_of_other_client, by_restriction, is_ordinary), session));
     }
     sessions.sort_by_key(|(rank, _)| *rank);
     for (_, session) in &sessions {
