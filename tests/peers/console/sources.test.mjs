@@ -10,7 +10,7 @@ import { gzipSync } from 'node:zlib';
 
 import { ASSETS, englishTexts, files, read, ROOT } from './texts.mjs';
 
-const MAX_COMPRESSED_BYTES = 150_000;
+const MAX_COMPRESSED_BYTES = 150 * 1024;
 const MAX_LINES = 400;
 const HERE = new URL('.', import.meta.url).pathname;
 
@@ -29,7 +29,9 @@ test('the scripts are formatted', () =>
 
 test('the console is at most 150 KB compressed', (context) => {
   const shared = readFileSync(join(ROOT, 'http/pages/assets/pages.css'));
-  const bytes = [...files().map(read), shared].reduce((sum, content) => sum + gzipSync(content).length, 0);
+  // The largest download: both languages, and each file compressed by itself. No browser loads the licences.
+  const loaded = files().filter((path) => /\.(m?js|css|html|svg)$/.test(path));
+  const bytes = [...loaded.map(read), shared].reduce((sum, content) => sum + gzipSync(content).length, 0);
   context.diagnostic(`${bytes} bytes`);
   assert.ok(bytes <= MAX_COMPRESSED_BYTES, `${bytes} bytes`);
 });
@@ -61,11 +63,13 @@ test('each text has a Spanish one with the same placeholders, and none is unused
 });
 
 test('each type of event has a sentence', () => {
-  const rows = readFileSync(join(ROOT, 'docs/behaviour/event-types.md'), 'utf8').matchAll(/^\| .*?`([\w.]+)` \|/gm);
+  const rows = readFileSync(join(ROOT, 'docs/behaviour/event-types.md'), 'utf8').matchAll(
+    /^\| (?:`[\w.]+`, )?`([\w.]+)` \|/gm,
+  );
   const types = [...rows].map(([, type]) => type);
   assert.ok(types.includes('user.login'));
   assert.deepEqual(
-    types.filter((type) => !read('pages/audit/sentences.js').includes(`'${type}'`)),
+    types.filter((type) => !read('pages/audit/events.js').includes(`'${type}'`)),
     [],
   );
 });

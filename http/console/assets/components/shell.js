@@ -41,12 +41,13 @@ export function Shell({ navigation, tenant, children }) {
   );
 
   const selectTenant = () => showFinder({ title: t('Select a tenant'), useGroups: (text) => [useTenantMatches(text)] });
+  const toggleMenu = () => setMenuOpen(!isMenuOpen);
   const name = tenant?.name ?? tenantId;
   return html`
     <div class="shell console ${isMenuOpen ? 'menu-open' : ''}">
       <header class="topbar">
         <button class="skip plain" onClick=${() => main.current?.focus()}>${t('Skip to content')}</button>
-        <button class="ghost square menu" aria-label=${t('Menu')} aria-expanded=${isMenuOpen} onClick=${() => setMenuOpen(!isMenuOpen)}>
+        <button class="ghost square menu" aria-label=${t('Menu')} aria-expanded=${isMenuOpen} onClick=${toggleMenu}>
           <${Icon} name=${isMenuOpen ? 'close' : 'menu'} />
         </button>
         <button class="ghost tenant" aria-haspopup="dialog" onClick=${selectTenant}>

@@ -102,7 +102,7 @@ function expander(id, isOpen) {
 }
 
 /** @param {EmptyState} state */
-export function emptyState({ icon, text, action, example = {} }) {
+function emptyState({ icon, text, action, example = {} }) {
   return html`
     <${Empty} icon=${icon} text=${text}>
       ${action && html`${actionButton(action)}<${CodeBlock} code=${toCurl(requestOf(action, example))} />`}

@@ -45,7 +45,7 @@ export const FIELD_TYPES = {
  * Returns a time in the format of `<input type="datetime-local">`.
  * @param {string | number | null | undefined} time
  */
-export function toLocalTime(time) {
+function toLocalTime(time) {
   const date = new Date(time || NaN);
   if (Number.isNaN(date.getTime())) return '';
   return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);

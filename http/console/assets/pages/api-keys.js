@@ -1,16 +1,22 @@
 /** API keys: create, rotate and revoke. */
 
-import { actionButton, rowActions } from '../components/action.js';
-import { Id, Secret } from '../components/copy.js';
-import { facts, none, status, subject, tags, time } from '../components/display.js';
-import { Card, Page } from '../components/layout.js';
-import { PAGE_SIZE, table } from '../components/table.js';
-import { action } from '../lib/actions.js';
-import { request } from '../lib/api.js';
-import { html } from '../lib/html.js';
-import { t } from '../lib/i18n.js';
-import { useQuery } from '../lib/query.js';
-import { link } from '../lib/router.js';
+import {
+  actionButton,
+  Card,
+  facts,
+  Id,
+  none,
+  Page,
+  PAGE_SIZE,
+  rowActions,
+  Secret,
+  status,
+  subject,
+  table,
+  tags,
+  time,
+} from '../components/index.js';
+import { action, html, link, request, t, useQuery } from '../lib/index.js';
 
 /** Scopes that `GET /permissions` omits, because no role of an organization can grant them. */
 const SERVER_SCOPES = ['users:support', 'tenant:read', 'tenant:write', 'clients:read', 'clients:write'];
@@ -39,8 +45,9 @@ export function ApiKeys({ params: { cursor } }) {
   const query = useQuery(request('GET /api-keys', { query: { cursor, limit: PAGE_SIZE } }));
   const catalogue = useQuery(request('GET /permissions', {}));
   const create = createKey(catalogue.data?.permissions ?? []);
+  const lead = t('Credentials with which your code calls the API.');
   return html`
-    <${Page} title=${t('API keys')} lead=${t('Credentials with which your code calls the API.')} actions=${actionButton(create, 'primary')}>
+    <${Page} title=${t('API keys')} lead=${lead} actions=${actionButton(create, 'primary')}>
       <${Card}>
         ${table({
           query,

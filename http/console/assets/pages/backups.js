@@ -1,18 +1,21 @@
 /** Backups: their age and list, the recovery key, and the download of a new one. */
 
-import { actionButton } from '../components/action.js';
-import { CodeBlock, Id } from '../components/copy.js';
-import { facts, none, Notice, status, time } from '../components/display.js';
-import { Card, Page } from '../components/layout.js';
-import { loaded } from '../components/states.js';
-import { table } from '../components/table.js';
-import { action } from '../lib/actions.js';
-import { request } from '../lib/api.js';
-import { formatBytes, formatDuration, today } from '../lib/format.js';
-import { html } from '../lib/html.js';
-import { t } from '../lib/i18n.js';
-import { useQuery } from '../lib/query.js';
-import { FIXED_ACTORS } from './audit/sentences.js';
+import {
+  actionButton,
+  Card,
+  CodeBlock,
+  facts,
+  Id,
+  loaded,
+  none,
+  Notice,
+  Page,
+  status,
+  table,
+  time,
+} from '../components/index.js';
+import { action, formatBytes, formatDuration, html, request, t, today, useQuery } from '../lib/index.js';
+import { FIXED_ACTORS } from './audit/events.js';
 
 /** @typedef {Output<'GET /admin/backups'>['backups'][number]} Backup */
 

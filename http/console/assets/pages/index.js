@@ -1,6 +1,6 @@
 /** All pages, in the order of the navigation. */
 
-import { t } from '../lib/i18n.js';
+import { t } from '../lib/index.js';
 import { Administrators } from './administrators/list.js';
 import { ApiKeys } from './api-keys.js';
 import { Application } from './applications/application.js';

@@ -1,18 +1,22 @@
 /** Mail: the state of the mail server, and the outbox that replaces a missing one. */
 
-import { actionButton } from '../components/action.js';
-import { CodeBlock } from '../components/copy.js';
-import { facts, none, Notice, status, subject, time } from '../components/display.js';
-import { Card, ExternalLink, Page } from '../components/layout.js';
-import { loaded } from '../components/states.js';
-import { PAGE_SIZE, table } from '../components/table.js';
-import { action } from '../lib/actions.js';
-import { request } from '../lib/api.js';
-import { formatNumber } from '../lib/format.js';
-import { html } from '../lib/html.js';
-import { fill, t } from '../lib/i18n.js';
-import { useQuery } from '../lib/query.js';
-import { session } from '../lib/session.js';
+import {
+  actionButton,
+  Card,
+  CodeBlock,
+  ExternalLink,
+  facts,
+  loaded,
+  none,
+  Notice,
+  Page,
+  PAGE_SIZE,
+  status,
+  subject,
+  table,
+  time,
+} from '../components/index.js';
+import { action, fill, formatNumber, html, request, session, t, useQuery } from '../lib/index.js';
 
 /** @type {Column<Api.OutboxMail>[]} */
 const COLUMNS = [
@@ -39,8 +43,9 @@ export function Mail({ params: { cursor } }) {
       <//>
       <${CodeBlock} code=${reply} />`,
   });
+  const lead = t('Verification, password resets and invitations depend on it.');
   return html`
-    <${Page} title=${t('Mail')} lead=${t('Verification, password resets and invitations depend on it.')} actions=${actionButton(sendTest, 'primary')}>
+    <${Page} title=${t('Mail')} lead=${lead} actions=${actionButton(sendTest, 'primary')}>
       ${loaded(server, serverState)}
       <${Card} title=${t('Outbox')} description=${t('Mails stay here while no mail server is configured.')}>
         ${table({
@@ -63,9 +68,11 @@ export function Mail({ params: { cursor } }) {
 function serverState({ host, from, waiting, failingSince, lastError }) {
   const state = failingSince ? status('bad', t('Failing')) : status('good', t('Healthy'));
   const setting = html`<code>mail.smtp_url</code>`;
+  const missing = fill(t('Users receive no mail until you set {setting} in the configuration.'), { setting });
+  const failing = fill(t('Deliveries began to fail {time}. Janua retries them.'), { time: time(failingSince) });
   return html`
-    ${!host && html`<${Notice} tone="warn"><p>${fill(t('Users receive no mail until you set {setting} in the configuration.'), { setting })}</p><//>`}
-    ${failingSince && html`<${Notice} tone="bad"><p>${fill(t('Deliveries began to fail {time}. Janua retries them.'), { time: time(failingSince) })}</p><//>`}
+    ${!host && html`<${Notice} tone="warn"><p>${missing}</p><//>`}
+    ${failingSince && html`<${Notice} tone="bad"><p>${failing}</p><//>`}
     <${Card}>
       ${facts([
         [t('Status'), host ? state : status('neutral', t('Not set'))],

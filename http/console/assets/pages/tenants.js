@@ -1,18 +1,20 @@
 /** Tenants: search, create, open and delete. */
 
-import { actionButton, rowActions } from '../components/action.js';
-import { CopyField, Id, Secret } from '../components/copy.js';
-import { subject, time } from '../components/display.js';
-import { SearchFilter } from '../components/filters.js';
-import { Card, Page } from '../components/layout.js';
-import { PAGE_SIZE, table } from '../components/table.js';
-import { action } from '../lib/actions.js';
-import { request } from '../lib/api.js';
-import { formatNumber } from '../lib/format.js';
-import { html } from '../lib/html.js';
-import { plural, t } from '../lib/i18n.js';
-import { useQuery } from '../lib/query.js';
-import { route, tenantLink } from '../lib/router.js';
+import {
+  actionButton,
+  Card,
+  CopyField,
+  Id,
+  Page,
+  PAGE_SIZE,
+  rowActions,
+  SearchFilter,
+  Secret,
+  subject,
+  table,
+  time,
+} from '../components/index.js';
+import { action, formatNumber, html, plural, request, route, t, tenantLink, useQuery } from '../lib/index.js';
 
 /** @typedef {Output<'GET /admin/tenants'>['tenants'][number]} ListedTenant */
 

@@ -1,19 +1,43 @@
 /** Administrators: accounts and their roles. A form changes the role in the selected tenant and keeps the others. */
 
-import { actionButton, rowActions } from '../../components/action.js';
-import { Secret } from '../../components/copy.js';
-import { status, subject, tags, time } from '../../components/display.js';
-import { Card, Page, tabs } from '../../components/layout.js';
-import { Empty } from '../../components/states.js';
-import { PAGE_SIZE, table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { html } from '../../lib/html.js';
-import { fill, t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { link } from '../../lib/router.js';
-import { allows, requiresRole, ROLE_NAMES, roleOf } from '../../lib/session.js';
-import { Account } from './account.js';
+import { useId } from 'preact/hooks';
+
+import {
+  actionButton,
+  Card,
+  Empty,
+  GuardedButton,
+  Page,
+  PAGE_SIZE,
+  passkeyColumns,
+  rowActions,
+  Secret,
+  sessionColumns,
+  status,
+  subject,
+  table,
+  tabs,
+  tags,
+  time,
+} from '../../components/index.js';
+import {
+  action,
+  allows,
+  applyScheme,
+  deviceName,
+  fill,
+  html,
+  link,
+  preference,
+  request,
+  requiresRole,
+  returningLink,
+  ROLE_NAMES,
+  roleOf,
+  setPreference,
+  t,
+  useQuery,
+} from '../../lib/index.js';
 
 /** @type {Record<string, string>} */
 const METHODS = { passkey: t('Passkey'), password: t('Password'), totp: t('Authenticator app') };
@@ -161,4 +185,83 @@ function administratorActions(account, tenant) {
       success: t('Removed {name}.', { name }),
     }),
   );
+}
+
+const LANGUAGES = { '': t('Automatic'), en: 'English', es: 'Español' };
+const SCHEMES = { '': t('Automatic'), light: t('Light'), dark: t('Dark') };
+
+const PASSKEY_COLUMNS = passkeyColumns(({ id, name }) =>
+  action({
+    operation: 'DELETE /admin/me/passkeys/{credentialId}',
+    path: { credentialId: id },
+    role: 'viewer',
+    label: t('Remove'),
+    title: t('Remove passkey'),
+    isDestructive: true,
+    description: t('You can no longer sign in with {name}.', { name }),
+    success: t('Removed {name}.', { name }),
+  }),
+);
+
+const SESSION_COLUMNS = sessionColumns(({ id, userAgent }) =>
+  action({
+    operation: 'DELETE /admin/me/sessions/{sessionId}',
+    path: { sessionId: id },
+    role: 'viewer',
+    label: t('End session'),
+    isDestructive: true,
+    description: t('Signs out {device}.', { device: deviceName(userAgent) }),
+    success: t('Session ended.'),
+  }),
+);
+
+function Account() {
+  const passkeys = useQuery(request('GET /admin/me/passkeys', {}));
+  const sessions = useQuery(request('GET /admin/me/sessions', {}));
+  const add = html`
+    <${GuardedButton}
+      action=${{ role: 'viewer', label: t('Add passkey'), icon: 'plus' }}
+      kind="primary"
+      onClick=${() => location.assign(returningLink('passkey'))}
+    />`;
+  return html`
+    <${Card} title=${t('Passkeys')} description=${t('A second passkey keeps you from being locked out.')} actions=${add}>
+      ${table({
+        query: passkeys,
+        rows: passkeys.data?.passkeys,
+        columns: PASSKEY_COLUMNS,
+        empty: { icon: 'key', text: t('You have no passkey.') },
+      })}
+    <//>
+    <${Card} title=${t('Sessions')}>
+      ${table({
+        query: sessions,
+        rows: sessions.data?.sessions,
+        columns: SESSION_COLUMNS,
+        empty: { icon: 'monitor', text: t('You have no session.') },
+      })}
+    <//>
+    <${Card} title=${t('Preferences')} description=${t('They apply to this browser.')}>
+      <div class="fields">
+        <${Preference} name="language" label=${t('Language')} choices=${LANGUAGES} apply=${() => location.reload()} />
+        <${Preference} name="scheme" label=${t('Appearance')} choices=${SCHEMES} apply=${applyScheme} />
+      </div>
+    <//>`;
+}
+
+/** @param {{ name: 'language' | 'scheme', label: string, choices: Record<string, string>, apply: () => void }} props */
+function Preference({ name, label, choices, apply }) {
+  const id = useId();
+  /** @param {{ currentTarget: HTMLSelectElement }} event */
+  function select({ currentTarget }) {
+    setPreference(name, currentTarget.value);
+    apply();
+  }
+  return html`
+    <div class="field half">
+      <label for=${id}>${label}</label>
+      <select id=${id} value=${preference(name)} onChange=${select}>
+        ${Object.entries(choices).map(([value, label]) => html`<option value=${value}>${label}</option>`)}
+      </select>
+    </div>`;
 }

@@ -1,21 +1,25 @@
 /** One OpenID client: credentials, settings and the users who have authorized it. */
 
-import { actionButton, rowActions } from '../../components/action.js';
-import { CopyField, Secret } from '../../components/copy.js';
-import { subject, tags, time } from '../../components/display.js';
-import { Icon } from '../../components/icon.js';
-import { Card, Page, tabs } from '../../components/layout.js';
-import { loaded } from '../../components/states.js';
-import { PAGE_SIZE, table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { html } from '../../lib/html.js';
-import { t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { link } from '../../lib/router.js';
-import { clientStatus, issuerOf } from './list.js';
-import { presetOf } from './presets.js';
-import { Settings } from './settings.js';
+import {
+  actionButton,
+  actionCard,
+  Card,
+  CopyField,
+  FormCard,
+  Icon,
+  loaded,
+  Page,
+  PAGE_SIZE,
+  rowActions,
+  Secret,
+  subject,
+  table,
+  tabs,
+  tags,
+  time,
+} from '../../components/index.js';
+import { action, html, link, request, t, useQuery } from '../../lib/index.js';
+import { clientStatus, issuerOf, presetOf } from './list.js';
 
 /** @typedef {{ client: import('./list.js').Client, tenant: Tenant, params: PageProps['params'] }} TabProps */
 
@@ -110,4 +114,178 @@ function Grants({ client, params: { cursor } }) {
         empty: { icon: 'users', text: t('Nobody has signed in to this application yet.') },
       })}
     <//>`;
+}
+
+/**
+ * @typedef {FieldOf<'PATCH /clients/{clientId}'>[]} Fields
+ * @typedef {Output<'GET /resource-servers'>['resourceServers']} Servers
+ */
+
+const choices = (/** @type {string[]} */ ...values) => values.map((value) => ({ value, label: value }));
+
+/** @type {Fields} */
+const GENERAL = [
+  { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
+  { name: 'logoUrl', label: t('Logo URL'), type: 'url', isHalf: true },
+  { name: 'redirectUris', label: t('Redirect URIs'), type: 'lines', hint: t('One on each line.'), isHalf: true },
+  {
+    name: 'postLogoutRedirectUris',
+    label: t('Redirect URIs after logout'),
+    type: 'lines',
+    hint: t('One on each line.'),
+    isHalf: true,
+  },
+  { name: 'backchannelLogoutUri', label: t('Back-channel logout URI'), type: 'url', isHalf: true },
+  { name: 'organizationId', label: t('Only for members of the organization'), placeholder: 'org_…', isHalf: true },
+  {
+    name: 'firstParty',
+    label: t('This is your own application: skip the consent page'),
+    type: 'checkbox',
+    isHalf: true,
+  },
+  { name: 'requireVerifiedEmail', label: t('Require a verified email address'), type: 'checkbox', isHalf: true },
+];
+
+/** @type {Fields} */
+const PROTOCOL = [
+  {
+    name: 'grantTypes',
+    label: t('Grant types'),
+    type: 'checks',
+    choices: [
+      ...choices('authorization_code', 'refresh_token', 'client_credentials'),
+      { value: 'urn:ietf:params:oauth:grant-type:device_code', label: 'device_code' },
+    ],
+  },
+  {
+    name: 'authMethod',
+    label: t('Client authentication'),
+    type: 'select',
+    choices: choices('client_secret_basic', 'client_secret_post', 'private_key_jwt', 'none'),
+    isHalf: true,
+  },
+  {
+    name: 'jwksUri',
+    label: t('URL of its public keys'),
+    type: 'url',
+    isShown: (values) => values.authMethod === 'private_key_jwt',
+    isHalf: true,
+  },
+  {
+    name: 'idTokenAlgorithm',
+    label: t('Signing algorithm'),
+    type: 'select',
+    choices: choices('RS256', 'ES256'),
+    isHalf: true,
+  },
+  {
+    name: 'accessTtl',
+    label: t('Lifetime of access tokens'),
+    type: 'seconds',
+    placeholder: t('As for the tenant'),
+    isHalf: true,
+  },
+  {
+    name: 'username',
+    label: t('Username in tokens'),
+    type: 'select',
+    isHalf: true,
+    choices: [
+      { value: 'email', label: t('Email address') },
+      { value: 'id', label: t('User ID') },
+      { value: 'localPart', label: t('Address without its domain') },
+    ],
+  },
+  { name: 'requirePkce', label: t('Require PKCE'), type: 'checkbox' },
+  { name: 'requirePar', label: t('Require pushed authorization requests'), type: 'checkbox' },
+  { name: 'requireDpop', label: t('Require DPoP'), type: 'checkbox' },
+];
+
+/** @param {TabProps} props */
+function Settings({ client }) {
+  const { name, enabled } = client;
+  const path = { clientId: client.id };
+  const servers = useQuery(request('GET /resource-servers', { query: { limit: 100 } })).data?.resourceServers;
+
+  /** @param {Pick<Action<'PATCH /clients/{clientId}'>, 'title' | 'description' | 'fields' | 'current' | 'body'>} form */
+  const section = (form) =>
+    action({
+      operation: 'PATCH /clients/{clientId}',
+      path,
+      role: 'admin',
+      label: t('Save'),
+      current: client,
+      success: t('Saved {name}.', { name }),
+      ...form,
+    });
+  const toggle = action({
+    operation: 'PATCH /clients/{clientId}',
+    path,
+    role: 'admin',
+    label: enabled ? t('Disable') : t('Enable'),
+    isDestructive: enabled,
+    description: enabled
+      ? t('Ends all tokens of the application, and rejects its logins.')
+      : t('The application can sign users in again.'),
+    body: () => ({ enabled: !enabled }),
+    success: t('Saved {name}.', { name }),
+  });
+  const remove = action({
+    operation: 'DELETE /clients/{clientId}',
+    path,
+    role: 'admin',
+    label: t('Delete application'),
+    isDestructive: true,
+    description: t('Ends all tokens and grants of the application for good.'),
+    confirmation: name,
+    success: t('Deleted {name}.', { name }),
+    next: () => link('applications'),
+  });
+  return html`
+    <${FormCard} action=${section({ title: t('General'), fields: GENERAL })} />
+    <${FormCard} action=${section({ title: t('Protocol'), fields: PROTOCOL })} />
+    ${servers?.length ? html`<${FormCard} action=${section(apiAccess(client, servers))} />` : null}
+    ${actionCard(t('Danger zone'), [toggle, remove])}`;
+}
+
+/**
+ * The form for `resources`. A choice is an API, or one of its scopes after a space.
+ * @param {import('./list.js').Client} client
+ * @param {Servers} servers
+ */
+function apiAccess({ resources, introspects }, servers) {
+  /** @type {(identifier: string, scopes: string[]) => string[]} */
+  const values = (identifier, scopes) =>
+    scopes.length ? scopes.map((scope) => `${identifier} ${scope}`) : [identifier];
+  const scopeChoices = servers.flatMap(({ name, identifier, scopes }) =>
+    values(
+      identifier,
+      scopes.map((scope) => scope.name),
+    ).map((value) => ({ value, label: value.replace(identifier, name) })),
+  );
+  const serverChoices = servers.map(({ identifier, name }) => ({ value: identifier, label: name }));
+
+  /** @param {string[]} selected */
+  function toResources(selected) {
+    const pairs = selected.map((value) => value.split(' '));
+    return [...new Set(pairs.map(([identifier = '']) => identifier))].map((identifier) => ({
+      identifier,
+      scopes: pairs.flatMap(([own, scope]) => (own === identifier && scope) || []),
+    }));
+  }
+  return {
+    title: t('Access to APIs'),
+    current: {
+      introspects,
+      local: { resources: resources.flatMap(({ identifier, scopes = [] }) => values(identifier, scopes)) },
+    },
+    fields: /** @satisfies {Fields} */ ([
+      { name: 'local.resources', label: t('May request tokens for'), type: 'checks', choices: scopeChoices },
+      { name: 'introspects', label: t('May introspect tokens for'), type: 'checks', choices: serverChoices },
+    ]),
+    body: (/** @type {Values} */ { local, ...others }) => ({
+      ...others,
+      resources: local && toResources(local.resources),
+    }),
+  };
 }

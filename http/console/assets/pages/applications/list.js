@@ -1,20 +1,76 @@
 /** Applications: the tenant's OpenID clients, and the APIs for which they request tokens. */
 
-import { actionButton } from '../../components/action.js';
-import { CopyField, Id, Secret } from '../../components/copy.js';
-import { status, subject, time } from '../../components/display.js';
-import { FormCard } from '../../components/form.js';
-import { Card, Page, tabs } from '../../components/layout.js';
-import { PAGE_SIZE, table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { html } from '../../lib/html.js';
-import { t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { link } from '../../lib/router.js';
+import {
+  actionButton,
+  Card,
+  CopyField,
+  FormCard,
+  Id,
+  Page,
+  PAGE_SIZE,
+  Secret,
+  status,
+  subject,
+  table,
+  tabs,
+  time,
+} from '../../components/index.js';
+import { action, html, link, request, t, useQuery } from '../../lib/index.js';
 import { saveSection } from '../settings/section.js';
-import { PRESETS, presetOf } from './presets.js';
 import { createResourceServer, ResourceServers } from './resource-servers.js';
+
+/** @typedef {Choice & { icon: IconName, settings: Partial<BodyOf<'POST /clients'>> }} Preset */
+
+/** @type {Preset} */
+const WEB = {
+  value: 'web',
+  icon: 'globe',
+  label: t('Web application'),
+  hint: t('Runs on a server and keeps a secret.'),
+  settings: { authMethod: 'client_secret_basic' },
+};
+
+/** @type {Preset} */
+const SINGLE_PAGE = {
+  value: 'single-page',
+  icon: 'code',
+  label: t('Single-page application'),
+  hint: t('Runs in the browser, with PKCE.'),
+  settings: { authMethod: 'none' },
+};
+
+/** @type {Preset} */
+const NATIVE = {
+  value: 'native',
+  icon: 'phone',
+  label: t('Native application'),
+  hint: t('Mobile, desktop or command line.'),
+  settings: {
+    authMethod: 'none',
+    grantTypes: ['authorization_code', 'refresh_token', 'urn:ietf:params:oauth:grant-type:device_code'],
+  },
+};
+
+/** @type {Preset} */
+const SERVICE = {
+  value: 'service',
+  icon: 'server',
+  label: t('Service'),
+  hint: t('Calls your APIs without a user.'),
+  settings: { authMethod: 'client_secret_basic', grantTypes: ['client_credentials'] },
+};
+
+const PRESETS = [WEB, SINGLE_PAGE, NATIVE, SERVICE];
+
+/**
+ * Returns the preset that is closest to a client. The server stores none.
+ * @param {Client} client
+ */
+export function presetOf({ authMethod, grantTypes, redirectUris }) {
+  if (authMethod !== 'none') return grantTypes.includes('authorization_code') ? WEB : SERVICE;
+  const usesDevice = grantTypes.some((type) => type.endsWith('device_code'));
+  return usesDevice || redirectUris.some((uri) => !uri.startsWith('http')) ? NATIVE : SINGLE_PAGE;
+}
 
 /** @typedef {Output<'GET /clients/{clientId}'>} Client */
 

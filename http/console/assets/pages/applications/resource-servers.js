@@ -1,15 +1,7 @@
 /** APIs: the resource servers that accept the tenant's access tokens. */
 
-import { rowActions } from '../../components/action.js';
-import { Id } from '../../components/copy.js';
-import { subject, tags } from '../../components/display.js';
-import { Card } from '../../components/layout.js';
-import { PAGE_SIZE, table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { html } from '../../lib/html.js';
-import { t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
+import { Card, Id, PAGE_SIZE, rowActions, subject, table, tags } from '../../components/index.js';
+import { action, html, request, t, useQuery } from '../../lib/index.js';
 
 /** @typedef {Output<'GET /resource-servers'>['resourceServers'][number]} Server */
 

@@ -1,11 +1,194 @@
-/** Events as a table of sentences. A row expands to its JSON. */
+/** Events as a table of sentences. In a sentence, `{user}` and `{organization}` are names; others are details. */
 
-import { Json } from '../../components/copy.js';
-import { none, status, time } from '../../components/display.js';
-import { table } from '../../components/table.js';
-import { html } from '../../lib/html.js';
-import { t } from '../../lib/i18n.js';
-import { actorOf, sentence } from './sentences.js';
+import { Json, none, status, table, time } from '../../components/index.js';
+import { fill, html, link, providerName, t } from '../../lib/index.js';
+import { roleName } from '../organizations/roles.js';
+
+/** @type {Record<string, string>} */
+const LOGIN_EVENTS = {
+  'user.login': t('{user} signed in with {method}'),
+  'user.login_failed': t('{user} failed to sign in with {method}'),
+  'user.logout': t('{user} signed out'),
+  'user.account_locked': t('{user} was locked after failed attempts'),
+  'user.passkey_registered': t('{user} added a passkey'),
+  'user.passkey_removed': t('A passkey of {user} was removed'),
+  'user.mfa_enabled': t('{user} turned on a second factor'),
+  'user.mfa_disabled': t('The second factor of {user} was removed'),
+  'session.created': t('A session of {user} started'),
+  'session.revoked': t('A session of {user} was ended'),
+  'tenant.created': t('A tenant was created'),
+};
+
+/** @type {Record<string, string>} */
+export const TENANT_EVENTS = {
+  ...LOGIN_EVENTS,
+  'user.created': t('The account of {user} was created'),
+  'user.updated': t('The profile of {user} was changed: {fields}'),
+  'user.deleted': t('An account was deleted'),
+  'user.suspended': t('{user} was suspended'),
+  'user.reactivated': t('{user} was reactivated'),
+  'user.email_verified': t('{user} verified the email address'),
+  'user.password_reset': t('{user} reset the password'),
+  'user.password_changed': t('The password of {user} was changed'),
+  'user.password_removed': t('The password of {user} was removed'),
+  'user.oauth_linked': t('{user} linked {provider}'),
+  'user.oauth_unlinked': t('{provider} was unlinked from {user}'),
+  'session.reuse_detected': t('A refresh token of {user} was used twice'),
+  'organization.created': t('{organization} was created'),
+  'organization.updated': t('{organization} was changed: {fields}'),
+  'organization.deleted': t('An organization was deleted'),
+  'organization.member_added': t('{user} joined {organization} as {role}'),
+  'organization.member_removed': t('{user} left {organization}'),
+  'organization.member_suspended': t('{user} was suspended in {organization}'),
+  'organization.member_reactivated': t('{user} was reactivated in {organization}'),
+  'organization.role_changed': t('{user} received the role {role} in {organization}'),
+  'organization.invite_created': t('{email} was invited to {organization}'),
+  'organization.invite_accepted': t('{user} accepted the invitation to {organization}'),
+  'organization.invite_revoked': t('The invitation of {email} to {organization} was revoked'),
+  'organization.resource_granted': t('{user} received access to a resource of {organization}'),
+  'organization.resource_revoked': t('{user} lost access to a resource of {organization}'),
+  'organization.scim_token_revoked': t('The SCIM token of {organization} was revoked'),
+  'organization.connection_created': t('A connection of {organization} was created'),
+  'organization.connection_updated': t('A connection of {organization} was changed'),
+  'organization.connection_deleted': t('A connection of {organization} was deleted'),
+  'organization.domain_added': t('A domain of {organization} was added'),
+  'organization.domain_verified': t('A domain of {organization} was verified'),
+  'organization.domain_removed': t('A domain of {organization} was removed'),
+  'organization.setup_link_created': t('A setup link of {organization} was created'),
+  'organization.setup_link_revoked': t('A setup link of {organization} was revoked'),
+  'organization.setup_completed': t('{organization} completed its setup'),
+  'role.created': t('A role of {organization} was created'),
+  'role.updated': t('A role of {organization} was changed'),
+  'role.deleted': t('A role of {organization} was deleted'),
+  'group.created': t('A group of {organization} was created'),
+  'group.updated': t('A group of {organization} was changed'),
+  'group.deleted': t('A group of {organization} was deleted'),
+  'permission.created': t('A permission was defined'),
+  'permission.updated': t('A permission was changed'),
+  'permission.deleted': t('A permission was deleted'),
+  'api_key.created': t('An API key was created'),
+  'api_key.updated': t('An API key was changed or rotated'),
+  'api_key.revoked': t('An API key was revoked'),
+  'webhook.created': t('A webhook was created'),
+  'webhook.updated': t('A webhook was changed'),
+  'webhook.deleted': t('A webhook was deleted'),
+  'webhook.disabled': t('A failing webhook was disabled'),
+  'client.created': t('An application was registered'),
+  'client.updated': t('An application was changed'),
+  'client.deleted': t('An application was deleted'),
+  'client.authorized': t('{user} signed in to an application'),
+  'resource_server.created': t('An API was registered'),
+  'resource_server.updated': t('An API was changed'),
+  'resource_server.deleted': t('An API was deleted'),
+  'grant.created': t('{user} authorized an application'),
+  'grant.updated': t('{user} granted further access to an application'),
+  'grant.revoked': t('An application lost its access to {user}'),
+  'tenant.updated': t('Settings were changed: {fields}'),
+  'tenant.signing_keys_revoked': t('All signing keys were revoked'),
+  'tenant.restored': t('The tenant was restored from an earlier state'),
+};
+
+/** @type {Record<string, string>} */
+export const CONSOLE_EVENTS = {
+  ...LOGIN_EVENTS,
+  'administrator.created': t('{user} became an administrator'),
+  'administrator.updated': t('The administrator {user} was changed'),
+  'administrator.deleted': t('An administrator was removed'),
+  'administrator.link_created': t('A setup link was created'),
+  'administrator.link_redeemed': t('{user} used a setup link'),
+  'tenant.deleted': t('A tenant was deleted'),
+  'cluster.node_joined': t('The node {name} joined'),
+  'cluster.node_draining': t('The node {name} began to leave'),
+  'cluster.node_removed': t('The node {name} left'),
+  'cluster.replicas_changed': t('The number of replicas was set to {replicas}'),
+  'cluster.rebalanced': t('The leaders were rebalanced'),
+  'cluster.time_set': t('The time of the cluster was set'),
+  'cluster.deliveries_paused': t('Webhooks and mail were paused'),
+  'cluster.deliveries_resumed': t('Webhooks and mail were resumed'),
+  'cluster.operator_token_reset': t('The operator token was replaced'),
+  'backup.started': t('A backup started'),
+  'backup.completed': t('A backup completed'),
+  'backup.failed': t('A backup failed'),
+  'backup.recovery_key_set': t('The recovery key was set'),
+};
+
+/** Actors that have no account. */
+export const FIXED_ACTORS = new Map([
+  ['operator', t('Operator token')],
+  ['scim', t('Directory sync')],
+  ['schedule', t('Schedule')],
+]);
+
+const METHODS = new Map([
+  ['password', t('a password')],
+  ['passkey', t('a passkey')],
+  ['totp', t('an authenticator app')],
+  ['backup_code', t('a backup code')],
+  ['magic_link', t('a magic link')],
+]);
+
+/** @param {unknown} method */
+export function methodName(method) {
+  return METHODS.get(String(method)) ?? t('another method');
+}
+
+/**
+ * Returns the name for an id. The API adds a person's address in parentheses.
+ * @param {string} id
+ * @param {Record<string, string>} names
+ */
+export function shortName(id, names) {
+  return FIXED_ACTORS.get(id) ?? names[id]?.replace(/ \(\S+@\S+\)$/, '');
+}
+
+/**
+ * A name, with a link if it has a page.
+ * @param {string | null} id
+ * @param {Record<string, string>} names
+ */
+function named(id, names) {
+  const name = id && shortName(id, names);
+  if (!name) return undefined;
+  const page = { usr_: 'users', org_: 'organizations' }[id.slice(0, 4)];
+  return page
+    ? html`<a class="name" href=${link(`${page}/${id}`)} title=${names[id]}>${name}</a>`
+    : html`<b>${name}</b>`;
+}
+
+/**
+ * @param {Api.AuditEvent} event
+ * @param {Record<string, string>} names
+ */
+function sentence({ eventType, userId, organizationId, details }, names) {
+  const template = TENANT_EVENTS[eventType] ?? CONSOLE_EVENTS[eventType];
+  if (!template) return html`<code>${eventType}</code>`;
+  // An erased value is a digest, not a text.
+  const text = (/** @type {unknown} */ value) =>
+    value == null || typeof value === 'object' ? undefined : String(value);
+  const provider = details.provider ? providerName(String(details.provider)) : undefined;
+  const someone = text(details.email) ?? (userId ? t('a deleted user') : t('an unknown user'));
+  return fill(template, {
+    user: named(userId, names) ?? someone,
+    organization: named(organizationId, names) ?? t('a deleted organization'),
+    email: someone,
+    provider,
+    method: provider ?? methodName(details.method),
+    role: String(details.role).startsWith('role_0') ? t('a custom role') : roleName(String(details.role)),
+    fields: html`<code>${text(details.fields)?.replaceAll(/, ?/g, ', ')}</code>`,
+    name: text(details.name),
+    replicas: text(details.replicas),
+  });
+}
+
+/**
+ * Returns the party that caused an event, unless that is the event's own user.
+ * @param {Api.AuditEvent} event
+ * @param {Record<string, string>} names
+ */
+function actorOf({ details: { actor } }, names) {
+  if (typeof actor !== 'string') return undefined;
+  return actor.startsWith('usr_') ? (named(actor, names) ?? t('Deleted')) : (shortName(actor, names) ?? t('Deleted'));
+}
 
 /**
  * @param {Query<Output<'POST /audit/events'>>} query

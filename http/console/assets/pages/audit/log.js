@@ -1,22 +1,22 @@
 /** Audit log: filter, follow, verify and export. Operators also read the log of the console. */
 
-import { actionButton } from '../../components/action.js';
-import { CopyField } from '../../components/copy.js';
-import { Notice } from '../../components/display.js';
-import { DateFilter, SelectFilter } from '../../components/filters.js';
-import { filterMatches, showFinder, useOrganizationMatches, useUserMatches } from '../../components/finder.js';
-import { Icon } from '../../components/icon.js';
-import { Card, Page, tabs } from '../../components/layout.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { today } from '../../lib/format.js';
-import { html } from '../../lib/html.js';
-import { plural, t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { link, route, setFilters } from '../../lib/router.js';
-import { allows } from '../../lib/session.js';
-import { eventTable } from './events.js';
-import { CONSOLE_EVENTS, FIXED_ACTORS, shortName, TENANT_EVENTS } from './sentences.js';
+import {
+  actionButton,
+  Card,
+  CopyField,
+  DateFilter,
+  filterMatches,
+  Icon,
+  Notice,
+  Page,
+  SelectFilter,
+  showFinder,
+  tabs,
+  useOrganizationMatches,
+  useUserMatches,
+} from '../../components/index.js';
+import { action, allows, html, link, plural, request, route, setFilters, t, today, useQuery } from '../../lib/index.js';
+import { CONSOLE_EVENTS, eventTable, FIXED_ACTORS, shortName, TENANT_EVENTS } from './events.js';
 
 /** @import { FinderProps, MatchGroup } from '../../components/finder.js' */
 

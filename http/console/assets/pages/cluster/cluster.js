@@ -1,21 +1,19 @@
 /** Cluster: one verdict first; then nodes, shards, graphs and elections. */
 
-import { actionButton } from '../../components/action.js';
-import { hourChart } from '../../components/chart.js';
-import { none, Notice, time } from '../../components/display.js';
-import { Icon } from '../../components/icon.js';
-import { Card, Page } from '../../components/layout.js';
-import { loaded } from '../../components/states.js';
-import { table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { outage } from '../../lib/health.js';
-import { useStore } from '../../lib/hooks.js';
-import { html } from '../../lib/html.js';
-import { plural, t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { Nodes } from './nodes.js';
-import { Shards } from './shards.js';
+import {
+  actionButton,
+  Card,
+  hourChart,
+  Icon,
+  loaded,
+  none,
+  Notice,
+  Page,
+  table,
+  time,
+} from '../../components/index.js';
+import { action, html, outage, plural, request, t, useQuery, useStore } from '../../lib/index.js';
+import { Nodes, Shards } from './nodes.js';
 
 /** @typedef {Output<'GET /admin/cluster/metrics'>} Metrics */
 

@@ -1,17 +1,7 @@
 /** Organizations: search and create. */
 
-import { actionButton } from '../../components/action.js';
-import { subject, time } from '../../components/display.js';
-import { SearchFilter } from '../../components/filters.js';
-import { Card, Page } from '../../components/layout.js';
-import { PAGE_SIZE, table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { formatNumber } from '../../lib/format.js';
-import { html } from '../../lib/html.js';
-import { t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { link } from '../../lib/router.js';
+import { actionButton, Card, Page, PAGE_SIZE, SearchFilter, subject, table, time } from '../../components/index.js';
+import { action, formatNumber, html, link, request, t, useQuery } from '../../lib/index.js';
 
 /** @type {Column<Api.OrganizationSummary>[]} */
 const COLUMNS = [

@@ -1,16 +1,18 @@
 /** Members and invitations of an organization. */
 
-import { actionButton, rowActions } from '../../components/action.js';
-import { person, status, subject, time } from '../../components/display.js';
-import { SearchFilter } from '../../components/filters.js';
-import { Card } from '../../components/layout.js';
-import { PAGE_SIZE, table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { html } from '../../lib/html.js';
-import { t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { link } from '../../lib/router.js';
+import {
+  actionButton,
+  Card,
+  PAGE_SIZE,
+  person,
+  rowActions,
+  SearchFilter,
+  status,
+  subject,
+  table,
+  time,
+} from '../../components/index.js';
+import { action, html, link, request, t, useQuery } from '../../lib/index.js';
 import { roleChoices, roleName, useRoles } from './roles.js';
 
 /** @import { TabProps } from './organization.js' */

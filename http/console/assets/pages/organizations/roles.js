@@ -1,16 +1,7 @@
 /** The roles of an organization, as a matrix of their permissions. */
 
-import { actionButton, rowActions } from '../../components/action.js';
-import { none, subject } from '../../components/display.js';
-import { Icon } from '../../components/icon.js';
-import { Card } from '../../components/layout.js';
-import { loaded } from '../../components/states.js';
-import { table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { html } from '../../lib/html.js';
-import { t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
+import { actionButton, Card, Icon, loaded, none, rowActions, subject, table } from '../../components/index.js';
+import { action, html, request, t, useQuery } from '../../lib/index.js';
 
 /** @typedef {Field<'name' | 'description' | 'permissions'>[]} RoleFields */
 

@@ -1,15 +1,21 @@
-/** Domains and connections of an organization, and the link with which its IT administrator sets them up. */
+/** Domains, connections and SCIM directory of an organization, and the link that sets them up. */
 
-import { actionButton, rowActions } from '../../components/action.js';
-import { CopyField, Id, Secret } from '../../components/copy.js';
-import { status, subject, time } from '../../components/display.js';
-import { Card } from '../../components/layout.js';
-import { table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { html } from '../../lib/html.js';
-import { fill, t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
+import {
+  actionButton,
+  actionCard,
+  Card,
+  CopyField,
+  facts,
+  Id,
+  loaded,
+  rowActions,
+  Secret,
+  status,
+  subject,
+  table,
+  time,
+} from '../../components/index.js';
+import { action, fill, formatNumber, html, request, t, useQuery } from '../../lib/index.js';
 import { roleName } from './roles.js';
 
 /** @param {import('./organization.js').TabProps} props */
@@ -22,6 +28,7 @@ export function SingleSignOn({ organization: { id: orgId }, params }) {
   const setupLink = createSetupLink(orgId);
   const add = addDomain(orgId);
 
+  const aboutDomains = t('The organization manages the accounts in its verified domains.');
   const description = t('A setup link lets the IT administrator of the organization connect its identity provider.');
   return html`
     <${Card} title=${t('Connections')} description=${description} actions=${actionButton(setupLink, 'primary')}>
@@ -49,7 +56,7 @@ export function SingleSignOn({ organization: { id: orgId }, params }) {
         empty: { icon: 'link', text: t('No identity provider is connected.'), action: setupLink },
       })}
     <//>
-    <${Card} title=${t('Domains')} description=${t('The organization manages the accounts in its verified domains.')} actions=${actionButton(add)}>
+    <${Card} title=${t('Domains')} description=${aboutDomains} actions=${actionButton(add)}>
       ${table({
         query: domains,
         rows: domains.data?.domains,
@@ -178,4 +185,63 @@ function connectionActions(orgId, { id: connectionId, enabled }) {
       success: t('Connection deleted.'),
     }),
   );
+}
+
+/** @param {import('./organization.js').TabProps} props */
+export function Directory({ organization }) {
+  const path = { orgId: organization.id };
+  const query = useQuery(request('GET /organizations/{orgId}/scim', { path }));
+  const hasToken = Boolean(query.data?.tokenIssuedAt);
+
+  const issueToken = action({
+    operation: 'POST /organizations/{orgId}/scim/token',
+    path,
+    role: 'admin',
+    label: t('Issue SCIM token'),
+    description: t('The directory creates, changes and deactivates members with this token.'),
+    initial: { gracePeriod: 3600 },
+    fields: [
+      { name: 'gracePeriod', label: t('Previous token stays valid for'), type: 'seconds', isShown: () => hasToken },
+    ],
+    result: ({ baseUrl, token }) =>
+      html`<${CopyField} label=${t('SCIM URL')} value=${baseUrl} /><${Secret} label=${t('Token')} value=${token} />`,
+  });
+  const revokeToken = action({
+    operation: 'DELETE /organizations/{orgId}/scim/token',
+    path,
+    role: 'admin',
+    label: t('Revoke SCIM token'),
+    isDestructive: true,
+    description: t('The directory can no longer change members. Existing members remain.'),
+    success: t('Token revoked.'),
+  });
+
+  const description = t('Entra ID, Okta and other directories keep the members up to date by SCIM.');
+  return html`
+    <${Card} title=${t('Directory sync')} description=${description} actions=${actionButton(issueToken, 'primary')}>
+      ${loaded(
+        query,
+        ({ url, tokenIssuedAt, lastRequestAt, users, groups }) => html`
+          <div class="stack">
+            ${facts([
+              [t('Status'), directoryStatus(hasToken, Boolean(lastRequestAt))],
+              [t('Token issued'), time(tokenIssuedAt)],
+              [t('Last request'), time(lastRequestAt)],
+              [t('Users'), formatNumber(users)],
+              [t('Groups'), formatNumber(groups)],
+            ])}
+            <${CopyField} label=${t('SCIM URL')} value=${url} />
+          </div>`,
+      )}
+    <//>
+    ${hasToken && actionCard(t('Danger zone'), [revokeToken])}`;
+}
+
+/**
+ * @param {boolean} hasToken
+ * @param {boolean} hasRequests
+ */
+function directoryStatus(hasToken, hasRequests) {
+  if (!hasToken) return status('neutral', t('No token'));
+  return hasRequests ? status('good', t('Connected')) : status('warn', t('Waiting for the directory'));
 }

@@ -2,14 +2,8 @@
 
 import { useState } from 'preact/hooks';
 
-import { actionCard } from '../../components/action.js';
-import { FormCard } from '../../components/form.js';
-import { Card, Page } from '../../components/layout.js';
-import { action } from '../../lib/actions.js';
-import { useDebounced } from '../../lib/hooks.js';
-import { html } from '../../lib/html.js';
-import { language, t } from '../../lib/i18n.js';
-import { linkWith } from '../../lib/router.js';
+import { actionCard, Card, FormCard, Page } from '../../components/index.js';
+import { action, html, language, linkWith, t, useDebounced } from '../../lib/index.js';
 import { saveSection } from './section.js';
 
 /** @type {FieldOf<'PATCH /tenant'>[]} */

@@ -1,8 +1,6 @@
 /** Forms for the settings of a tenant. */
 
-import { action } from '../../lib/actions.js';
-import { t } from '../../lib/i18n.js';
-import { valueAt } from '../../lib/values.js';
+import { action, t, valueAt } from '../../lib/index.js';
 
 /** Settings whose defaults come from `cluster.toml`. */
 const CONFIGURED = /^settings\.(tokens\.(accessTtl|sessionTtl|signingAlgorithm)|webauthn\.|mail\.from)/;

@@ -1,15 +1,22 @@
 /** Sign-in: the rules of registration and login. */
 
-import { actionCard } from '../../components/action.js';
-import { CopyField } from '../../components/copy.js';
-import { FormCard } from '../../components/form.js';
-import { ExternalLink, Page, tabs } from '../../components/layout.js';
-import { action } from '../../lib/actions.js';
-import { html } from '../../lib/html.js';
-import { t } from '../../lib/i18n.js';
-import { link } from '../../lib/router.js';
-import { signInUrl } from '../overview/checklist.js';
-import { Providers } from './providers.js';
+import {
+  actionButton,
+  actionCard,
+  Card,
+  CopyField,
+  ExternalLink,
+  FormCard,
+  Id,
+  Page,
+  plainTable,
+  rowActions,
+  status,
+  subject,
+  tabs,
+} from '../../components/index.js';
+import { action, fill, html, link, providerName, t } from '../../lib/index.js';
+import { signInUrl } from '../overview/overview.js';
 import { saveSection } from './section.js';
 
 /** @import { Section } from './section.js' */
@@ -153,4 +160,107 @@ export function SignIn({ tenant, id: tab }) {
     <${Page} title=${t('Sign-in')} lead=${t('The rules for signing up and signing in.')} actions=${open}>
       ${tabs(TABS, { selected: tab, href: (tab) => link(`sign-in/${tab}`), props: { tenant } })}
     <//>`;
+}
+
+/** @typedef {Tenant['providers'][number]} Provider */
+
+const SOURCES = { cluster: t('From the cluster configuration'), tenant: t('Set by this tenant') };
+
+/** Providers that need no issuer, and that the API lists only after their configuration. */
+const BUILT_IN = ['apple', 'discord', 'facebook', 'gitlab', 'linkedin', 'slack', 'spotify', 'twitch', 'x'];
+
+const isOther = (/** @type {Values} */ { local }) => !local.builtIn;
+
+const addProvider = action({
+  operation: 'PATCH /tenant',
+  role: 'admin',
+  label: t('Add provider'),
+  icon: 'plus',
+  description: t('Its callback URL then appears in the list.'),
+  fields: [
+    {
+      name: 'local.builtIn',
+      label: t('Provider'),
+      type: 'select',
+      choices: [
+        { value: '', label: 'OpenID Connect' },
+        ...BUILT_IN.map((value) => ({ value, label: providerName(value) })),
+      ],
+    },
+    {
+      name: 'local.id',
+      label: t('Name'),
+      placeholder: 'keycloak',
+      hint: t('It becomes a part of the callback URL.'),
+      isRequired: true,
+      isShown: isOther,
+    },
+    { name: 'local.issuer', label: t('Issuer'), type: 'url', isRequired: true, isShown: isOther },
+    { name: 'local.clientId', label: t('Client ID'), isRequired: true },
+    { name: 'local.clientSecret', label: t('Client secret'), type: 'password', isRequired: true },
+  ],
+  body: ({ local: { builtIn = '', id = builtIn, ...provider } = {} }) => ({
+    settings: { oauth: { [id]: { ...provider, enabled: true } } },
+  }),
+  success: t('Provider saved.'),
+});
+
+/** @param {{ tenant: Tenant }} props */
+function Providers({ tenant }) {
+  const providers = tenant.providers.toSorted((first, second) => Number(second.enabled) - Number(first.enabled));
+  const description = t('Register the callback URL with the provider, and enter the credentials that it issues.');
+  return html`
+    <${Card} title=${t('Providers')} description=${description} actions=${actionButton(addProvider)}>
+      ${plainTable(providers, [
+        { label: t('Provider'), cell: ({ name, source }) => subject({ name, detail: source && SOURCES[source] }) },
+        {
+          label: t('Status'),
+          cell: ({ enabled }) => (enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'))),
+        },
+        { label: t('Callback URL'), cell: ({ callbackUrl }) => html`<${Id} value=${callbackUrl} />` },
+        { label: t('Actions'), isActions: true, cell: (provider) => providerActions(tenant, provider) },
+      ])}
+    <//>`;
+}
+
+/**
+ * @param {Tenant} tenant
+ * @param {Provider} provider
+ */
+function providerActions({ settings, overrides }, { id, name, enabled, source, callbackUrl }) {
+  const hasSecret = source === 'cluster' || overrides.includes(`settings.oauth.${id}.clientSecret`);
+  const own = settings.oauth[id];
+  const configure = action({
+    operation: 'PATCH /tenant',
+    role: 'admin',
+    label: enabled ? t('Edit') : t('Enable'),
+    submitLabel: t('Save'),
+    title: name,
+    description: fill(t('Callback URL: {url}'), { url: html`<${Id} value=${callbackUrl} />` }),
+    initial: { settings: { oauth: { [id]: { ...own, enabled: true } } } },
+    fields: [
+      { name: `settings.oauth.${id}.clientId`, label: t('Client ID'), isRequired: source !== 'cluster' },
+      {
+        name: `settings.oauth.${id}.clientSecret`,
+        label: t('Client secret'),
+        type: 'password',
+        isRequired: !hasSecret,
+        hint: hasSecret && t('Leave it empty to keep the stored secret.'),
+      },
+      { name: `settings.oauth.${id}.issuer`, label: t('Issuer'), type: 'url', isShown: () => Boolean(own?.issuer) },
+      { name: `settings.oauth.${id}.enabled`, label: t('Offer it on the sign-in page'), type: 'checkbox' },
+    ],
+    success: t('Saved {name}.', { name }),
+  });
+  const remove = action({
+    operation: 'PATCH /tenant',
+    role: 'admin',
+    label: t('Remove'),
+    title: t('Remove {name}', { name }),
+    isDestructive: true,
+    description: t('Deletes the credentials of this tenant. Users can no longer sign in with them.'),
+    body: () => ({ settings: { oauth: { [id]: null } } }),
+    success: t('Removed {name}.', { name }),
+  });
+  return rowActions(configure, source === 'tenant' && remove);
 }

@@ -1,9 +1,6 @@
 /** The actions on one user. */
 
-import { action } from '../../lib/actions.js';
-import { deviceName, fullName, providerName } from '../../lib/format.js';
-import { plural, t } from '../../lib/i18n.js';
-import { link } from '../../lib/router.js';
+import { action, deviceName, fullName, link, plural, providerName, t } from '../../lib/index.js';
 
 /** @param {Api.ManagedUser} user */
 export function userActions(user) {

@@ -1,21 +1,23 @@
 /** One user. The top of the page answers "why can this person not sign in?". */
 
-import { actionButton, actionCard } from '../../components/action.js';
-import { Id } from '../../components/copy.js';
-import { Avatar, facts, Notice, subject, time } from '../../components/display.js';
-import { FormCard } from '../../components/form.js';
-import { Card, Page } from '../../components/layout.js';
-import { sessionColumns } from '../../components/sessions.js';
-import { Pending } from '../../components/states.js';
-import { table } from '../../components/table.js';
-import { request } from '../../lib/api.js';
-import { fullName, providerName } from '../../lib/format.js';
-import { html } from '../../lib/html.js';
-import { fill, plural, t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { link } from '../../lib/router.js';
-import { eventTable } from '../audit/events.js';
-import { methodName } from '../audit/sentences.js';
+import {
+  actionButton,
+  actionCard,
+  Avatar,
+  Card,
+  facts,
+  FormCard,
+  Id,
+  Notice,
+  Page,
+  Pending,
+  sessionColumns,
+  subject,
+  table,
+  time,
+} from '../../components/index.js';
+import { fill, fullName, html, link, plural, providerName, request, t, useQuery } from '../../lib/index.js';
+import { eventTable, methodName } from '../audit/events.js';
 import { roleName } from '../organizations/roles.js';
 import { userActions } from './actions.js';
 import { userStatus } from './list.js';
@@ -122,11 +124,12 @@ function diagnosis({ user, codesLockedUntil, lastFailedLogin }, tenant, actions)
           )),
   ].filter(Boolean);
 
+  const reason = lastFailedLogin?.reason?.replaceAll('_', ' ');
   const failure =
     lastFailedLogin &&
     fill(t('Last failed login: {time}, with {method}.'), {
       time: time(lastFailedLogin.at),
-      method: `${methodName(lastFailedLogin.method)}${lastFailedLogin.reason ? ` (${lastFailedLogin.reason.replaceAll('_', ' ')})` : ''}`,
+      method: `${methodName(lastFailedLogin.method)}${reason ? ` (${reason})` : ''}`,
     });
   return html`
     <div class="ways">

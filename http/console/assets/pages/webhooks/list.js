@@ -1,17 +1,18 @@
 /** Webhooks: the endpoints with their health. */
 
-import { actionButton } from '../../components/action.js';
-import { Secret } from '../../components/copy.js';
-import { status, subject, tags, time } from '../../components/display.js';
-import { Card, Page } from '../../components/layout.js';
-import { PAGE_SIZE, table } from '../../components/table.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { formatNumber } from '../../lib/format.js';
-import { html } from '../../lib/html.js';
-import { t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { link } from '../../lib/router.js';
+import {
+  actionButton,
+  Card,
+  Page,
+  PAGE_SIZE,
+  Secret,
+  status,
+  subject,
+  table,
+  tags,
+  time,
+} from '../../components/index.js';
+import { action, formatNumber, html, link, request, t, useQuery } from '../../lib/index.js';
 
 /** @type {Column<Api.Webhook>[]} */
 const COLUMNS = [
@@ -40,8 +41,9 @@ export function Webhooks({ params: { cursor } }) {
     next: ({ id }) => link(`webhooks/${id}`),
   });
   const example = { url: 'https://example.com/webhooks', events: ['user.*'] };
+  const lead = t('Signed requests that tell your servers about events.');
   return html`
-    <${Page} title=${t('Webhooks')} lead=${t('Signed requests that tell your servers about events.')} actions=${actionButton(create, 'primary')}>
+    <${Page} title=${t('Webhooks')} lead=${lead} actions=${actionButton(create, 'primary')}>
       <${Card}>
         ${table({
           query,

@@ -1,19 +1,26 @@
 /** One webhook: its health, deliveries and settings. */
 
-import { actionButton, actionCard } from '../../components/action.js';
-import { Id } from '../../components/copy.js';
-import { facts, Notice, time } from '../../components/display.js';
-import { FormCard } from '../../components/form.js';
-import { Card, Page, tabs } from '../../components/layout.js';
-import { loaded } from '../../components/states.js';
-import { action } from '../../lib/actions.js';
-import { request } from '../../lib/api.js';
-import { formatNumber } from '../../lib/format.js';
-import { html } from '../../lib/html.js';
-import { fill, t } from '../../lib/i18n.js';
-import { useQuery } from '../../lib/query.js';
-import { link } from '../../lib/router.js';
-import { Deliveries, replay, sendTest } from './deliveries.js';
+import {
+  actionButton,
+  actionCard,
+  Card,
+  CodeBlock,
+  facts,
+  FormCard,
+  Id,
+  Json,
+  loaded,
+  none,
+  Notice,
+  Page,
+  PAGE_SIZE,
+  rowActions,
+  status,
+  table,
+  tabs,
+  time,
+} from '../../components/index.js';
+import { action, fill, formatNumber, html, link, request, t, useQuery } from '../../lib/index.js';
 import { showSecret, useWebhookFields, webhookHealth } from './list.js';
 
 /** @typedef {{ webhook: Api.Webhook, params: PageProps['params'] }} TabProps */
@@ -114,4 +121,100 @@ function Settings({ webhook }) {
     <${FormCard} action=${save} />
     ${actionCard(t('Signing secret'), [rotate])}
     ${actionCard(t('Danger zone'), [webhook.active && setActive(webhook.id, false), remove])}`;
+}
+
+const STATUSES = {
+  delivered: () => status('good', t('Delivered')),
+  retrying: () => status('warn', t('Retrying')),
+  dead: () => status('bad', t('Failed')),
+};
+
+/** @param {TabProps} props */
+function Deliveries({ webhook: { id: webhookId }, params: { cursor } }) {
+  const query = useQuery(
+    request('GET /webhooks/{webhookId}/deliveries', { path: { webhookId }, query: { cursor, limit: PAGE_SIZE } }),
+  );
+  return html`
+    <${Card}>
+      ${table({
+        query,
+        rows: query.data?.deliveries,
+        columns: [
+          { label: t('Event'), cell: (delivery) => html`<code>${delivery.eventType}</code>` },
+          { label: t('Status'), cell: (delivery) => STATUSES[delivery.status]() },
+          { label: t('Response'), cell: ({ response }) => response?.status ?? none() },
+          { label: t('Attempts'), cell: (delivery) => delivery.attempts },
+          { label: t('Last attempt'), cell: (delivery) => time(delivery.attemptedAt) },
+          { label: t('Next attempt'), cell: (delivery) => time(delivery.nextAttemptAt, '—') },
+          { label: t('Actions'), isActions: true, cell: (delivery) => rowActions(redeliver(webhookId, delivery)) },
+        ],
+        details: {
+          id: (delivery) => delivery.id,
+          content: (delivery) => html`<div class="columns">${exchange(delivery)}</div>`,
+        },
+        empty: { icon: 'send', text: t('Nothing has been delivered yet.'), action: sendTest(webhookId) },
+      })}
+    <//>`;
+}
+
+/** @param {Api.Delivery} delivery */
+function exchange({ request, response, error, duration }) {
+  return html`
+    <div class="ways">
+      <p><span class="name">${t('Request')}</span> <span class="hint">POST ${request.url}</span></p>
+      <${Json} value=${request.body} />
+    </div>
+    <div class="ways">
+      <p><span class="name">${t('Response')}</span> <span class="hint">${response && `${response.status} · `}${duration} ms</span></p>
+      ${error && html`<p class="fault">${error}</p>`}
+      ${response?.body && html`<${CodeBlock} code=${response.body} />`}
+    </div>`;
+}
+
+/** @param {string} webhookId */
+function sendTest(webhookId) {
+  return action({
+    operation: 'POST /webhooks/{webhookId}/test',
+    path: { webhookId },
+    role: 'admin',
+    label: t('Send test event'),
+    icon: 'send',
+    isImmediate: true,
+    result: (delivery) => html`<div>${STATUSES[delivery.status]()}</div>${exchange(delivery)}`,
+  });
+}
+
+/** @param {string} webhookId */
+function replay(webhookId) {
+  // The field has whole minutes, so the end lies in the next one.
+  const to = Date.now() + 60_000;
+  return action({
+    operation: 'POST /webhooks/{webhookId}/replay',
+    path: { webhookId },
+    role: 'admin',
+    label: t('Replay'),
+    icon: 'refresh',
+    description: t('Sends the events of a time span again.'),
+    initial: { from: to - 86_400_000, to },
+    fields: [
+      { name: 'from', label: t('From'), type: 'time', isRequired: true, isHalf: true },
+      { name: 'to', label: t('To'), type: 'time', isRequired: true, isHalf: true },
+    ],
+    success: t('Replay started.'),
+  });
+}
+
+/**
+ * @param {string} webhookId
+ * @param {Api.Delivery} delivery
+ */
+function redeliver(webhookId, { id: deliveryId, eventType }) {
+  return action({
+    operation: 'POST /webhooks/{webhookId}/deliveries/{deliveryId}/redeliver',
+    path: { webhookId, deliveryId },
+    role: 'admin',
+    label: t('Redeliver'),
+    description: t('Sends {name} again, with the same event ID.', { name: eventType }),
+    success: t('The delivery is queued.'),
+  });
 }

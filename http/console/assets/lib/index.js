@@ -1,0 +1,14 @@
+/** The functions that pages use. */
+
+export * from './actions.js';
+export * from './api.js';
+export * from './format.js';
+export * from './health.js';
+export * from './hooks.js';
+export * from './html.js';
+export * from './i18n.js';
+export * from './preferences.js';
+export * from './query.js';
+export * from './router.js';
+export * from './session.js';
+export * from './values.js';
