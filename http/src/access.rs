@@ -53,6 +53,18 @@ pub(crate) fn check(endpoint: &Endpoint, caller: &Caller) -> Result<(), Error> {
     }
 }
 
+/// Hides the tenant in a path below `/admin` from an administrator without a role in it.
+pub(crate) fn check_tenant_in_path(parameters: &Parameters, caller: &Caller) -> Result<(), Error> {
+    if let Credential::Administrator(one) = &caller.credential
+        && let Some(named) = parameters.get("tenantId")
+        && !one.account.is_operator()
+        && !one.account.tenants().any(|(id, _)| id.as_str() == named)
+    {
+        return Err(Error::not_found());
+    }
+    Ok(())
+}
+
 /// Checks the role of an administrator, and the age of the login.
 fn check_administrator(
     endpoint: &Endpoint,

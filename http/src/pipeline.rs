@@ -222,6 +222,7 @@ async fn handle<'a, B: Stream>(
     let caller = resolved?;
     context.tenant = caller.tenant.clone();
     context.credentials.operator |= matches!(caller.credential, Credential::Operator);
+    access::check_tenant_in_path(&parameters, &caller)?;
     access::check(endpoint, &caller)?;
 
     let selected =

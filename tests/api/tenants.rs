@@ -182,6 +182,23 @@ async fn another_algorithm_signs_from_the_next_token_on_and_the_old_key_stays() 
 }
 
 #[tokio::test]
+async fn the_number_of_signing_keys_is_bounded() {
+    let node = Node::start().await;
+    let rotate = async || answer(node.server(Method::POST, "/tenant/signing-keys/rotate")).await;
+    for _ in 1..10 {
+        rotate().await.expect_ok(200);
+    }
+    let algorithm = json!({ "tokens": { "signingAlgorithm": "RS256" } });
+    for refused in [rotate().await, configure(&node, algorithm.clone()).await] {
+        let is_clear = refused.status == 400 && refused.text.contains("signing-keys/revoke");
+        assert!(is_clear, "{}", refused.text);
+    }
+    let revoke = "/admin/tenants/default/signing-keys/revoke";
+    node.operator(Method::POST, revoke, None).await.expect_ok(200);
+    configure(&node, algorithm).await.expect_ok(200);
+}
+
+#[tokio::test]
 async fn a_repeated_rotation_happens_once() {
     let node = Node::start().await;
     let rotate = async || {

@@ -192,6 +192,10 @@ async fn check_roles(node: &Node, has_recent_login: bool) {
             }
             let answer = answer(administrator.authorize(request(node, endpoint))).await;
             let case = format!("{role} {} {}: {}", endpoint.method, endpoint.path, answer.text);
+            if !is_admitted && endpoint.path.starts_with("/admin/tenants/") {
+                assert_eq!(answer.status, 404, "the path names another tenant: {case}");
+                continue;
+            }
             let is_stale = is_admitted && endpoint.needs_recent_login && !has_recent_login;
             let asks_for_login = answer.code() == "reauthentication_required"
                 || endpoints::is_scim(endpoint) && answer.text.contains("recent login");

@@ -47,7 +47,7 @@ impl Claims {
         if granted.iter().any(|name| name == scopes::ORGANIZATION)
             && let Some((id, grants)) = &user.organization
         {
-            let OrganizationClaims { org, roles, permissions } =
+            let OrganizationClaims { org, roles, permissions, .. } =
                 OrganizationClaims::of(view, *id, grants)?;
             claims.set("org", org).set("roles", roles).set("permissions", permissions);
         }

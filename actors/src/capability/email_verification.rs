@@ -88,7 +88,9 @@ impl TenantRef {
         post_login_redirect: &PostLoginRedirect,
     ) -> Result<MailRequested, RequestError> {
         let name = self.first_name(email).await?;
-        self.request_link(context, email.as_str(), name.as_deref(), post_login_redirect).await
+        let requires_owner = self.settings().await?.require_verified_email;
+        let (email, name) = (email.as_str(), name.as_deref());
+        self.request_link(context, email, name, post_login_redirect, requires_owner).await
     }
 
     /// Sends the link that a login needs. A reached limit is no error, because the earlier links are valid.
@@ -99,18 +101,22 @@ impl TenantRef {
     ) -> Result<(), RequestError> {
         let redirect = context.hosted_login.as_ref().map(|login| login.redirect.clone());
         let (name, redirect) = (profile.first_name.as_deref(), redirect.unwrap_or_default());
-        match self.request_link(&context.for_step(), &profile.email, name, &redirect).await {
+        let (step, requires_owner) =
+            (context.for_step(), self.settings().await?.require_verified_email);
+        match self.request_link(&step, &profile.email, name, &redirect, requires_owner).await {
             Err(RequestError::Rejected(Rejection::LimitReached { .. }, _)) => Ok(()),
             requested => requested.map(drop),
         }
     }
 
-    async fn request_link(
+    /// Mails a link to an address that is not verified or, with `requires_owner`, not owner-verified.
+    pub(crate) async fn request_link(
         &self,
         context: &Context,
         email: &str,
         name: Option<&str>,
         post_login_redirect: &PostLoginRedirect,
+        requires_owner: bool,
     ) -> Result<MailRequested, RequestError> {
         let requested = self.propose_with(context, async {
             let bucket = Bucket::VerificationByAnybody;
@@ -118,7 +124,7 @@ impl TenantRef {
                 email: email.into(),
                 mail: self.verification(email, name, post_login_redirect).await?,
                 limit: ActionLimit { bucket, ..self.0.node.mail_limits.email_verification },
-                requires_owner: self.settings().await?.require_verified_email,
+                requires_owner,
             })
         });
         Ok(requested.await?.reply)

@@ -45,6 +45,9 @@ const DEFAULT_NAME: &str = "Default";
 /// Maximum number of attempts of a change that conflicts with concurrent ones.
 const MAX_ATTEMPTS: usize = 8;
 
+/// Maximum number of a tenant's signing keys that have not retired. Every verifier loads all of them.
+const MAX_SIGNING_KEYS: usize = 10;
+
 /// Secrets for a new cluster; missing ones are generated.
 #[derive(Debug, Clone, Default)]
 pub struct Bootstrap {
@@ -232,7 +235,9 @@ impl TenantRef {
     /// until its last token has expired.
     pub async fn rotate_signing_key(&self, context: &Context) -> Result<String, RequestError> {
         let rotated = self.propose_with(context, async {
-            let rotate = self.next_signing_key(&*self.cached().await?)?;
+            let cached = self.cached().await?;
+            self.require_room_for_key(&cached, "signingKey")?;
+            let rotate = self.next_signing_key(&cached).await?;
             Ok(PreparedCommand::new(&rotate)?.with_secrets(Secret::given(&rotate.key.kid)))
         });
         let ((), kid) = rotated.await?.with_secrets()?;
@@ -243,8 +248,8 @@ impl TenantRef {
     pub async fn revoke_signing_keys(&self, context: &Context) -> Result<String, RequestError> {
         for _ in 0..MAX_ATTEMPTS {
             let revoked = self.propose_with(context, async {
-                let revoke =
-                    RevokeSigningKeys { key: self.new_signing_key(&*self.cached().await?)? };
+                let cached = self.cached().await?;
+                let revoke = RevokeSigningKeys { key: self.new_signing_key(&cached).await? };
                 Ok(PreparedCommand::new(&revoke)?.with_secrets(Secret::given(&revoke.key.kid)))
             });
             match revoked.await {
@@ -265,27 +270,46 @@ impl TenantRef {
         let node = &self.0.node;
         let wanted: Algorithm = cached.settings.tokens.signing_algorithm.into();
         let old = node.clock.now().since(cached.signing.created) >= node.signing_key_ttl;
-        if cached.signing.algorithm == wanted && !old {
+        if (cached.signing.algorithm == wanted && !old) || !self.has_room_for_key(&cached) {
             return Ok(());
         }
-        match self.propose(&context.for_step(), self.next_signing_key(&cached)?).await {
+        let rotate = self.next_signing_key(&cached).await?;
+        match self.propose(&context.for_step(), rotate).await {
             // Another request has already rotated the key.
             Err(RequestError::Rejected(Rejection::Stale, _)) => Ok(()),
             renewed => renewed,
         }
     }
 
-    fn new_signing_key(&self, cached: &CachedTenant) -> Result<SigningKey, RequestError> {
-        let algorithm = cached.settings.tokens.signing_algorithm.into();
-        let number = cached.tenant.signing_key + 1;
-        let clock = &*self.0.node.clock;
-        Ok(tokens::generate(algorithm, self.number(), number, &cached.key, clock)?)
+    /// Invariant: the bound holds for parallel rotations, because only one of them has the next number.
+    fn has_room_for_key(&self, cached: &CachedTenant) -> bool {
+        cached.keys.count(self.0.node.clock.now()) < MAX_SIGNING_KEYS
     }
 
-    fn next_signing_key(&self, cached: &CachedTenant) -> Result<RotateSigningKey, RequestError> {
+    fn require_room_for_key(&self, cached: &CachedTenant, field: &str) -> Result<(), RequestError> {
+        if self.has_room_for_key(cached) {
+            return Ok(());
+        }
+        let (hours, id) = (MAX_ACCESS_TTL / 3600, self.id());
+        let rule = format!(
+            "a tenant has at most {MAX_SIGNING_KEYS} signing keys, and a replaced one remains for {hours} hours; \
+             wait, or have an operator call POST /admin/tenants/{id}/signing-keys/revoke"
+        );
+        Err(RequestError::field(field, rule))
+    }
+
+    async fn new_signing_key(&self, cached: &CachedTenant) -> Result<SigningKey, RequestError> {
+        let algorithm = cached.settings.tokens.signing_algorithm.into();
+        self.generate_key(algorithm, cached.tenant.signing_key + 1).await
+    }
+
+    async fn next_signing_key(
+        &self,
+        cached: &CachedTenant,
+    ) -> Result<RotateSigningKey, RequestError> {
         // Not the current lifetime: earlier tokens may have a longer one.
         let max_ttl_ms = MAX_ACCESS_TTL * 1000;
-        Ok(RotateSigningKey { key: self.new_signing_key(cached)?, max_ttl_ms })
+        Ok(RotateSigningKey { key: self.new_signing_key(cached).await?, max_ttl_ms })
     }
 }
 

@@ -21,10 +21,14 @@ pub use status::{MailFailure, MailStatus};
 pub use stored::StoredMail;
 
 use janua_base::ids::TenantId;
-use janua_services::smtp::{Relay, is_sender};
+use janua_services::smtp::{Relay, is_sender, sender_domain};
+use janua_state::authorization::Principal;
+use janua_state::capability::administrators::Role;
+use janua_state::command::Rejection;
 use janua_state::outbox::Channel;
 
-use crate::error::RequestError;
+use crate::error::{Detail, RequestError};
+use crate::runtime::LocalNode;
 use crate::settings::Mail;
 
 /// Configuration of mail delivery.
@@ -74,6 +78,30 @@ pub(crate) fn check(settings: &Mail) -> Result<(), RequestError> {
         return Err(RequestError::field("settings.mail.locale", rule));
     }
     Ok(())
+}
+
+impl LocalNode {
+    /// Checks that a principal may choose a sender for a tenant.
+    ///
+    /// Invariant: all tenants share the mail server, so only an operator chooses another domain than the deployment's.
+    pub(crate) fn authorize_sender(
+        &self,
+        principal: Principal,
+        from: &str,
+    ) -> Result<(), RequestError> {
+        let is_operator = matches!(
+            principal,
+            Principal::Operator | Principal::Administrator { role: Role::Operator, .. }
+        );
+        let own = sender_domain(&self.defaults.mail.from).unwrap_or_default();
+        let is_foreign = sender_domain(from).is_some_and(|domain| domain != own);
+        if is_foreign && self.mail.relay.is_some() && !is_operator {
+            let rule = format!("must be an address at {own}; only an operator sets another domain");
+            let details = vec![Detail::new("settings.mail.from", rule)];
+            return Err(RequestError::Rejected(Rejection::InsufficientPermissions, details));
+        }
+        Ok(())
+    }
 }
 
 /// True if `text` has the form of a BCP 47 tag, or is empty for the deployment's language.

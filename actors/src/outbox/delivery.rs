@@ -29,6 +29,8 @@ pub enum DeliveryError {
     Temporary(String),
     /// The mail server rejects this sender until the operator corrects the configuration.
     SenderRejected(String),
+    /// The mail server works, but does not accept a mail with the tenant's own sender.
+    OwnSender(String),
     /// The receiver will never accept the message.
     Permanent(String),
 }
@@ -59,6 +61,8 @@ pub enum DeliveryResult {
     Gone,
     /// The attempt must be repeated, for this reason.
     Failed(String),
+    /// The attempt must be repeated for this reason, although the receiver works.
+    Postponed(String),
 }
 
 /// Shared state of all deliveries.
@@ -101,6 +105,10 @@ impl Deliveries {
                 count(message.channel, "sender_rejected");
                 return DeliveryResult::Failed(reason);
             }
+            Err(DeliveryError::OwnSender(reason)) => {
+                count(message.channel, "sender_rejected");
+                return DeliveryResult::Postponed(reason);
+            }
             Err(DeliveryError::Temporary(reason)) => {
                 count(message.channel, "delayed");
                 return DeliveryResult::Failed(reason);
@@ -119,6 +127,12 @@ impl Deliveries {
         let Rendered { from, to, subject, text, html, .. } = &tenant.rendered(message).await?;
         let mail = Mail { id: message.id, date: message.created, from, to, subject, text, html };
         let sent = server.send(mail).await;
+        if let Err(SmtpError::SenderRejected(reason) | SmtpError::Temporary(reason)) = &sent
+            && *from != self.node.defaults.mail.from
+            && server.accepts_session().await
+        {
+            return Err(DeliveryError::OwnSender(reason.clone()));
+        }
         self.node.mail_health.record(&sent, self.node.clock.now());
         Ok(sent.map(drop)?)
     }

@@ -102,12 +102,18 @@ impl Queue {
 
     /// Ends a failed attempt, and schedules the next one. Returns true if the previous attempt has not failed.
     pub fn fail(&mut self, message: MessageAddress, now: Timestamp) -> bool {
+        self.postpone(message, now);
+        !std::mem::replace(&mut self.is_failing, true)
+    }
+
+    /// Schedules the next attempt after a failure that is not the receiver's. Returns true for the message's first one.
+    pub fn postpone(&mut self, message: MessageAddress, now: Timestamp) -> bool {
         let Some(Entry { party, failures }) = self.known.get_mut(&message) else { return false };
         self.ready.finish(*party);
         let wait = FIRST_WAIT * (1 << (*failures).min(20));
         *failures += 1;
         self.due.insert((now.after(wait.min(MAX_DELAY)), message));
-        !std::mem::replace(&mut self.is_failing, true)
+        *failures == 1
     }
 
     /// Iterates over all messages that are waiting or in progress.

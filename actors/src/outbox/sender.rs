@@ -149,7 +149,11 @@ impl State {
             DeliveryResult::Failed(reason) if queue.fail(message, now) => {
                 tracing::warn!(%id, ?channel, reason, "a message could not be sent and is tried again");
             }
-            DeliveryResult::Failed(reason) => {
+            DeliveryResult::Postponed(reason) if queue.postpone(message, now) => {
+                let tenant = message.tenant;
+                tracing::warn!(%id, %tenant, reason, "a mail with a tenant's own sender was not accepted and is tried again");
+            }
+            DeliveryResult::Failed(reason) | DeliveryResult::Postponed(reason) => {
                 tracing::debug!(%id, ?channel, reason, "a message could not be sent either");
             }
         }

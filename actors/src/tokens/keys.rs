@@ -211,6 +211,11 @@ impl Keys {
         self.valid(now).any(|key| key.number == number)
     }
 
+    /// The number of keys that have not retired.
+    pub fn count(&self, now: Timestamp) -> usize {
+        self.valid(now).count()
+    }
+
     fn valid(&self, now: Timestamp) -> impl Iterator<Item = &VerifyingKey> {
         self.verifying.iter().filter(move |key| key.retires.is_none_or(|retires| retires > now))
     }

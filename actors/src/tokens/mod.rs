@@ -45,6 +45,9 @@ pub struct TokenClaims {
     /// Permissions of the user in the organization.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub permissions: Option<Vec<String>>,
+    /// True if the identity provider of `org` has signed in a guest. The token proves nothing outside that organization.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub restricted: bool,
     /// Authentication methods of the login (RFC 8176).
     pub amr: Vec<String>,
     /// Time of the login, in Unix seconds.
@@ -62,11 +65,13 @@ impl TokenClaims {
         claims: &Claims,
         organization: Option<OrganizationClaims>,
     ) -> Self {
-        let OrganizationClaims { org, roles, permissions } = organization.unwrap_or_default();
+        let OrganizationClaims { org, roles, permissions, is_restricted } =
+            organization.unwrap_or_default();
         Self {
             org,
             roles,
             permissions,
+            restricted: is_restricted,
             iss: issuer.into(),
             aud: audience.into(),
             sub: claims.user.to_string(),

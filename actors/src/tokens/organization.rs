@@ -2,8 +2,9 @@
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
+use janua_state::capability::organizations::access;
 use janua_state::capability::roles::{Grants, RoleId};
-use janua_state::capability::sessions::Claims;
+use janua_state::capability::sessions::{Claims, Session};
 use janua_state::view::View;
 
 /// Maximum length of all permissions in a token, in bytes. Proxies reject requests with long headers.
@@ -19,12 +20,20 @@ pub struct OrganizationClaims {
     pub roles: Option<Vec<String>>,
     /// Every permission of the user; `None` if they are too long for a token.
     pub permissions: Option<Vec<String>>,
+    /// True if the session can act only in this organization.
+    pub is_restricted: bool,
 }
 
 impl OrganizationClaims {
     /// Expands the grants of the claims into the permissions of the tenant.
     pub fn read(view: &View<'_>, claims: &Claims) -> Result<Option<Self>, StorageError> {
-        claims.organization.map(|id| Self::of(view, id, &claims.grants)).transpose()
+        let Some(id) = claims.organization else { return Ok(None) };
+        let is_restricted = match view.get::<Session>((claims.user, claims.session))? {
+            Some(session) => access::restriction(view, session.user, session.connection)?.is_some(),
+            // An organization must not obtain an ordinary token by ending the session before the token is signed.
+            None => !view.manages_user(id, claims.user)?,
+        };
+        Ok(Some(Self { is_restricted, ..Self::of(view, id, &claims.grants)? }))
     }
 
     /// Expands the grants of a member of an organization.
@@ -40,6 +49,7 @@ impl OrganizationClaims {
             org: Some(organization.to_string()),
             roles: Some(grants.roles().map(RoleId::name).collect()),
             permissions: (length <= MAX_PERMISSIONS_BYTES).then_some(permissions),
+            is_restricted: false,
         })
     }
 }

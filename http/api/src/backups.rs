@@ -41,6 +41,7 @@ fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/admin/backup", Access::Operator, Limit::Api, back_up)
             .describes("Create a backup, encrypted to the recovery key")
+            .with_recent_login(true)
             .sends(StatusCode::OK, "application/octet-stream", binary)
             .errors(&[Code::RecoveryKeyConflict]),
         get("/admin/backups", Access::Operator, Limit::Api, list)

@@ -168,6 +168,13 @@ impl HostedFlow {
         Some((url.join("/").ok()?.into(), url.host_str()?.to_owned()))
     }
 
+    /// Returns the host that receives the login, or the private scheme of a native application.
+    pub fn receiver(&self) -> Option<String> {
+        let url = Url::parse(self.redirect.as_ref()?.as_str()).ok()?;
+        let host = url.host_str().filter(|_| matches!(url.scheme(), "http" | "https"));
+        Some(host.unwrap_or(url.scheme()).to_owned())
+    }
+
     /// Returns the same parameters with an identity provider.
     pub fn with_provider(&self, provider: &str) -> Self {
         Self { provider: Some(provider.into()), ..self.clone() }

@@ -13,6 +13,7 @@ use janua_http::output::Raw;
 use super::hosted_flow::parameter;
 use super::mailed::{AddressForm, AddressPage, Confirm, TokenForm, incomplete};
 use super::page::Page;
+use super::texts::fill;
 
 const PATH: &str = "/ui/magic-link";
 const SEND: &str = "/ui/magic-link/send";
@@ -97,10 +98,13 @@ fn show_address_form(page: &Page, status: StatusCode, email: &str) -> Result<Raw
 
 fn confirm(page: &Page, status: StatusCode, token: &str) -> Result<Raw, Error> {
     let t = page.frame.t;
+    // The sender of the request has chosen the target, and may be a stranger.
+    let lead =
+        page.frame.flow.receiver().map(|host| fill(t.magic_link_confirm_target, "host", &host));
     let confirm = Confirm {
         page: &page.frame,
         title: page.frame.branded(t.magic_link_confirm_title),
-        lead: t.magic_link_confirm_lead,
+        lead: lead.as_deref().unwrap_or(t.magic_link_confirm_lead),
         action: PATH,
         submit: t.magic_link_confirm,
         again: PATH,

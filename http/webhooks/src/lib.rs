@@ -53,7 +53,8 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("List the types of events"),
         get("/webhooks", READ, Limit::Api, list).describes("List the webhooks"),
         post("/webhooks", WRITE, Limit::Api, create)
-            .describes("Create a webhook. A generated secret is returned only once."),
+            .describes("Create a webhook. A generated secret is returned only once.")
+            .with_recent_login(true),
         post("/webhooks/verify", READ, Limit::Api, verify)
             .describes("Verify the signature of a received delivery")
             .errors(&[Code::ResourceNotFound, VERIFICATION_FAILED])
@@ -63,9 +64,11 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(not_found),
         put("/webhooks/{webhookId}", WRITE, Limit::Api, update)
             .describes("Change a webhook; absent fields stay unchanged")
+            .with_recent_login(true)
             .errors(not_found),
         patch("/webhooks/{webhookId}", WRITE, Limit::Api, update)
             .describes("Change a webhook")
+            .with_recent_login(true)
             .errors(not_found),
         delete("/webhooks/{webhookId}", WRITE, Limit::Api, remove)
             .describes("Delete a webhook with its deliveries")

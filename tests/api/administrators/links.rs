@@ -128,6 +128,64 @@ async fn the_admin_of_a_tenant_invites_by_mail_and_receives_no_link() {
 }
 
 #[tokio::test]
+async fn an_invitation_yields_only_the_grants_that_their_authors_still_hold() {
+    let node = Node::start().await;
+    let acme = node.create_tenant("acme").await;
+    let eve = Administrator::with_role(&node, "admin").await;
+    for email in ["second@example.com", "shared@example.com"] {
+        let body = json!({ "email": email, "grants": [grant("admin", "default")] });
+        eve.send(Method::POST, ADMINISTRATORS, body).await.expect_ok(201);
+    }
+    let more = json!({ "email": "shared@example.com", "grants": [grant("viewer", &acme)] });
+    node.operator(Method::POST, ADMINISTRATORS, Some(more)).await.expect_ok(201);
+    node.operator(Method::DELETE, &eve.path(), None).await.expect_ok(200);
+
+    expect_ended(&node, &node.mail_to("second@example.com").await.link).await;
+    let link = node.mail_to("shared@example.com").await.link;
+    let shared = Administrator::redeem(&node.api, &link, "shared@example.com").await;
+    assert_eq!(shared.me().await.expect_ok(200).data()["grants"], json!([grant("viewer", &acme)]));
+}
+
+#[tokio::test]
+async fn the_invitations_of_an_admin_are_limited() {
+    let setup = Node::with("limits.invitations", "3/hour");
+    let node = setup.with("limits.email_verification", "1/hour").start().await;
+    let admin = Administrator::with_role(&node, "admin").await;
+    let invite = async |name: &str| {
+        let email = format!("{name}@example.com");
+        let body = json!({ "email": email, "grants": [grant("viewer", "default")] });
+        admin.send(Method::POST, ADMINISTRATORS, body).await
+    };
+    let id = invite("a").await.expect_ok(201).text_of("id");
+    admin.delete(&format!("{ADMINISTRATORS}/{id}")).await.expect_ok(200);
+    for (name, status) in [("a", 429), ("b", 201), ("c", 201), ("d", 429)] {
+        invite(name).await.expect_http(status);
+    }
+}
+
+#[tokio::test]
+async fn an_old_login_reads_no_link_of_an_administrator_and_no_backup() {
+    let node = Node::with("console.fresh", "1ms").start().await;
+    let ada = Administrator::with_role(&node, "operator").await;
+    node.register("alice").await;
+    let by_token = node.operator(Method::GET, "/admin/outbox", None).await.expect_ok(200);
+    assert!(by_token.text.contains("adl_"), "{}", by_token.text);
+    let outbox = ada.get("/admin/outbox").await.expect_ok(200);
+    assert!(!outbox.text.contains("adl_") && outbox.text.contains("/ui/verify"), "{}", outbox.text);
+    for id in column(&outbox, "mails", "id") {
+        for tenant in ["console", "default"] {
+            let path = format!("/console/preview?page=outbox&tenant={tenant}&id={id}");
+            assert!(!ada.get(&path).await.text.contains("adl_"), "{path}");
+        }
+    }
+    ada.get("/admin/backup").await.expect_error(403, "reauthentication_required");
+    let webhook = json!({ "url": "https://example.com/hook", "events": ["user.created"] });
+    ada.send(Method::POST, "/webhooks", webhook)
+        .await
+        .expect_error(403, "reauthentication_required");
+}
+
+#[tokio::test]
 async fn a_restore_keeps_the_accounts_and_ends_their_sessions_and_links() {
     let original = Node::start().await;
     let mut ada = Administrator::with_role(&original, "operator").await;

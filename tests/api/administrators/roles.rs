@@ -12,7 +12,9 @@ async fn an_administrator_sees_only_the_granted_tenants() {
     get_in(&ada, &acme, "/users").await.expect_ok(200);
     for tenant in [other.as_str(), "default", "ten_missing"] {
         get_in(&ada, tenant, "/users").await.expect_error(404, "resource_not_found");
+        ada.get(&format!("/admin/tenants/{tenant}")).await.expect_error(404, "resource_not_found");
     }
+    ada.get(&format!("/admin/tenants/{acme}")).await.expect_error(403, "insufficient_permissions");
     ada.get("/users").await.expect_error(404, "resource_not_found");
 
     node.operator(Method::DELETE, &format!("/admin/tenants/{acme}"), None).await;
@@ -57,6 +59,10 @@ async fn an_admin_manages_only_the_grants_of_the_own_tenant() {
     get_in(&sam, &acme, "/users").await.expect_ok(200);
     operator.delete(&sam.path()).await.expect_ok(200);
     assert_eq!(sam.me().await.status, 401);
+
+    let vic = Administrator::with_role(&node, "viewer").await;
+    admin.send(Method::PATCH, &vic.path(), json!({ "grants": [] })).await.expect_ok(200);
+    assert_eq!(vic.me().await.status, 401, "the account ends with its last grant");
 }
 
 #[tokio::test]

@@ -1,5 +1,7 @@
 //! The connection of an organization gives no access to the account of a guest.
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_http::endpoint::Access;
 use janua_tests::endpoints;
 use janua_tests::issuer::Issuer;
@@ -32,6 +34,11 @@ async fn link(session: &Session, issuer: &Issuer, connection: &Value, claims: &V
     let back = issuer.approve(&url, claims);
     let body = json!({ "code": parameter(&back, "code"), "state": parameter(&back, "state") });
     session.post(&format!("/auth/oauth/{}/callback", id(connection)), body).await.expect_ok(200);
+}
+
+fn claims_of(session: &Session) -> Value {
+    let payload = session.access_token.split('.').nth(1).expect("a payload");
+    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).expect("base64url")).expect("JSON")
 }
 
 /// Sends an empty request to every endpoint for sessions, and returns those that do not answer 403.
@@ -74,6 +81,8 @@ async fn the_provider_of_one_organization_does_not_act_for_a_guest_elsewhere() {
     let entered = sign_in(&node, &issuer, &connection, &claims).await.expect("a code");
     let session = Session::of(&node.api, entered.expect_ok(200).data()).refresh_tokens().await;
     assert_eq!(session.me().await.expect_ok(200).text_of("id"), guest.id);
+    assert_eq!(claims_of(&session)["restricted"], true);
+    assert_eq!(claims_of(&guest.log_in().await).get("restricted"), None);
     session.get(&path).await.expect_ok(200);
     session.get("/roles").await.expect_ok(200);
     assert_eq!(reachable(&node, &session, &own).await, Vec::<String>::new());

@@ -88,6 +88,7 @@ async fn a_setting_needs_the_scope_of_its_effect() {
         (json!({ "registration": "closed" }), [200, 200]),
         (issuer, [403, 200]),
         (json!({ "oauth": { "google": { "trustEmail": true } } }), [403, 200]),
+        (json!({ "oauth": { "corp": { "clientId": "another" } } }), [403, 200]),
         (json!({ "auditRetentionDays": 1 }), [403, 403]),
     ] {
         let body = json!({ "settings": settings });

@@ -149,6 +149,11 @@ pub fn is_sender(text: &str) -> bool {
     text.parse::<Mailbox>().is_ok()
 }
 
+/// Returns the domain of a sender in lower case.
+pub fn sender_domain(text: &str) -> Option<String> {
+    Some(text.parse::<Mailbox>().ok()?.email.domain().to_lowercase())
+}
+
 /// Returns the name of this machine, if it has a domain. Otherwise an address takes its place (RFC
 /// 5321 §4.1.3), because some servers reject a name without a domain.
 fn machine_name() -> ClientId {
@@ -167,6 +172,11 @@ fn is_loopback(host: &str) -> bool {
 }
 
 impl Connections {
+    /// True if the server accepts the greeting and the login.
+    pub async fn accepts_session(&self) -> bool {
+        self.0.test_connection().await.unwrap_or_default()
+    }
+
     /// Sends a mail to the server, and returns its reply.
     pub async fn send(&self, mail: Mail<'_>) -> Result<String, SmtpError> {
         let message = compose(mail).map_err(SmtpError::Permanent)?;
@@ -180,8 +190,8 @@ impl Connections {
                 let text = error.to_string();
                 let code = error.status().map(u16::from).unwrap_or_default();
                 // A server that rejects the greeting or the login rejects an empty session, too.
-                let concerns_sender = replies::concern_sender(code, &text)
-                    || !self.0.test_connection().await.unwrap_or_default();
+                let concerns_sender =
+                    replies::concern_sender(code, &text) || !self.accepts_session().await;
                 Err(if concerns_sender {
                     SmtpError::SenderRejected(text)
                 } else {

@@ -136,8 +136,8 @@ impl Console {
             let (node, email) = (self.0.node(), email.as_str().to_owned());
             let (link, url) = node.new_link(links::LINK_TTL);
             let mail = self.invitation(&email, &name, &url).await?;
-            let invite =
-                Invite { id: node.new_administrator_id(), email, name, grants, link, mail };
+            let (id, limit) = (node.new_administrator_id(), node.mail_limits.invitation);
+            let invite = Invite { id, email, name, grants, link, mail, limit };
             Ok(PreparedCommand::new(&invite)?.with_secrets(url))
         });
         let (InvitedAccount { account, link_expires }, url) = invited.await?.with_secrets()?;

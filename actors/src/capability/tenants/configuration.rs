@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use janua_base::ids::{ShardId, TenantNumber};
-use janua_state::capability::tenants::{Configure, Rename, Tenant, TenantRegistryEntry};
+use janua_state::capability::tenants::{Algorithm, Configure, Rename, Tenant, TenantRegistryEntry};
 use janua_state::command::Rejection;
 use serde_json::{Map, Value};
 
@@ -78,7 +78,7 @@ impl TenantRef {
     ) -> Result<TenantInfo, RequestError> {
         // Another request may change the settings meanwhile. Then the patch is applied to the result.
         for _ in 0..MAX_ATTEMPTS {
-            match self.propose_with(context, self.prepare_changes(changes)).await {
+            match self.propose_with(context, self.prepare_changes(context, changes)).await {
                 Err(RequestError::Rejected(Rejection::Stale, _)) => continue,
                 configured => configured?,
             };
@@ -94,6 +94,7 @@ impl TenantRef {
 
     async fn prepare_changes(
         &self,
+        context: &Context,
         changes: &TenantChanges,
     ) -> Result<PreparedCommand<()>, RequestError> {
         let (node, cached) = (&self.0.node, self.cached().await?);
@@ -105,7 +106,14 @@ impl TenantRef {
         let before = own_settings(tenant);
         let (mut after, patch) = (before.clone(), Value::Object(changes.settings.clone()));
         merge(&mut after, &encrypt_settings(&cached.key, &*node.clock, &patch)?);
-        node.settled(&after)?;
+        let (old, new) = (&cached.settings, node.settled(&after)?);
+        if new.mail.from != old.mail.from {
+            node.authorize_sender(context.authorization.principal, &new.mail.from)?;
+        }
+        let algorithm = Algorithm::from(new.tokens.signing_algorithm);
+        if algorithm != Algorithm::from(old.tokens.signing_algorithm) {
+            self.require_room_for_key(&cached, "settings.tokens.signingAlgorithm")?;
+        }
 
         let complete = |own: &Value| {
             let mut all = serde_json::to_value(&node.defaults).unwrap_or_default();

@@ -97,7 +97,7 @@ impl TenantRef {
             let reason = "a suspended user receives no mail; reactivate the user first";
             return Err(RequestError::field("kind", reason));
         }
-        if mail == SupportMail::Verification && user.profile.email_verified {
+        if mail == SupportMail::Verification && user.profile.email_verified && user.owner_verified {
             return Err(RequestError::field("kind", "the address is verified already"));
         }
         let invalid = |_| RequestError::field("kind", "the user has no valid address");
@@ -108,7 +108,8 @@ impl TenantRef {
                 self.forgot_password(context, &email, &post_login_redirect).await
             }
             SupportMail::Verification => {
-                self.request_verification(context, &email, &post_login_redirect).await
+                let name = user.profile.first_name.as_deref();
+                self.request_link(context, email.as_str(), name, &post_login_redirect, true).await
             }
             SupportMail::MagicLink => {
                 let request = LinkRequest { email, post_login_redirect, ttl: USUAL_TTL };

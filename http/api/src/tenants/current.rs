@@ -48,9 +48,11 @@ fn endpoints() -> Vec<Endpoint> {
         get("/tenant/stats", READ, Limit::Api, statistics).describes(
             "Get the numbers of users and organizations, and sign-ups and logins by day",
         ),
-        post("/tenant/signing-keys/rotate", WRITE, Limit::Api, rotate_signing_key).describes(
-            "Rotate the signing key; the old key stays published until its tokens expire",
-        ),
+        post("/tenant/signing-keys/rotate", WRITE, Limit::Api, rotate_signing_key)
+            .describes(
+                "Rotate the signing key; the old key stays published until its tokens expire",
+            )
+            .errors(&[Code::ValidationError]),
     ]
 }
 

@@ -75,7 +75,7 @@ fn endpoints() -> Vec<Endpoint> {
             rotate_signing_key,
         )
         .describes("Rotate the signing key; the old key stays published until its tokens expire")
-        .errors(&[Code::ResourceNotFound]),
+        .errors(&[Code::ResourceNotFound, Code::ValidationError]),
         post(
             "/admin/tenants/{tenantId}/signing-keys/revoke",
             Access::Operator,

@@ -93,7 +93,9 @@ function openLink(url, label) {
 }
 
 /** @param {Api.OutboxMail} mail */
-function renderedMail({ id, tenantId, subject, links }) {
+function renderedMail({ id, tenantId, subject, text, links }) {
+  // No preview reaches the tenant of the administrators.
+  if (tenantId === 'console') return html`<${CodeBlock} code=${text} />`;
   const address = `preview?${new URLSearchParams({ page: 'outbox', id, tenant: tenantId })}`;
   return html`
     <iframe title=${subject} src=${address} sandbox="allow-same-origin" />

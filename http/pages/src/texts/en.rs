@@ -57,6 +57,7 @@ pub(super) static TEXTS: Texts = Texts {
     magic_link_send: "Send the link",
     magic_link_confirm_title: "Sign in to {brand}",
     magic_link_confirm_lead: "Continue to sign in on this device.",
+    magic_link_confirm_target: "Continue to sign in on this device. This gives {host} access to your account.",
     magic_link_confirm: "Sign in now",
     mail_sent_title: "Check your email",
     mail_sent_lead: "If an account exists for this address, we sent it a link.",

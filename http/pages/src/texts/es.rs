@@ -57,6 +57,7 @@ pub(super) static TEXTS: Texts = Texts {
     magic_link_send: "Enviar el enlace",
     magic_link_confirm_title: "Iniciar sesión en {brand}",
     magic_link_confirm_lead: "Continúa para iniciar sesión en este dispositivo.",
+    magic_link_confirm_target: "Continúa para iniciar sesión en este dispositivo. Así das a {host} acceso a tu cuenta.",
     magic_link_confirm: "Iniciar sesión ahora",
     mail_sent_title: "Revisa tu correo",
     mail_sent_lead: "Si la dirección tiene una cuenta, le hemos enviado un enlace.",

@@ -43,7 +43,8 @@ texts! {
     passkey_sign_in passkey_failed passkey_cancelled passkey_unlisted provider_sign_in sign_up
     sign_up_title have_account password_hint closed_title closed_lead magic_link_ask
     magic_link_title magic_link_lead magic_link_send magic_link_confirm_title
-    magic_link_confirm_lead magic_link_confirm mail_sent_title mail_sent_lead mail_sent_hint
+    magic_link_confirm_lead magic_link_confirm_target
+    magic_link_confirm mail_sent_title mail_sent_lead mail_sent_hint
     forgot_title forgot_lead forgot_send reset_title reset_lead reset_submit reset_done_title
     reset_done_lead password_title password_lead password_removed password_later
     password_change_title password_change_lead password_wrong password_summary password_changed

@@ -8,6 +8,7 @@ use super::{
     Account, Administrator, AdministratorId, CREATED, DELETED, Manager, NewLink, RequestedGrant,
     UPDATED,
 };
+use crate::capability::organizations::InvitationLimits;
 use crate::capability::users::{self, NewUser, User};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::outbox::OutgoingMessage;
@@ -24,6 +25,8 @@ pub struct Invite {
     pub link: NewLink,
     /// The mail with the link.
     pub mail: OutgoingMessage,
+    /// Limits of the mails of one inviter. Operators are exempt.
+    pub limit: InvitationLimits,
 }
 
 /// Reply to an invitation.
@@ -45,7 +48,7 @@ impl Reply for InvitedAccount {
 pub struct Update {
     pub id: AdministratorId,
     pub name: Option<String>,
-    /// Replaces the grants that the principal manages.
+    /// Replaces the grants that the principal manages. If an `admin` removes the last one, the account ends.
     pub grants: Option<Vec<RequestedGrant>>,
 }
 
@@ -72,6 +75,11 @@ impl Command for Invite {
         }
         let mut administrator = Administrator::new(self.id);
         manager.grant(&view, &mut administrator, self.grants)?;
+        administrator.record_author(context.principal, &[]);
+        if let Manager::OfTenants(inviter) = &manager {
+            self.limit.total.take(context, &inviter.id.to_string())?;
+            self.limit.per_recipient.take(context, &format!("{} {}", inviter.id, self.email))?;
+        }
         administrator.create(context, &self.email, self.name)?.save(context)?;
         let expires = self.link.issue(context, &manager, &mut administrator)?;
         self.mail.send(context, &self.email)?;
@@ -100,6 +108,11 @@ impl Command for Update {
         if let Some(grants) = self.grants {
             let mut after = before.without_grants_of(&manager);
             manager.grant(&context.view(), &mut after, grants)?;
+            if after.grants.is_empty() && !manager.is_operator() {
+                let account = manager.account(&context.view(), self.id)?;
+                after.delete(context)?;
+                return Ok(Account { grants: Vec::new(), ..account });
+            }
             after.replace(context, &before)?;
         }
         manager.account(&context.view(), self.id)
@@ -113,21 +126,18 @@ impl Command for Remove {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let manager = Manager::of(&context.view(), context.principal)?;
         let before = manager.find(&context.view(), self.id)?;
-        let after = before.without_grants_of(&manager);
-        if !after.grants.is_empty() {
-            return after.replace(context, &before);
+        let mut after = before.without_grants_of(&manager);
+        if after.grants.is_empty() {
+            after.delete(context)
+        } else {
+            after.replace(context, &before)
         }
-        after.update_operators(context)?;
-        context.delete::<Administrator>(self.id);
-        context.record(after.event(DELETED));
-        let user = after.user(context)?;
-        users::delete(context, user)
     }
 }
 
 impl Administrator {
     pub(super) fn new(id: AdministratorId) -> Self {
-        Self { id, grants: Vec::new(), is_active: false, link: None }
+        Self { id, grants: Vec::new(), is_active: false, link: None, authors: Vec::new() }
     }
 
     /// Creates the user of a new administrator. The caller saves both.
@@ -152,9 +162,23 @@ impl Administrator {
         rest
     }
 
+    /// Deletes an account that has no grants.
+    fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        self.update_operators(context)?;
+        context.delete::<Administrator>(self.id);
+        context.record(self.event(DELETED));
+        let user = self.user(context)?;
+        users::delete(context, user)
+    }
+
     /// Saves changed grants.
-    fn replace(&self, context: &mut ApplyContext<'_, '_>, before: &Self) -> Result<(), ApplyError> {
-        if self != before {
+    fn replace(
+        &mut self,
+        context: &mut ApplyContext<'_, '_>,
+        before: &Self,
+    ) -> Result<(), ApplyError> {
+        if self.grants != before.grants {
+            self.record_author(context.principal, &before.grants);
             self.save(context)?;
             context.record(self.event_with_grants(UPDATED).with("fields", "grants"));
         }

@@ -1,5 +1,7 @@
 //! Roles of administrators, and the authority to grant them.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::fmt;
 
 use janua_base::error::StorageError;
@@ -106,6 +108,35 @@ impl Administrator {
         self.grants.iter().map(|grant| grant.role).max().unwrap_or(Role::Viewer)
     }
 
+    /// Records the principal as the author of the new grants of an open invitation.
+    pub(super) fn record_author(&mut self, principal: Principal, before: &[Grant]) {
+        self.authors.retain(|(grant, _)| self.grants.contains(grant));
+        if let Principal::Administrator { id, .. } = principal
+            && !self.is_active
+        {
+            let added = self.grants.iter().filter(|grant| !before.contains(grant));
+            self.authors.extend(added.map(|grant| (grant.clone(), id)));
+        }
+    }
+
+    /// Removes the grants that their authors could no longer give. Returns false if these were the last ones.
+    pub(super) fn confirm_grants(&mut self, view: &View<'_>) -> Result<bool, ApplyError> {
+        let mut managers = BTreeMap::new();
+        let authors = std::mem::take(&mut self.authors);
+        for (grant, author) in &authors {
+            let manager = match managers.entry(*author) {
+                Entry::Occupied(known) => known.into_mut(),
+                Entry::Vacant(new) => {
+                    new.insert(view.administrator(*author)?.and_then(Manager::new))
+                }
+            };
+            if !manager.as_ref().is_some_and(|manager| manager.manages(grant)) {
+                self.grants.retain(|other| other != grant);
+            }
+        }
+        Ok(authors.is_empty() || !self.grants.is_empty())
+    }
+
     /// The tenants that the grants name.
     pub fn tenants(&self) -> impl Iterator<Item = &(TenantId, TenantNumber)> {
         self.grants.iter().filter_map(|grant| grant.tenant.as_ref())
@@ -129,10 +160,14 @@ impl Manager {
             Principal::Administrator { id, .. } => view.administrator(id)?,
             _ => None,
         };
-        match administrator {
-            Some(one) if one.is_operator() => Ok(Self::Operator),
-            Some(one) if one.highest_role() == Role::Admin => Ok(Self::OfTenants(one)),
-            _ => Err(Rejection::InsufficientPermissions.into()),
+        Ok(administrator.and_then(Self::new).ok_or(Rejection::InsufficientPermissions)?)
+    }
+
+    fn new(administrator: Administrator) -> Option<Self> {
+        match administrator.highest_role() {
+            Role::Operator => Some(Self::Operator),
+            Role::Admin => Some(Self::OfTenants(administrator)),
+            Role::Support | Role::Viewer => None,
         }
     }
 

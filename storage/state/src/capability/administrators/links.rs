@@ -42,7 +42,7 @@ impl Link {
     /// Reads the administrator whom the link sets up. That of a first link is not stored yet.
     ///
     /// Invariant: a link ends with a newer one, and with the role of its author. A first link ends when an operator can
-    /// sign in.
+    /// sign in. An invitation yields only the grants that their authors can still give.
     pub fn target(&self, view: &View<'_>, token: SecretHash) -> Result<Administrator, ApplyError> {
         let operators = view.get::<Operators>(())?.unwrap_or_default();
         let found = if self.is_first {
@@ -53,7 +53,8 @@ impl Link {
             view.administrator(self.administrator)?.filter(|found| found.link == Some(token))
         };
         let has_authority = self.author.is_none_or(|author| operators.0.contains_key(&author));
-        Ok(found.filter(|_| has_authority).ok_or(Rejection::InvalidToken)?)
+        let mut found = found.filter(|_| has_authority).ok_or(Rejection::InvalidToken)?;
+        if found.confirm_grants(view)? { Ok(found) } else { Err(Rejection::InvalidToken.into()) }
     }
 }
 
@@ -145,6 +146,8 @@ impl Command for IssueLink {
         }
         let mut administrator = manager.find(&context.view(), self.id)?;
         context.record(administrator.event(LINK_CREATED));
+        // The operator confirms all grants, and is the author of the link.
+        administrator.authors.clear();
         self.link.issue(context, &manager, &mut administrator)
     }
 }

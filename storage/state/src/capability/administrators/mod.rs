@@ -103,6 +103,8 @@ pub struct Administrator {
     pub is_active: bool,
     /// The only valid link.
     link: Option<SecretHash>,
+    /// The grants that administrators have added to an open invitation, each with its author.
+    authors: Vec<(Grant, AdministratorId)>,
 }
 
 impl Record for Administrator {

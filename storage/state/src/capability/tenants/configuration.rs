@@ -8,7 +8,8 @@ use crate::permission::Permission;
 use crate::state_machine::ApplyContext;
 
 /// The fields of a provider that select whose claims about an address are accepted.
-const TRUST_FIELDS: [&str; 3] = ["issuer", "trustEmail", "trustedAudiences"];
+const TRUST_FIELDS: [&str; 5] =
+    ["issuer", "clientId", "requireNonce", "trustEmail", "trustedAudiences"];
 
 /// Replaces name and settings, if their revision is still the one that the proposer has validated.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

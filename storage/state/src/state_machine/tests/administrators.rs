@@ -38,6 +38,7 @@ impl World {
             grants: vec![RequestedGrant { role: Role::Operator, tenant: None }],
             link: link(number),
             mail: notice(),
+            limit: crate::capability::organizations::InvitationLimits::default(),
         };
         self.administer(Principal::Operator, invite).expect("an account");
     }
