@@ -102,3 +102,16 @@ def test_an_invalid_option_is_named() -> None:
         Settings({**OPTIONS, "cookie_secret": "short"})
     with pytest.raises(ValueError, match="JANUA_APP_URL"):
         Settings({**OPTIONS, "app_url": ""})
+
+
+def test_a_restricted_session_needs_the_consent_of_the_application(monkeypatch: pytest.MonkeyPatch) -> None:
+    strict, permissive = WebSessions(Settings(OPTIONS)), WebSessions(Settings({**OPTIONS, "allow_restricted": True}))
+    tokens = SERVER.auth.register(email=new_address(), password=PASSWORD).session
+    assert tokens
+    due = strict._session_of(tokens, strict._user_of(tokens.access_token, 0)).model_copy(update={"refresh_at": 0})
+    monkeypatch.setattr("janua.access_tokens.claims_of", lambda _: {"restricted": True, "exp": time.time() + 60})
+    assert strict.renew(due, None) is None
+    assert permissive.renew(due, None)
+    with pytest.raises(janua.InvalidTokenError, match="restricted"):
+        SERVER.verify_access_token(tokens.access_token)
+    SERVER.verify_access_token(tokens.access_token, allow_restricted=True)

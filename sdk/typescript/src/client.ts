@@ -143,7 +143,9 @@ export class JanuaClient {
   async has(permission: string, context: PermissionContext = {}): Promise<boolean> {
     const accessToken = await this.session.accessToken();
     if (!accessToken) return false;
-    const claims = this.#hasForeignToken ? await this.verifyAccessToken(accessToken) : claimsOf({ accessToken });
+    const claims = this.#hasForeignToken
+      ? await this.verifyAccessToken(accessToken, { allowRestricted: true })
+      : claimsOf({ accessToken });
     const { organizationId = claims.org, resourceId } = context;
     if (claims.permissions && organizationId === claims.org && !resourceId)
       return covers(claims.permissions, permission);

@@ -18,6 +18,8 @@ export interface AccessTokenClaims {
   org?: string;
   roles?: string[];
   permissions?: string[];
+  /** Set if the identity provider of `org` has signed in a guest. The token proves nothing outside `org`. */
+  restricted?: true;
   /** Methods of the login (RFC 8176). */
   amr: string[];
   /** Times in Unix seconds: login, issue and expiry. */
@@ -31,6 +33,8 @@ export interface AccessTokenClaims {
 export interface ExpectedClaims {
   audience?: string;
   issuer?: string;
+  /** Accepts tokens with the claim `restricted`. Serve them only data of their `org`, and nothing personal. */
+  allowRestricted?: boolean;
 }
 
 /** Parameters of the Web Crypto API. A key is used only with its own algorithm. */
@@ -47,7 +51,7 @@ const CLOCK_TOLERANCE = 5;
 export async function verifyToken(
   keys: KeyCache,
   token: string,
-  { audience, issuer }: ExpectedClaims = {},
+  { audience, issuer, allowRestricted }: ExpectedClaims = {},
 ): Promise<AccessTokenClaims> {
   const [header = '', payload = '', signature = '', ...rest] = String(token).split('.');
   const kid = parse<{ kid?: unknown } | null>(header)?.kid;
@@ -68,7 +72,13 @@ export async function verifyToken(
   if ((audience ?? claims.aud) !== claims.aud || (issuer ?? claims.iss) !== claims.iss) {
     throw invalid('The access token is for another audience or from another issuer');
   }
+  if (claims.restricted && !allowRestricted) throw restrictedSession();
   return claims;
+}
+
+/** Returns the error for the token of a restricted session. */
+export function restrictedSession(): JanuaError {
+  return invalid('The session is restricted to one organization. Sign in another way');
 }
 
 function parse<T>(part: string): T {

@@ -87,3 +87,30 @@ test('an invalid option is named', () => {
   assert.throws(() => createAuth({ ...settings, cookieSecret: 'short' }), /32 characters/);
   assert.throws(() => createAuth({ ...settings, appUrl: `${appUrl}/shop` }), /basePath/);
 });
+
+test('a restricted session needs the consent of the application', async () => {
+  let isRestricted = false;
+  const original = new Map();
+  /** Marks the access tokens in responses, and restores them in requests. */
+  const markingFetch = async (url, init) => {
+    const headers = new Headers(init.headers);
+    const sent = original.get(headers.get('Authorization'));
+    if (sent) headers.set('Authorization', `Bearer ${sent}`);
+    const response = await fetch(url, { ...init, headers });
+    const text = (await response.text()).replace(/(?<="accessToken":")[^"]+/, (token) => {
+      const [header, payload, signature] = token.split('.');
+      const claims = { ...JSON.parse(Buffer.from(payload, 'base64url')), restricted: isRestricted };
+      const marked = [header, Buffer.from(JSON.stringify(claims)).toString('base64url'), signature].join('.');
+      original.set(`Bearer ${marked}`, token);
+      return marked;
+    });
+    return new Response(text, response);
+  };
+  const options = { checkInterval: 0, fetch: markingFetch };
+  const [strict, open] = [await signedIn(options), await signedIn({ ...options, allowRestricted: true })];
+  isRestricted = true;
+  await operator.admin.tenants.revokeSigningKeys(tenant.id);
+  assert.deepEqual([(await strict.open()).status, (await open.open()).status], [303, 200]);
+  const late = await signedIn(options).then(({ open }) => open(), () => undefined);
+  assert.notEqual(late?.status, 200);
+});

@@ -29,6 +29,8 @@ class AccessToken(Model):
     """Roles of the user in the organization."""
     permissions: list[str] | None = None
     """Permissions of the user in the organization. `None` if they are too many for a token."""
+    restricted: bool = False
+    """True if the organization's identity provider has signed in a guest. The token proves nothing outside it."""
     authentication_methods: list[str] = Field([], alias="amr")
     authenticated_at: AwareDatetime = Field(alias="auth_time")
     expires_at: AwareDatetime = Field(alias="exp")
@@ -40,6 +42,12 @@ def claims_of(token: str) -> dict[str, Any]:
         return dict(json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "==")))
     except (ValueError, IndexError, TypeError):
         return {}
+
+
+def reject_restricted(token: str) -> None:
+    """Rejects the token of a restricted session. The owner of its organization can obtain one for each guest."""
+    if claims_of(token).get("restricted"):
+        raise InvalidTokenError("The session is restricted to one organization. Sign in another way")
 
 
 def refresh_time(token: str) -> float:

@@ -4,6 +4,7 @@ import { JanuaClient } from '../client.js';
 import { isSessionEnd, JanuaError } from '../errors.js';
 import type { Profile } from '../generated/types.gen.js';
 import { memoryStorage } from '../storage.js';
+import { restrictedSession } from '../tokens.js';
 import type { CallOptions } from '../transport.js';
 import type { Settings } from './settings.js';
 
@@ -80,6 +81,7 @@ export class Sessions {
   async switch(session: CookieSession, organizationId: string, options: CallOptions): Promise<CookieSession> {
     const user = this.server.withToken(session.accessToken);
     const { accessToken } = await user.organizations.switch(organizationId, options);
+    this.#admit(accessToken);
     return { ...session, accessToken, refreshAt: await this.#refreshAt(accessToken) };
   }
 
@@ -118,7 +120,13 @@ export class Sessions {
   }
 
   async #tokensOf({ accessToken, refreshToken }: Pick<Tokens, 'accessToken' | 'refreshToken'>): Promise<Tokens> {
+    this.#admit(accessToken);
     return { accessToken, refreshToken, refreshKey: randomKey(), refreshAt: await this.#refreshAt(accessToken) };
+  }
+
+  /** The owner of an organization controls its identity provider, and can obtain a restricted session of each guest. */
+  #admit(accessToken: string): void {
+    if (claimsOf({ accessToken }).restricted && !this.#settings.allowRestricted) throw restrictedSession();
   }
 
   async #refreshAt(accessToken: string): Promise<number> {

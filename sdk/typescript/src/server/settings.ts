@@ -21,6 +21,8 @@ export interface AuthOptions extends Pick<TransportOptions, 'fetch' | 'maxRetrie
   basePath?: string;
   /** Seconds after which Janua checks a session again; 60 by default. With 0, a revocation applies to the next request. */
   checkInterval?: number;
+  /** Accepts sessions with `claims.restricted`. Serve them only data of `claims.org`, and nothing personal. */
+  allowRestricted?: boolean;
 }
 
 export type Settings = ReturnType<typeof settingsOf>;
@@ -57,5 +59,6 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
     cookieName,
     basePath,
     checkInterval,
+    allowRestricted: options.allowRestricted === true,
   };
 }

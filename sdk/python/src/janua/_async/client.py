@@ -11,7 +11,7 @@ from typing_extensions import Self, TypedDict, Unpack
 
 from .._async_runtime import Connections, RefreshCallback
 from .._requests import Nodes, Options
-from ..access_tokens import AccessToken, claims_of, covers, refresh_time
+from ..access_tokens import AccessToken, claims_of, covers, refresh_time, reject_restricted
 from ..errors import APIError, JanuaError, is_session_end
 from ..models import SessionTokens
 from .admin import AsyncAdmin
@@ -129,11 +129,16 @@ class AsyncJanuaClient:
         """Present tokens of the session."""
         return self._transport.session.tokens if self._transport.session else None
 
-    async def verify_access_token(self, token: str, *, audience: str | None = None) -> AccessToken:
+    async def verify_access_token(
+        self, token: str, *, audience: str | None = None, allow_restricted: bool = False
+    ) -> AccessToken:
         """Verifies an access token of the client's tenant with cached keys, without a request.
 
         A token stays valid until it expires, even if its session was revoked. `users.me.get` detects revoked sessions.
+        With `allow_restricted`, serve a `restricted` token only data of its organization, and nothing personal.
         """
+        if not allow_restricted:
+            reject_restricted(token)
         return await self._keys.verify(token, audience)
 
     async def access_token(self) -> str | None:
@@ -166,7 +171,7 @@ class AsyncJanuaClient:
         if token is None:
             return False
         if self._transport.session is None:
-            await self.verify_access_token(token)
+            await self.verify_access_token(token, allow_restricted=True)
         return await self._has(token, permission, organization_id, resource_id)
 
     async def _has(self, token: str, permission: str, organization_id: str | None, resource_id: str | None) -> bool:

@@ -11,7 +11,7 @@ from typing_extensions import Self, TypedDict, Unpack
 
 from .._requests import Nodes, Options
 from .._sync_runtime import Connections, RefreshCallback
-from ..access_tokens import AccessToken, claims_of, covers, refresh_time
+from ..access_tokens import AccessToken, claims_of, covers, refresh_time, reject_restricted
 from ..errors import APIError, JanuaError, is_session_end
 from ..models import SessionTokens
 from .admin import Admin
@@ -129,11 +129,16 @@ class JanuaClient:
         """Present tokens of the session."""
         return self._transport.session.tokens if self._transport.session else None
 
-    def verify_access_token(self, token: str, *, audience: str | None = None) -> AccessToken:
+    def verify_access_token(
+        self, token: str, *, audience: str | None = None, allow_restricted: bool = False
+    ) -> AccessToken:
         """Verifies an access token of the client's tenant with cached keys, without a request.
 
         A token stays valid until it expires, even if its session was revoked. `users.me.get` detects revoked sessions.
+        With `allow_restricted`, serve a `restricted` token only data of its organization, and nothing personal.
         """
+        if not allow_restricted:
+            reject_restricted(token)
         return self._keys.verify(token, audience)
 
     def access_token(self) -> str | None:
@@ -166,7 +171,7 @@ class JanuaClient:
         if token is None:
             return False
         if self._transport.session is None:
-            self.verify_access_token(token)
+            self.verify_access_token(token, allow_restricted=True)
         return self._has(token, permission, organization_id, resource_id)
 
     def _has(self, token: str, permission: str, organization_id: str | None, resource_id: str | None) -> bool:

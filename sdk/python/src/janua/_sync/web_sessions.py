@@ -10,7 +10,7 @@ from weakref import WeakValueDictionary
 from .._sync_runtime import Lock
 from .._web.settings import Settings
 from .._web.values import CookieSession, SessionUser
-from ..access_tokens import claims_of, refresh_time
+from ..access_tokens import claims_of, refresh_time, reject_restricted
 from ..errors import APIError, InvalidTokenError, JanuaError, is_session_end
 from ..models import DeviceSession, SessionTokens
 from .client import JanuaClient
@@ -58,6 +58,7 @@ class WebSessions:
         # The owner of another tenant chooses its addresses and permissions.
         if tokens is None or claims_of(tokens.access_token).get("tid") != self._settings.tenant_id:
             raise InvalidTokenError("The code is not from a login of this tenant")
+        self._admit(tokens.access_token)
         return self._session_of(tokens, self._user_of(tokens.access_token, self._settings.max_retries))
 
     def renew(self, session: CookieSession, address: str | None) -> CookieSession | None:
@@ -84,6 +85,7 @@ class WebSessions:
         """Selects the organization in which the session acts."""
         user = self._server_for(address).with_options(token=session.access_token)
         token = (user.organizations.switch(organization_id)).access_token
+        self._admit(token)
         return session.model_copy(update={"access_token": token, "refresh_at": self._refresh_at(token)})
 
     def end(self, session: CookieSession, address: str | None) -> None:
@@ -112,6 +114,9 @@ class WebSessions:
         try:
             server = self._server_for(address).with_options(idempotency_key=session.refresh_key)
             tokens = server.auth.refresh(refresh_token=session.refresh_token)
+            self._admit(tokens.access_token)
+        except InvalidTokenError:
+            return None
         except APIError as error:
             if _has_ended(error):
                 return None
@@ -120,6 +125,10 @@ class WebSessions:
         with suppress(JanuaError):
             user = self._user_of(tokens.access_token, once_at_each_node)
         return self._session_of(tokens, user)
+
+    def _admit(self, access_token: str) -> None:
+        if not self._settings.allow_restricted:
+            reject_restricted(access_token)
 
     def _server_for(self, address: str | None) -> JanuaClient:
         try:

@@ -29,6 +29,8 @@ class AuthOptions(TypedDict, total=False):
     """Path of the routes; `/auth` by default."""
     check_interval: float
     """Seconds after which Janua checks a session again; 60 by default. With 0, each request checks it."""
+    allow_restricted: bool
+    """Accepts sessions with `claims.restricted`. Serve them only data of their organization, and nothing personal."""
     timeout: float
     """Time limit of one attempt of a request to Janua in seconds; 5 by default."""
     max_retries: int
@@ -59,6 +61,7 @@ class Settings:
         if not re.fullmatch(r"[\w-]+", self.cookie_name, re.ASCII):
             raise ValueError("cookie_name may contain letters, digits, - and _")
         self.check_interval = options.get("check_interval", 60)
+        self.allow_restricted = options.get("allow_restricted", False)
         self.timeout = options.get("timeout", 5)
         self.max_retries = options.get("max_retries", 2)
 
