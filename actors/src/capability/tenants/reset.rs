@@ -138,7 +138,7 @@ impl TenantRef {
 
     async fn restart(&self, cause: Cause) -> Result<(), RequestError> {
         let cached = self.cached().await?;
-        let key = self.new_signing_key(&cached)?;
+        let key = self.new_signing_key(&cached).await?;
         self.propose(&Context::system(), ResetTenantKeys { key, cause }).await
     }
 }

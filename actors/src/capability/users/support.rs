@@ -92,7 +92,10 @@ impl TenantRef {
         user: UserId,
         mail: SupportMail,
     ) -> Result<MailRequested, RequestError> {
-        let user = self.user(user).await?;
+        let user = {
+            let records = self.0.shard.read().await?;
+            self.0.view(&records).get::<User>(user)?.ok_or(Rejection::NotFound)?
+        };
         if user.status == Status::Suspended {
             let reason = "a suspended user receives no mail; reactivate the user first";
             return Err(RequestError::field("kind", reason));
