@@ -18,7 +18,7 @@ pub enum ClientCommand {
     /// Create a client and print its secret, which is shown only once
     Create {
         #[command(flatten)]
-        client: NewClient,
+        client: Box<NewClient>,
         #[command(flatten)]
         target: Target,
     },

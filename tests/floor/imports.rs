@@ -211,3 +211,24 @@ async fn an_identity_of_another_user_or_of_an_unknown_provider_is_reported() {
     assert_eq!((lines, &imported["imported"]), (vec![&json!(2), &json!(3)], &json!(3)));
     assert_eq!(user(&server, "2").await["identityCount"], 0);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_later_import_reports_a_second_factor_that_it_cannot_apply_and_restores_no_deleted_user()
+{
+    let server = TestServer::new().await;
+    let mut line = json!({ "id": 1, "email": "a@example.com", "passwordHash": HASH });
+    let delete = async || {
+        let path = format!("/users/{}", user(&server, "1").await["id"].as_str().unwrap());
+        let request = Request::delete(path).header("x-api-key", server.secret.as_str());
+        assert_eq!(send(&server.app, request, "").await.status, 200);
+    };
+    import(&server, &[line.clone()]).await;
+    delete().await;
+    assert_eq!(results(&server, "", &[line.clone()]).await, ["created"], "nobody has signed in");
+    assert_eq!(log_in(&server, "a@example.com").await.status, 200);
+    line["totpSecret"] = "JBSWY3DPEHPK3PXP".into();
+    assert!(import(&server, &[line.clone()]).await["errors"].to_string().contains("totpSecret"));
+    delete().await;
+    assert_eq!(import(&server, &[line]).await["errors"][0]["code"], "resource_not_found");
+    assert_eq!(user(&server, "1").await, Value::Null);
+}

@@ -18,6 +18,7 @@ const APP_METADATA: [&str; 5] = ["username", "attributes", "realmRoles", "client
 #[derive(Default)]
 pub struct Keycloak {
     realm: Option<String>,
+    has_users: bool,
     organizations: Vec<ExportedOrganization>,
     /// Ids of organizations, by the username or id of a member.
     memberships: HashMap<String, Vec<String>>,
@@ -32,6 +33,11 @@ impl Source for Keycloak {
             }
             Item::Object(realm) => self.add_realm(&realm),
         })
+    }
+
+    fn check(&self) -> Result<(), &'static str> {
+        let problem = "no file has `users`; add the files …-users-N.json of `kc.sh export`";
+        if self.has_users { Ok(()) } else { Err(problem) }
     }
 
     fn complete(&self, user: &mut ExportedUser) {
@@ -55,6 +61,7 @@ impl Keycloak {
                 "has a second realm; import each realm into a tenant of its own",
             ));
         }
+        self.has_users |= realm["users"].is_array();
         for organization in elements(&realm["organizations"]) {
             let name = text(&organization["name"]).unwrap_or_default();
             let slug = text(&organization["alias"]).unwrap_or_else(|| name.clone()).to_lowercase();
@@ -96,6 +103,9 @@ fn user(record: &Value) -> ExportedUser {
         elements(&record["requiredActions"]).iter().any(|one| one == "UPDATE_PASSWORD");
     for credential in elements(&record["credentials"]) {
         add_credential(&mut user, &Credential::of(credential), must_change);
+    }
+    if text(&record["federationLink"]).is_some() && user.line.password_hash.is_none() {
+        user.add_problem(Code::PasswordLost, "The password is in LDAP or another user federation");
     }
     for account in elements(&record["federatedIdentities"]) {
         let provider = text(&account["identityProvider"]).unwrap_or_default();

@@ -1,6 +1,6 @@
 //! Supabase: a `pg_dump` of the schema `auth`, or a CSV file of `auth.users`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use janua_base::timestamp::Timestamp;
 use janua_services::clock::{Clock, SystemClock};
@@ -12,6 +12,7 @@ use super::pg_dump;
 use super::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, text,
 };
+use crate::output::print_error;
 
 const USERS: &str = "auth.users";
 const IDENTITIES: &str = "auth.identities";
@@ -22,7 +23,8 @@ const OWN_PROVIDERS: [&str; 3] = ["email", "phone", "anonymous"];
 
 pub struct Supabase {
     now: Timestamp,
-    has_users: bool,
+    /// The tables that the files contain.
+    tables: BTreeSet<&'static str>,
     /// Pairs of provider and subject, by the id of the user.
     identities: HashMap<String, Vec<(String, Option<String>)>>,
     /// The verified factors, by the id of the user. Only an authenticator app has a secret.
@@ -34,7 +36,7 @@ impl Source for Supabase {
         let (first_line, input) = peek_line(input)?;
         let mut names = first_line.split(',').map(|name| name.trim().trim_matches('"'));
         if names.clone().all(|name| !name.contains(' ')) && names.any(|name| name == "id") {
-            self.has_users = true;
+            self.tables.insert(USERS);
             return read_csv(input, &["id", "email", "encrypted_password"], |row| {
                 sink(self.user(&without_null_texts(row)));
                 Ok(())
@@ -46,7 +48,7 @@ impl Source for Supabase {
                 IDENTITIES => self.add_identity(&row),
                 _ => self.add_factor(&row),
             })?;
-        self.has_users |= tables.contains(USERS);
+        self.tables.extend(&tables);
         if tables.is_empty() {
             return Err(FileError::new(
                 "is not an export of Supabase: it has no data of auth.users",
@@ -56,7 +58,13 @@ impl Source for Supabase {
     }
 
     fn check(&self) -> Result<(), &'static str> {
-        if self.has_users { Ok(()) } else { Err("no file has the table auth.users") }
+        if !self.tables.contains(USERS) {
+            return Err("no file has the table auth.users");
+        }
+        if !self.tables.contains(FACTORS) {
+            print_error("Warning: no file has auth.mfa_factors, so no user keeps a second factor");
+        }
+        Ok(())
     }
 
     fn complete(&self, user: &mut ExportedUser) {
@@ -78,7 +86,7 @@ impl Source for Supabase {
 impl Supabase {
     pub fn new() -> Self {
         let now = SystemClock::default().now();
-        Self { now, has_users: false, identities: HashMap::new(), factors: HashMap::new() }
+        Self { now, tables: BTreeSet::new(), identities: HashMap::new(), factors: HashMap::new() }
     }
 
     fn user(&self, row: &Value) -> ExportedUser {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use janua_base::email::EmailAddress;
 use janua_base::secret::SecretHash;
 use janua_http::fields::{ExternalId, FieldValue, Metadata};
+use janua_services::clock::{Clock, SystemClock};
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::Value;
 
@@ -109,7 +110,9 @@ impl Upload<'_> {
 
     /// Checks that the tenant exists, and has the providers of `--provider`.
     async fn check_tenant(&self) -> Result<(), Failure> {
-        let list = self.send(Method::GET, "/auth/oauth/providers", |request| request).await?;
+        let list = self.send(Method::GET, "/auth/oauth/providers", |request| request).await;
+        let list =
+            list.map_err(|failure| explain(failure, "Check --url, and that --tenant is an id"))?;
         let is_known =
             |name: &&String| elements(&list["providers"]).iter().any(|one| one["id"] == **name);
         match self.providers.values().find(|name| !is_known(name)) {
@@ -161,16 +164,16 @@ impl Upload<'_> {
         summary: &mut Summary,
     ) -> Result<(), Failure> {
         let path = format!("/users/import?report=true&dryRun={}", self.is_dry_run);
+        // With a key, a repeated request has the results of the first one.
+        let clock: &dyn Clock = &SystemClock::default();
+        let key = u128::from_be_bytes(clock.random()).to_string();
         let with_body = |request: RequestBuilder| {
+            let request = request.header("Idempotency-Key", &key);
             request.header("Content-Type", "application/x-ndjson").body(body.clone())
         };
-        let response =
-            self.send(Method::POST, &path, with_body).await.map_err(|failure| match failure {
-                Failure::Operation(line) => {
-                    failed(format!("{line}. Repeat the command to complete the import"))
-                }
-                other => other,
-            })?;
+        let response = self.send(Method::POST, &path, with_body).await;
+        let response = response
+            .map_err(|failure| explain(failure, "Repeat the command to complete the import"))?;
         let mut results = elements(&response["results"]).iter();
         for mut user in users {
             if user.is_rejected() {
@@ -231,11 +234,16 @@ fn add_memberships(user: &mut ExportedUser, organizations: &HashMap<&str, Target
 /// Adds an error of the node, and removes the value that it has left out.
 fn add_error(user: &mut ExportedUser, outcome: Outcome, error: &Value) {
     let message = text(&error["message"]).unwrap_or_default();
-    let code = if outcome == Outcome::Failed {
+    let code = if error["code"] == "resource_not_found" {
+        Code::Deleted
+    } else if outcome == Outcome::Failed {
         serde_json::from_value(error["code"].clone()).unwrap_or(Code::ValidationError)
     } else if message.starts_with("passwordHash") {
         user.line.password_hash = None;
         Code::PasswordLost
+    } else if message.starts_with("totpSecret") {
+        user.line.totp_secret = None;
+        Code::SecondFactorLost
     } else if let Some(reason) = message.strip_prefix("identities") {
         // The reason names one provider, or the position of a value that has invalidated the list.
         let provider = reason.strip_prefix(": ").and_then(|reason| reason.split(' ').next());
@@ -245,6 +253,14 @@ fn add_error(user: &mut ExportedUser, outcome: Outcome, error: &Value) {
         Code::FieldLost
     };
     user.add_problem(code, message);
+}
+
+/// Adds advice to the failure of a request.
+fn explain(failure: Failure, advice: &str) -> Failure {
+    match failure {
+        Failure::Operation(line) => failed(format!("{line}. {advice}")),
+        other => other,
+    }
 }
 
 /// Writes the progress to standard error. A terminal shows it on one line.

@@ -65,7 +65,7 @@ fn a_request_is_forwarded_without_its_connection_headers() {
     assert_eq!(read.body, Ok(Bytes::from_static(b"{}")));
     assert_eq!(read.credentials, context().credentials);
     assert_eq!((read.counted, read.admitted), (Some(Some(SHOWN)), true));
-    let mut headers = HeaderMap::clone(&expected.headers);
+    let headers = HeaderMap::clone(&expected.headers);
     assert_eq!(*read.head.headers, headers);
 }
 

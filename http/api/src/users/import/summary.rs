@@ -78,7 +78,15 @@ impl Imported {
                 let message = "An account with this address exists already";
                 return self.add_failure(line, &Error::new(Code::EmailAlreadyExists, message));
             }
+            ImportResult::Deleted => {
+                let message = "The user was deleted after an earlier import, and is not restored";
+                return self.add_failure(line, &Error::new(Code::ResourceNotFound, message));
+            }
         };
+        if outcome.has_lost_totp {
+            let reason = "is not applied, because the account has changed since its import";
+            losses.push(Detail::new("totpSecret", reason));
+        }
         losses.extend(outcome.lost_identities.iter().map(|provider| {
             let reason = "is not a provider of the tenant, or another user has the identity";
             Detail::new("identities", format!("{provider} {reason}"))

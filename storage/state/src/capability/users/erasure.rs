@@ -9,6 +9,7 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::import::DeletedImport;
 use super::{DELETED, EmailOwner, Profile, User, search};
 use crate::capability::audit::index::Criterion;
 use crate::capability::audit::{Relations, Snapshot};
@@ -171,6 +172,7 @@ pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Resu
     give_up_address(context, &user.profile)?;
     // The first recorded outcomes, which are nearly always all of them.
     idempotency::erase(context, id)?;
+    DeletedImport::mark(context, &user)?;
     user.clone().set_external_id(context, None)?;
     search::remove(context, &user.profile);
     context.delete::<User>(id);

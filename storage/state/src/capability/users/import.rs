@@ -3,6 +3,8 @@
 //! Invariant: an import changes an account only while the account is as an import has left it. After the first login
 //! or any other change, it can only suspend the account. It never merges two accounts.
 
+use std::time::Duration;
+
 use janua_base::codec;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
@@ -27,10 +29,45 @@ use crate::capability::upstream::Identity;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::PendingEvent;
 use crate::permission::Permission;
+use crate::record::Record;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
 const WRITE_MEMBERS: Permission = Permission::new("members:write");
+
+/// Time for which no import restores a deleted account.
+const DELETION_TTL: Duration = Duration::from_secs(365 * 24 * 3600);
+
+/// Marker of an imported account that was used and then deleted. Its key is the digest of the external id.
+///
+/// Decision: an account without a login leaves no marker, so a faulty import can be deleted and repeated.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct DeletedImport(Timestamp);
+
+impl Record for DeletedImport {
+    const KIND: u8 = 190;
+    type Key<'a> = SecretHash;
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.0.after(DELETION_TTL))
+    }
+}
+
+impl DeletedImport {
+    /// Leaves the marker for an account that ends, if it needs one.
+    pub(super) fn mark(
+        context: &mut ApplyContext<'_, '_>,
+        user: &User,
+    ) -> Result<(), StorageError> {
+        match &user.external_id {
+            Some(id) if user.import_digest.is_some() && !user.devices.is_empty() => {
+                let marker = Self(context.now);
+                context.put::<Self>(SecretHash::of(id), &marker)
+            }
+            _ => Ok(()),
+        }
+    }
+}
 
 /// Imports accounts of another system.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,6 +119,8 @@ pub enum ImportResult {
     Unchanged,
     /// Another account has the address. Nothing has changed.
     EmailTaken,
+    /// The account was imported, used and deleted. Nothing has changed.
+    Deleted,
 }
 
 /// Reply for one account.
@@ -94,12 +133,15 @@ pub struct ImportOutcome {
     pub lost_identities: Vec<String>,
     /// Organizations that do not exist, or whose rules reject the user.
     pub lost_memberships: Vec<OrganizationId>,
+    /// True if the account has no second factor, and has changed since the import before.
+    pub has_lost_totp: bool,
 }
 
 impl ImportOutcome {
     /// An outcome without losses.
     pub fn new(result: ImportResult, user: Option<UserId>) -> Self {
-        Self { result, user, lost_identities: Vec::new(), lost_memberships: Vec::new() }
+        let (lost_identities, lost_memberships) = (Vec::new(), Vec::new());
+        Self { result, user, lost_identities, lost_memberships, has_lost_totp: false }
     }
 }
 
@@ -170,22 +212,32 @@ impl ImportedUser {
             |user: Option<UserId>| holder.is_some() && holder.as_ref().map(id_of) != user;
         let taken = ImportOutcome::new(ImportResult::EmailTaken, None);
         let Some(mut user) = self.find(&context.view(), holder.as_ref())? else {
+            let marker = self.external_id.as_deref().map(SecretHash::of);
+            if marker.map_or(Ok(false), |key| context.contains::<DeletedImport>(key))? {
+                return Ok(ImportOutcome::new(ImportResult::Deleted, None));
+            }
             return if is_taken(None) { Ok(taken) } else { self.create(context) };
         };
         let id = id_of(&user);
         if user.import_digest != Some(digest(&context.view(), &user)?) {
-            let must_suspend =
-                self.suspended == Some(true) && !user.suspended_by.contains(&SuspendedBy::Server);
-            if !must_suspend {
-                return Ok(ImportOutcome::new(ImportResult::Unchanged, Some(id)));
+            let mut outcome = ImportOutcome::new(ImportResult::Unchanged, Some(id));
+            outcome.has_lost_totp = self.totp_seed.is_some() && !user.profile.mfa_enabled;
+            if self.suspended == Some(true) && !user.suspended_by.contains(&SuspendedBy::Server) {
+                suspend(context, &mut user, SuspendedBy::Server)?;
+                // The suspension may restore the imported values, but the account has changed since.
+                user.import_digest = user.import_digest.map(|_| SecretHash::of(""));
+                user.save(context)?;
+                outcome.result = ImportResult::Updated;
             }
-            suspend(context, &mut user, SuspendedBy::Server)?;
-            // The suspension may restore the imported values, but the account has changed since.
-            user.import_digest = None;
-            user.save(context)?;
-            return Ok(ImportOutcome::new(ImportResult::Updated, Some(id)));
+            return Ok(outcome);
         }
-        if is_taken(Some(id)) { Ok(taken) } else { self.update(context, user) }
+        if is_taken(Some(id)) {
+            return Ok(taken);
+        }
+        let is_of_earlier_attempt = id.random() == self.id.random();
+        let outcome = self.update(context, user)?;
+        let result = if is_of_earlier_attempt { ImportResult::Created } else { outcome.result };
+        Ok(ImportOutcome { result, ..outcome })
     }
 
     /// Finds the account of an earlier import. `holder` is the account with the address.

@@ -61,6 +61,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<User>(),
         RecordType::of::<EmailOwner>(),
         RecordType::of::<external_ids::ExternalIdHolder>(),
+        RecordType::of::<import::DeletedImport>(),
         RecordType::of::<Erasure>(),
         RecordType::of::<FormerAddress>(),
         RecordType::of::<search::NameHolder>(),
