@@ -111,6 +111,9 @@ test('a restricted session needs the consent of the application', async () => {
   isRestricted = true;
   await operator.admin.tenants.revokeSigningKeys(tenant.id);
   assert.deepEqual([(await strict.open()).status, (await open.open()).status], [303, 200]);
-  const late = await signedIn(options).then(({ open }) => open(), () => undefined);
+  const late = await signedIn(options).then(
+    ({ open }) => open(),
+    () => undefined,
+  );
   assert.notEqual(late?.status, 200);
 });
