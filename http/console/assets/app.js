@@ -2,18 +2,24 @@
 
 import { useLayoutEffect } from 'preact/hooks';
 
-import { DialogHost } from './components/dialog.js';
 import { Page } from './components/layout.js';
+import { DialogHost, ToastHost } from './components/overlays.js';
 import { OutageBanner, Shell } from './components/shell.js';
 import { Empty, Pending } from './components/states.js';
-import { ToastHost } from './components/toast.js';
-import { request } from './lib/api.js';
-import { useStore } from './lib/hooks.js';
-import { html } from './lib/html.js';
-import { t } from './lib/i18n.js';
-import { useQuery } from './lib/query.js';
-import { navigate, route, tenantLink } from './lib/router.js';
-import { allows, homeTenant, requiresRole, session } from './lib/session.js';
+import {
+  allows,
+  homeTenant,
+  html,
+  navigate,
+  request,
+  requiresRole,
+  route,
+  session,
+  t,
+  tenantLink,
+  useQuery,
+  useStore,
+} from './lib/index.js';
 import { NAVIGATION } from './pages/index.js';
 
 export function App() {

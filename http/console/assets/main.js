@@ -3,10 +3,7 @@
 import { render } from 'preact';
 
 import { App } from './app.js';
-import { watchHealth } from './lib/health.js';
-import { html } from './lib/html.js';
-import { language } from './lib/i18n.js';
-import { applyScheme } from './lib/preferences.js';
+import { applyScheme, html, language, watchHealth } from './lib/index.js';
 
 document.documentElement.lang = language;
 applyScheme();

@@ -10,7 +10,7 @@ import { gzipSync } from 'node:zlib';
 
 import { ASSETS, englishTexts, files, read, ROOT } from './texts.mjs';
 
-const MAX_COMPRESSED_BYTES = 150 * 1024;
+const MAX_COMPRESSED_BYTES = 150_000;
 const MAX_LINES = 400;
 const HERE = new URL('.', import.meta.url).pathname;
 

@@ -2,20 +2,11 @@
 
 import { useEffect, useState } from 'preact/hooks';
 
-import { actionId, obstacleOf } from '../lib/actions.js';
-import { findDraft } from '../lib/drafts.js';
-import { outage } from '../lib/health.js';
-import { useStore } from '../lib/hooks.js';
-import { html } from '../lib/html.js';
-import { t } from '../lib/i18n.js';
-import { navigate } from '../lib/router.js';
-import { session } from '../lib/session.js';
-import { Store } from '../lib/store.js';
-import { closeDialog, Dialog, showDialog } from './dialog.js';
+import { actionId, findDraft, html, navigate, obstacleOf, outage, session, Store, t, useStore } from '../lib/index.js';
 import { Form } from './form.js';
 import { Icon } from './icon.js';
 import { Card } from './layout.js';
-import { showToast } from './toast.js';
+import { closeDialog, Dialog, showDialog, showToast } from './overlays.js';
 
 /** @typedef {'primary' | 'plain' | 'plain small' | 'ghost small'} ButtonKind */
 

@@ -1,8 +1,6 @@
 /** Graphs as SVG. They stretch to their box; their labels are HTML and keep their size. */
 
-import { formatNumber, formatRelative } from '../lib/format.js';
-import { html } from '../lib/html.js';
-import { t } from '../lib/i18n.js';
+import { formatNumber, formatRelative, html, t } from '../lib/index.js';
 
 const HEIGHT = 100;
 const WIDTH = 360;

@@ -2,10 +2,7 @@
 
 import { useId } from 'preact/hooks';
 
-import { capitalize, formatDuration } from '../lib/format.js';
-import { html } from '../lib/html.js';
-import { t } from '../lib/i18n.js';
-import { isSame, toInput } from '../lib/values.js';
+import { capitalize, formatDuration, html, isSame, t, toInput } from '../lib/index.js';
 import { Icon } from './icon.js';
 
 /**
@@ -69,7 +66,7 @@ function Control({ field: { type = 'text', label, choices = [], placeholder }, i
     case 'textarea':
     case 'lines':
     case 'json': {
-      const rows = Math.min(Math.max(input.split('\n').length + 1, 2), 14);
+      const rows = Math.min(Math.max(input.split('\n').length + 1, type === 'json' ? 4 : 2), 14);
       return html`<textarea ...${typed} class=${type === 'textarea' ? '' : 'mono'} rows=${rows} />`;
     }
     case 'seconds':

@@ -2,15 +2,9 @@
 
 import { useRef, useState } from 'preact/hooks';
 
-import { request } from '../lib/api.js';
-import { fullName } from '../lib/format.js';
-import { useDebounced } from '../lib/hooks.js';
-import { html } from '../lib/html.js';
-import { t } from '../lib/i18n.js';
-import { useQuery } from '../lib/query.js';
-import { link, navigate, tenantLink } from '../lib/router.js';
-import { closeDialog, Dialog, showDialog } from './dialog.js';
+import { fullName, html, link, navigate, request, t, tenantLink, useDebounced, useQuery } from '../lib/index.js';
 import { Icon } from './icon.js';
+import { closeDialog, Dialog, showDialog } from './overlays.js';
 import { Pending } from './states.js';
 
 const LIMIT = 6;

@@ -2,21 +2,30 @@
 
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { actionId, obstacleOf, perform, requestOf } from '../lib/actions.js';
-import { ApiError, newIdempotencyKey, toCurl } from '../lib/api.js';
-import { findDraft, registerForm } from '../lib/drafts.js';
-import { outage } from '../lib/health.js';
-import { useStore } from '../lib/hooks.js';
-import { html } from '../lib/html.js';
-import { fill, t } from '../lib/i18n.js';
-import { refresh } from '../lib/query.js';
-import { session } from '../lib/session.js';
-import { readForm } from '../lib/values.js';
-import { CopyButton } from './copy.js';
+import {
+  actionId,
+  ApiError,
+  fill,
+  findDraft,
+  html,
+  newIdempotencyKey,
+  obstacleOf,
+  outage,
+  perform,
+  readForm,
+  refresh,
+  registerForm,
+  requestOf,
+  session,
+  t,
+  toCurl,
+  useStore,
+} from '../lib/index.js';
+import { CopyButton } from './display.js';
 import { FormField } from './fields.js';
 import { Card } from './layout.js';
+import { showToast } from './overlays.js';
 import { Failure } from './states.js';
-import { showToast } from './toast.js';
 
 /**
  * Keeps the input of a form and submits it.

@@ -1,6 +1,6 @@
 /** Icons: strokes on a grid of 24 by 24. */
 
-import { html } from '../lib/html.js';
+import { html } from '../lib/index.js';
 
 const CIRCLE = 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18';
 

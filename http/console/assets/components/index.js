@@ -2,14 +2,12 @@
 
 export * from './action.js';
 export * from './chart.js';
-export * from './copy.js';
-export * from './dialog.js';
 export * from './display.js';
-export * from './filters.js';
 export * from './finder.js';
 export * from './form.js';
 export * from './icon.js';
 export * from './layout.js';
+export * from './overlays.js';
 export * from './sessions.js';
 export * from './states.js';
 export * from './table.js';

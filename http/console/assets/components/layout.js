@@ -2,8 +2,7 @@
 
 import { useLayoutEffect } from 'preact/hooks';
 
-import { html } from '../lib/html.js';
-import { t } from '../lib/i18n.js';
+import { html, t } from '../lib/index.js';
 import { Icon } from './icon.js';
 
 /**
@@ -51,6 +50,12 @@ export function Card({ title, description, actions, kind = '', children }) {
     </section>`;
 }
 
+/** On a phone, the row of tabs scrolls to the selected one. */
+const CURRENT_TAB = {
+  'aria-current': 'page',
+  ref: (/** @type {HTMLElement | null} */ tab) => tab?.closest('ul')?.scrollTo(tab.offsetLeft - 100, 0),
+};
+
 /**
  * Shows tabs, and the component of the selected one. Only that component loads its data.
  * @template {object} Props
@@ -63,8 +68,7 @@ export function tabs(all, { selected, href, props }) {
     <nav aria-label=${t('Sections')}>
       <ul class="tabs">
         ${all.map(
-          (tab) =>
-            html`<li><a href=${href(tab.name)} aria-current=${tab === current ? 'page' : null}>${tab.label}</a></li>`,
+          (tab) => html`<li><a href=${href(tab.name)} ...${tab === current && CURRENT_TAB}>${tab.label}</a></li>`,
         )}
       </ul>
     </nav>

@@ -1,7 +1,6 @@
 /** Tables that users and administrators have in common: sessions and passkeys. */
 
-import { deviceName } from '../lib/format.js';
-import { t } from '../lib/i18n.js';
+import { deviceName, t } from '../lib/index.js';
 import { rowActions } from './action.js';
 import { none, status, subject, time } from './display.js';
 

@@ -2,18 +2,28 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { describeOutage, outage, RECOVERY_GUIDE } from '../lib/health.js';
-import { useStore } from '../lib/hooks.js';
-import { html } from '../lib/html.js';
-import { fill, t } from '../lib/i18n.js';
-import { loadedAt } from '../lib/query.js';
-import { link, route } from '../lib/router.js';
-import { allows, ROLE_NAMES, roleOf, session, signOut } from '../lib/session.js';
+import {
+  allows,
+  describeOutage,
+  fill,
+  html,
+  link,
+  loadedAt,
+  outage,
+  RECOVERY_GUIDE,
+  ROLE_NAMES,
+  roleOf,
+  route,
+  session,
+  signOut,
+  t,
+  useStore,
+} from '../lib/index.js';
 import { Avatar, Notice, time } from './display.js';
 import { filterMatches, showFinder, useOrganizationMatches, useTenantMatches, useUserMatches } from './finder.js';
 import { Icon } from './icon.js';
 import { ExternalLink } from './layout.js';
-import { showToast } from './toast.js';
+import { showToast } from './overlays.js';
 
 /** @import { PageGroup } from '../pages/index.js' */
 

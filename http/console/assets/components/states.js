@@ -1,14 +1,7 @@
 /** The states of data: loading, failed and empty. */
 
-import { capitalize } from '../lib/format.js';
-import { outage } from '../lib/health.js';
-import { useStore } from '../lib/hooks.js';
-import { html } from '../lib/html.js';
-import { t } from '../lib/i18n.js';
-import { refresh } from '../lib/query.js';
-import { signIn } from '../lib/session.js';
-import { Id } from './copy.js';
-import { Notice } from './display.js';
+import { capitalize, html, outage, refresh, signIn, t, useStore } from '../lib/index.js';
+import { Id, Notice } from './display.js';
 import { Icon } from './icon.js';
 
 /** @import { ApiError } from '../lib/api.js' */

@@ -1,14 +1,23 @@
-/** Lists as tables, with their empty states and pages. Below 640 px, each row becomes a card. */
+/** Tables, and their filters. The values of filters are parameters of the address. */
 
 import { Fragment } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 
-import { requestOf } from '../lib/actions.js';
-import { toCurl } from '../lib/api.js';
-import { html } from '../lib/html.js';
-import { plural, t } from '../lib/i18n.js';
-import { linkWith, navigate, route } from '../lib/router.js';
+import {
+  html,
+  linkWith,
+  navigate,
+  plural,
+  requestOf,
+  route,
+  setFilters,
+  t,
+  toCurl,
+  useDebounced,
+  useStore,
+} from '../lib/index.js';
 import { actionButton } from './action.js';
-import { CodeBlock } from './copy.js';
+import { CodeBlock } from './display.js';
 import { Icon } from './icon.js';
 import { Empty, Pending } from './states.js';
 
@@ -136,4 +145,45 @@ function pager({ totalCount = 0, nextCursor }, parameter) {
       ${cursor && step(previous ?? '', previous === undefined ? t('First page') : t('Previous'))}
       ${nextCursor && step(nextCursor, t('Next'))}
     </footer>`;
+}
+
+/** @typedef {{ currentTarget: HTMLInputElement }} InputEvent */
+
+/**
+ * The field for the parameter `search`.
+ * @param {{ label: string }} props
+ */
+export function SearchFilter({ label }) {
+  const applied = useStore(route).params.search ?? '';
+  const [typed, setTyped] = useState(applied);
+  const settled = useDebounced(typed).trim();
+  // Back returns to the list without a search, and skips the texts that were typed on the way.
+  useEffect(
+    () => void (settled !== applied && setFilters({ search: settled }, { replace: applied !== '' })),
+    [settled],
+  );
+  useEffect(() => void (settled !== applied && setTyped(applied)), [applied]);
+  const type = (/** @type {InputEvent} */ event) => setTyped(event.currentTarget.value);
+  return html`
+    <div class="search">
+      <${Icon} name="search" />
+      <input type="search" aria-label=${label} placeholder=${label} value=${typed} onInput=${type} />
+    </div>`;
+}
+
+/** @param {{ name: string, label: string, choices: Choice[] }} props */
+export function SelectFilter({ name, label, choices }) {
+  const value = useStore(route).params[name] ?? '';
+  const select = (/** @type {InputEvent} */ event) => setFilters({ [name]: event.currentTarget.value });
+  return html`
+    <select aria-label=${label} value=${value} onChange=${select}>
+      ${choices.map(({ value, label }) => html`<option value=${value}>${label}</option>`)}
+    </select>`;
+}
+
+/** @param {{ name: string, label: string }} props */
+export function DateFilter({ name, label }) {
+  const value = useStore(route).params[name] ?? '';
+  const select = (/** @type {InputEvent} */ event) => setFilters({ [name]: event.currentTarget.value });
+  return html`<label class="inline">${label}<input type="date" value=${value} onChange=${select} /></label>`;
 }

@@ -1,7 +1,8 @@
-/** The functions that pages use. */
+/** The functions that pages and components use. */
 
 export * from './actions.js';
 export * from './api.js';
+export * from './drafts.js';
 export * from './format.js';
 export * from './health.js';
 export * from './hooks.js';
@@ -11,4 +12,5 @@ export * from './preferences.js';
 export * from './query.js';
 export * from './router.js';
 export * from './session.js';
+export * from './store.js';
 export * from './values.js';

@@ -7,18 +7,16 @@ import { Application } from './applications/application.js';
 import { Applications } from './applications/list.js';
 import { AuditLog } from './audit/log.js';
 import { Backups } from './backups.js';
-import { Cluster } from './cluster/cluster.js';
+import { Cluster } from './cluster.js';
 import { Mail } from './mail.js';
-import { Organizations } from './organizations/list.js';
-import { Organization } from './organizations/organization.js';
+import { Organization, Organizations } from './organizations/organizations.js';
 import { Overview } from './overview/overview.js';
 import { Branding } from './settings/branding.js';
 import { SignIn } from './settings/sign-in.js';
 import { Tenants } from './tenants.js';
 import { Users } from './users/list.js';
 import { User } from './users/user.js';
-import { Webhooks } from './webhooks/list.js';
-import { Webhook } from './webhooks/webhook.js';
+import { Webhook, Webhooks } from './webhooks.js';
 
 /**
  * @typedef {object} PageEntry

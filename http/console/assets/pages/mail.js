@@ -77,7 +77,7 @@ function serverState({ host, from, waiting, failingSince, lastError }) {
       ${facts([
         [t('Status'), host ? state : status('neutral', t('Not set'))],
         [t('Mail server'), host ?? none()],
-        [t('Sender of mails'), from],
+        [t('Email sender'), from],
         [t('Waiting'), formatNumber(waiting)],
         [t('Last error'), lastError ?? none()],
       ])}

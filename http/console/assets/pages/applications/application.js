@@ -127,19 +127,19 @@ const choices = (/** @type {string[]} */ ...values) => values.map((value) => ({ 
 const GENERAL = [
   { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
   { name: 'logoUrl', label: t('Logo URL'), type: 'url', isHalf: true },
-  { name: 'redirectUris', label: t('Redirect URIs'), type: 'lines', hint: t('One on each line.'), isHalf: true },
+  { name: 'redirectUris', label: t('Redirect URIs'), type: 'lines', hint: t('One per line.'), isHalf: true },
   {
     name: 'postLogoutRedirectUris',
     label: t('Redirect URIs after logout'),
     type: 'lines',
-    hint: t('One on each line.'),
+    hint: t('One per line.'),
     isHalf: true,
   },
   { name: 'backchannelLogoutUri', label: t('Back-channel logout URI'), type: 'url', isHalf: true },
-  { name: 'organizationId', label: t('Only for members of the organization'), placeholder: 'org_…', isHalf: true },
+  { name: 'organizationId', label: t('Restrict to an organization'), placeholder: 'org_…', isHalf: true },
   {
     name: 'firstParty',
-    label: t('This is your own application: skip the consent page'),
+    label: t('First-party: skip the consent page'),
     type: 'checkbox',
     isHalf: true,
   },
@@ -153,8 +153,10 @@ const PROTOCOL = [
     label: t('Grant types'),
     type: 'checks',
     choices: [
-      ...choices('authorization_code', 'refresh_token', 'client_credentials'),
-      { value: 'urn:ietf:params:oauth:grant-type:device_code', label: 'device_code' },
+      { value: 'authorization_code', label: 'Authorization code' },
+      { value: 'refresh_token', label: 'Refresh token' },
+      { value: 'client_credentials', label: 'Client credentials' },
+      { value: 'urn:ietf:params:oauth:grant-type:device_code', label: 'Device code' },
     ],
   },
   {
@@ -166,7 +168,7 @@ const PROTOCOL = [
   },
   {
     name: 'jwksUri',
-    label: t('URL of its public keys'),
+    label: t('JWKS URL'),
     type: 'url',
     isShown: (values) => values.authMethod === 'private_key_jwt',
     isHalf: true,
@@ -182,7 +184,7 @@ const PROTOCOL = [
     name: 'accessTtl',
     label: t('Lifetime of access tokens'),
     type: 'seconds',
-    placeholder: t('As for the tenant'),
+    placeholder: t('Tenant default'),
     isHalf: true,
   },
   {
@@ -261,7 +263,7 @@ function apiAccess({ resources, introspects }, servers) {
     values(
       identifier,
       scopes.map((scope) => scope.name),
-    ).map((value) => ({ value, label: value.replace(identifier, name) })),
+    ).map((value) => ({ value, label: value.replace(' ', ' · ').replace(identifier, () => name) })),
   );
   const serverChoices = servers.map(({ identifier, name }) => ({ value: identifier, label: name }));
 

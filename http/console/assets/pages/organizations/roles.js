@@ -34,7 +34,7 @@ export function roleChoices(roles = []) {
   return [...[...SYSTEM_ROLES].map(([value, label]) => ({ value, label })), ...custom];
 }
 
-/** @param {import('./organization.js').TabProps} props */
+/** @param {import('./organizations.js').TabProps} props */
 export function Roles({ organization: { id: organization } }) {
   const query = useRoles(organization);
   const catalogue = useQuery(request('GET /permissions', {}));

@@ -18,7 +18,7 @@ import {
 import { action, fill, formatNumber, html, request, t, useQuery } from '../../lib/index.js';
 import { roleName } from './roles.js';
 
-/** @param {import('./organization.js').TabProps} props */
+/** @param {import('./organizations.js').TabProps} props */
 export function SingleSignOn({ organization: { id: orgId }, params }) {
   const path = { orgId };
   const domains = useQuery(request('GET /organizations/{orgId}/domains', { path, query: { cursor: params.domains } }));
@@ -39,7 +39,7 @@ export function SingleSignOn({ organization: { id: orgId }, params }) {
           {
             label: t('Identity provider'),
             cell: ({ issuer, type }) =>
-              subject({ icon: 'link', name: issuer ?? t('Not set'), detail: type.toUpperCase() }),
+              subject({ icon: 'link', name: issuer ?? t('Not connected yet'), detail: type.toUpperCase() }),
           },
           {
             label: t('Status'),
@@ -187,7 +187,7 @@ function connectionActions(orgId, { id: connectionId, enabled }) {
   );
 }
 
-/** @param {import('./organization.js').TabProps} props */
+/** @param {import('./organizations.js').TabProps} props */
 export function Directory({ organization }) {
   const path = { orgId: organization.id };
   const query = useQuery(request('GET /organizations/{orgId}/scim', { path }));

@@ -15,7 +15,7 @@ const FIELDS = [
   { name: 'settings.branding.faviconUrl', label: t('Favicon URL'), type: 'url', placeholder: 'https://' },
   {
     name: 'settings.mail.locale',
-    label: t('Language of mails'),
+    label: t('Email language'),
     type: 'select',
     choices: [
       { value: '', label: t('Automatic') },
@@ -25,7 +25,7 @@ const FIELDS = [
   },
   { name: 'settings.branding.termsUrl', label: t('Terms URL'), type: 'url', placeholder: 'https://' },
   { name: 'settings.branding.privacyUrl', label: t('Privacy policy URL'), type: 'url', placeholder: 'https://' },
-  { name: 'settings.mail.from', label: t('Sender of mails'), isHalf: false },
+  { name: 'settings.mail.from', label: t('Email sender'), isHalf: false },
 ];
 
 const restoreDefaults = action({

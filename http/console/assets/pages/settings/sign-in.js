@@ -91,13 +91,13 @@ const ADDRESSES = {
       name: 'settings.redirectUrls',
       label: t('Redirect URLs'),
       type: 'lines',
-      hint: t('Logins may return to these addresses. One on each line.'),
+      hint: t('Logins may return to these addresses. One per line.'),
     },
     {
       name: 'settings.allowedOrigins',
       label: t('Allowed origins'),
       type: 'lines',
-      hint: t('Pages at these origins may call the API. One on each line.'),
+      hint: t('Pages at these origins may call the API. One per line.'),
     },
     {
       name: 'settings.applicationUrl',
@@ -212,7 +212,10 @@ function Providers({ tenant }) {
   return html`
     <${Card} title=${t('Providers')} description=${description} actions=${actionButton(addProvider)}>
       ${plainTable(providers, [
-        { label: t('Provider'), cell: ({ name, source }) => subject({ name, detail: source && SOURCES[source] }) },
+        {
+          label: t('Provider'),
+          cell: ({ name, source }) => subject({ icon: 'globe', name, detail: source && SOURCES[source] }),
+        },
         {
           label: t('Status'),
           cell: ({ enabled }) => (enabled ? status('good', t('Enabled')) : status('neutral', t('Disabled'))),

@@ -1,11 +1,8 @@
-/** The modal dialog. It belongs to no page, so a secret in it survives a reload of the list behind it. */
+/** What appears above a page: the modal dialog and the toast. Both survive a reload of the list behind them. */
 
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 
-import { useStore } from '../lib/hooks.js';
-import { html } from '../lib/html.js';
-import { t } from '../lib/i18n.js';
-import { Store } from '../lib/store.js';
+import { html, Store, t, useStore } from '../lib/index.js';
 import { Icon } from './icon.js';
 
 const dialog = new Store(/** @type {Markup} */ (undefined));
@@ -58,4 +55,26 @@ export function Dialog({ title, description, onClose = closeDialog, kind = '', c
     // A file input reports its own cancellation with the same event.
     if (event.target === element.current) onClose();
   }
+}
+
+const SHOWN_MS = 5000;
+
+const toast = new Store(/** @type {{ text: string, icon: IconName } | undefined} */ (undefined));
+
+/**
+ * @param {string} text
+ * @param {IconName} [icon]
+ */
+export function showToast(text, icon = 'check') {
+  toast.set({ text, icon });
+}
+
+export function ToastHost() {
+  const shown = useStore(toast);
+  useEffect(() => {
+    const timer = setTimeout(() => toast.set(undefined), SHOWN_MS);
+    return () => clearTimeout(timer);
+  }, [shown]);
+  return html`
+    <div role="status">${shown && html`<p class="toast"><${Icon} name=${shown.icon} />${shown.text}</p>`}</div>`;
 }

@@ -1,0 +1,336 @@
+/**
+ * Organizations: the list, and the members, invitations and settings of one. Each tab loads its own data, which keeps
+ * the page within five requests.
+ */
+
+import {
+  actionButton,
+  actionCard,
+  Avatar,
+  Card,
+  FormCard,
+  Id,
+  loaded,
+  Page,
+  PAGE_SIZE,
+  person,
+  rowActions,
+  SearchFilter,
+  status,
+  subject,
+  table,
+  tabs,
+  time,
+} from '../../components/index.js';
+import { action, capitalize, formatNumber, html, link, plural, request, t, useQuery } from '../../lib/index.js';
+import { roleChoices, roleName, Roles, useRoles } from './roles.js';
+import { Directory, SingleSignOn } from './single-sign-on.js';
+
+/** @type {Column<Api.OrganizationSummary>[]} */
+const COLUMNS = [
+  {
+    label: t('Organization'),
+    cell: ({ id, name, slug, logo }) =>
+      subject({ name, detail: slug, picture: logo, href: link(`organizations/${id}`) }),
+  },
+  { label: t('Members'), cell: (organization) => formatNumber(organization.memberCount) },
+  { label: t('Plan'), cell: (organization) => capitalize(organization.plan) },
+  { label: t('Created'), cell: (organization) => time(organization.createdAt) },
+];
+
+const createOrganization = action({
+  operation: 'POST /organizations',
+  role: 'admin',
+  label: t('Create organization'),
+  icon: 'plus',
+  fields: [
+    { name: 'name', label: t('Name'), isRequired: true },
+    { name: 'slug', label: t('Slug'), hint: t('Optional. It follows from the name.') },
+    {
+      name: 'ownerId',
+      label: t('Owner ID'),
+      placeholder: 'usr_…',
+      hint: t('Optional. You can also invite the owner later.'),
+    },
+  ],
+  success: ({ name }) => t('Created {name}.', { name }),
+  next: ({ id }) => link(`organizations/${id}`),
+});
+
+/** @param {PageProps} props */
+export function Organizations({ params: { search, cursor } }) {
+  const query = useQuery(request('GET /organizations', { query: { search, cursor, limit: PAGE_SIZE } }));
+  const lead = t('Your customers and their teams, with roles and single sign-on.');
+  return html`
+    <${Page} title=${t('Organizations')} lead=${lead} actions=${actionButton(createOrganization, 'primary')}>
+      <div class="filters"><${SearchFilter} label=${t('Search organizations')} /></div>
+      <${Card}>
+        ${table({
+          query,
+          rows: query.data?.organizations,
+          columns: COLUMNS,
+          filters: ['search'],
+          empty: {
+            icon: 'building',
+            text: t('There are no organizations yet.'),
+            action: createOrganization,
+            example: { name: 'Acme' },
+          },
+        })}
+      <//>
+    <//>`;
+}
+
+/** @typedef {{ organization: Api.Organization, params: PageProps['params'] }} TabProps */
+
+const TABS = [
+  { name: 'members', label: t('Members'), component: Members },
+  { name: 'invitations', label: t('Invitations'), component: Invitations },
+  { name: 'roles', label: t('Roles'), component: Roles },
+  { name: 'single-sign-on', label: t('Single sign-on'), component: SingleSignOn },
+  { name: 'directory', label: t('Directory sync'), component: Directory },
+  { name: 'settings', label: t('Settings'), component: Settings },
+];
+
+/** @param {PageProps} props */
+export function Organization({ id, tab, params }) {
+  const query = useQuery(request('GET /organizations/{orgId}', { path: { orgId: id } }));
+  const shown = query.data;
+  const members = shown && plural(shown.memberCount, '{count} member', '{count} members');
+  const href = (/** @type {string} */ tab) => link(`organizations/${id}/${tab}`);
+  return html`
+    <${Page}
+      title=${shown?.name ?? t('Organization')}
+      lead=${shown && html`<div class="actions">${members}<${Id} value=${id} /></div>`}
+      picture=${shown && html`<${Avatar} name=${shown.name} picture=${shown.logo} kind="large" />`}
+      parent=${{ href: link('organizations'), label: t('Organizations') }}
+      actions=${html`<a class="button plain" href=${link('audit', { organization: id })}>${t('View events')}</a>`}
+    >
+      ${loaded(query, (organization) => tabs(TABS, { selected: tab, href, props: { organization, params } }))}
+    <//>`;
+}
+
+/** @type {FieldOf<'PATCH /organizations/{orgId}'>[]} */
+const PROFILE = [
+  { name: 'name', label: t('Name'), isRequired: true, isHalf: true },
+  { name: 'slug', label: t('Slug'), isRequired: true, isHalf: true },
+  { name: 'logo', label: t('Logo URL'), type: 'url', isHalf: true },
+  { name: 'externalId', label: t('External ID'), isHalf: true },
+  { name: 'plan', label: t('Plan'), isHalf: true },
+  {
+    name: 'maxMembers',
+    label: t('Maximum number of members'),
+    type: 'number',
+    placeholder: t('Unlimited'),
+    isHalf: true,
+  },
+  { name: 'metadata', label: t('Metadata'), type: 'json' },
+];
+
+/** @type {FieldOf<'PATCH /organizations/{orgId}'>[]} */
+const RULES = [
+  { name: 'settings.mfaRequired', label: t('Require a second factor'), type: 'checkbox', isHalf: true },
+  { name: 'settings.ssoRequired', label: t('Require single sign-on'), type: 'checkbox', isHalf: true },
+  {
+    name: 'settings.allowedDomains',
+    label: t('Allowed email domains'),
+    type: 'lines',
+    hint: t('One per line. Empty allows all.'),
+    isHalf: true,
+  },
+  {
+    name: 'settings.allowedIpRanges',
+    label: t('Allowed IP ranges'),
+    type: 'lines',
+    hint: t('One per line. Empty allows all.'),
+    isHalf: true,
+  },
+  {
+    name: 'settings.sessionTimeout',
+    label: t('Idle timeout'),
+    type: 'seconds',
+    placeholder: t('Unlimited'),
+    isHalf: true,
+  },
+];
+
+/** @param {TabProps} props */
+function Settings({ organization }) {
+  const { id: orgId, name, memberCount } = organization;
+  /** @type {(title: string, fields: typeof PROFILE) => Action} */
+  const section = (title, fields) =>
+    action({
+      operation: 'PATCH /organizations/{orgId}',
+      path: { orgId },
+      role: 'admin',
+      label: t('Save'),
+      title,
+      current: organization,
+      fields,
+      success: t('Saved {name}.', { name }),
+    });
+  const remove = action({
+    operation: 'DELETE /organizations/{orgId}',
+    path: { orgId },
+    role: 'admin',
+    label: t('Delete organization'),
+    isDestructive: true,
+    description: plural(
+      memberCount,
+      'Ends {count} membership, and deletes all roles, domains and connections.',
+      'Ends {count} memberships, and deletes all roles, domains and connections.',
+    ),
+    confirmation: name,
+    success: t('Deleted {name}.', { name }),
+    next: () => link('organizations'),
+  });
+  return html`
+    <${FormCard} action=${section(t('Profile'), PROFILE)} />
+    <${FormCard} action=${section(t('Rules'), RULES)} />
+    ${actionCard(t('Danger zone'), [remove])}`;
+}
+
+/** @param {TabProps} props */
+function Members({ organization: { id: orgId }, params: { search, cursor } }) {
+  const query = useQuery(
+    request('GET /organizations/{orgId}/members', { path: { orgId }, query: { search, cursor, limit: PAGE_SIZE } }),
+  );
+  const roles = useRoles(orgId).data?.roles;
+  const inviteMember = invite(orgId, roles);
+  return html`
+    <div class="filters"><${SearchFilter} label=${t('Search members')} />${actionButton(inviteMember, 'primary')}</div>
+    <${Card}>
+      ${table({
+        query,
+        rows: query.data?.members,
+        filters: ['search'],
+        columns: [
+          { label: t('Member'), cell: (member) => person(member, link(`users/${member.id}`)) },
+          { label: t('Role'), cell: (member) => roleName(member.role, roles) },
+          {
+            label: t('Status'),
+            cell: (member) =>
+              member.status === 'active' ? status('good', t('Active')) : status('bad', t('Suspended'), 'ban'),
+          },
+          { label: t('Joined'), cell: (member) => time(member.joinedAt) },
+          { label: t('Actions'), isActions: true, cell: (member) => memberActions(orgId, member, roles) },
+        ],
+        empty: {
+          icon: 'users',
+          text: t('The organization has no members.'),
+          action: inviteMember,
+          example: { email: 'ada@example.com' },
+        },
+      })}
+    <//>`;
+}
+
+/** @param {TabProps} props */
+function Invitations({ organization: { id: orgId }, params: { search, cursor } }) {
+  const query = useQuery(
+    request('GET /organizations/{orgId}/invites', { path: { orgId }, query: { search, cursor, limit: PAGE_SIZE } }),
+  );
+  const roles = useRoles(orgId).data?.roles;
+  const inviteMember = invite(orgId, roles);
+  return html`
+    <div class="filters"><${SearchFilter} label=${t('Search invitations')} />${actionButton(inviteMember, 'primary')}</div>
+    <${Card}>
+      ${table({
+        query,
+        rows: query.data?.invites,
+        filters: ['search'],
+        columns: [
+          { label: t('Email address'), cell: ({ email }) => subject({ name: email, icon: 'mail' }) },
+          { label: t('Role'), cell: (invitation) => roleName(invitation.role, roles) },
+          { label: t('Sent'), cell: (invitation) => time(invitation.createdAt) },
+          { label: t('Expires'), cell: (invitation) => time(invitation.expiresAt) },
+          { label: t('Actions'), isActions: true, cell: (invitation) => invitationActions(orgId, invitation) },
+        ],
+        empty: {
+          icon: 'mail',
+          text: t('No invitation is pending.'),
+          action: inviteMember,
+          example: { email: 'ada@example.com' },
+        },
+      })}
+    <//>`;
+}
+
+/**
+ * @param {string} orgId
+ * @param {Api.Role[] | undefined} roles
+ */
+function invite(orgId, roles) {
+  return action({
+    operation: 'POST /organizations/{orgId}/invites',
+    path: { orgId },
+    role: 'admin',
+    label: t('Invite member'),
+    icon: 'plus',
+    initial: { role: 'member' },
+    fields: [
+      { name: 'email', label: t('Email address'), type: 'email', isRequired: true },
+      { name: 'role', label: t('Role'), type: 'select', choices: roleChoices(roles) },
+      { name: 'message', label: t('Message'), type: 'textarea', hint: t('Optional. It appears in the mail.') },
+    ],
+    success: ({ email }) => t('Invitation sent to {email}.', { email }),
+  });
+}
+
+/**
+ * @param {string} orgId
+ * @param {Api.Member} member
+ * @param {Api.Role[] | undefined} roles
+ */
+function memberActions(orgId, member, roles) {
+  const path = { orgId, userId: member.id };
+  return rowActions(
+    action({
+      operation: 'POST /organizations/{orgId}/members/{userId}/role',
+      path,
+      role: 'admin',
+      label: t('Change role'),
+      description: member.email,
+      current: member,
+      fields: [{ name: 'role', label: t('Role'), type: 'select', choices: roleChoices(roles) }],
+      success: t('Changed the role of {name}.', { name: member.email }),
+    }),
+    action({
+      operation: 'DELETE /organizations/{orgId}/members/{userId}',
+      path,
+      role: 'admin',
+      label: t('Remove'),
+      title: t('Remove member'),
+      isDestructive: true,
+      description: t('{name} loses access to this organization. The account remains.', { name: member.email }),
+      success: t('Removed {name}.', { name: member.email }),
+    }),
+  );
+}
+
+/**
+ * @param {string} orgId
+ * @param {Api.Invitation} invitation
+ */
+function invitationActions(orgId, { inviteId, email }) {
+  return rowActions(
+    action({
+      operation: 'POST /organizations/{orgId}/invites/{inviteId}/resend',
+      path: { orgId, inviteId },
+      role: 'admin',
+      label: t('Resend'),
+      description: t('Sends a new link to {email}.', { email }),
+      success: t('Invitation sent to {email}.', { email }),
+    }),
+    action({
+      operation: 'DELETE /organizations/{orgId}/invites/{inviteId}',
+      path: { orgId, inviteId },
+      role: 'admin',
+      label: t('Revoke'),
+      title: t('Revoke invitation'),
+      isDestructive: true,
+      description: t('The link that {email} has received stops working.', { email }),
+      success: t('Invitation revoked.'),
+    }),
+  );
+}
