@@ -247,6 +247,8 @@ async fn an_owner_changes_roles_and_settings() {
     visitor.submit(ROLES, &save("everything")).await;
     visitor.expect_text("Choose only permissions from the list");
     visitor.submit(ROLES, &save("members:read, roles:read")).await;
+    visitor.expect_text("<summary>2 permissions</summary>");
+    visitor.expect_text("<span title=\"roles:read\">Read</span>");
     visitor.expect_text("Role Auditor created.");
     visitor.expect_text("role=role_");
 

@@ -146,17 +146,17 @@ async fn a_missing_page_is_reported_as_html() {
     let node = Node::start().await;
     let mut visitor = Visitor::open(&node, "/ui/sign-in?tenant=ten_other").await;
     assert_eq!(visitor.page.status, 404);
-    visitor.expect_heading("Something went wrong");
+    visitor.expect_heading("Page not found");
     visitor.go_to("/ui/done/nothing?lang=es").await;
-    visitor.expect_heading("Algo ha salido mal");
+    visitor.expect_heading("Página no encontrada");
     visitor.go_to("/ui/nothing").await;
     assert_eq!(visitor.page.status, 404);
-    visitor.expect_heading("Something went wrong");
+    visitor.expect_heading("Page not found");
     // The address bar contains this path after a failed login with a passkey.
     visitor.go_to("/ui/sign-in/passkey").await;
     assert_eq!(visitor.page.status, 405);
     assert_eq!(visitor.page.header("allow"), "POST, OPTIONS");
-    visitor.expect_heading("Something went wrong");
+    visitor.expect_heading("Page not found");
     // API clients receive the error envelope.
     node.api.get("/ui/done/nothing").await.expect_error(404, "resource_not_found");
     node.api.get("/ui/nothing").await.expect_error(404, "resource_not_found");

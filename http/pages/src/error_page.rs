@@ -79,10 +79,13 @@ impl ErrorPage {
     fn page(&self, error: &Error) -> Result<Response, Error> {
         let frame = Frame::plain(self.language);
         let t = frame.t;
+        let is_missing = matches!(
+            error.code(),
+            Code::ResourceNotFound | Code::OrganizationNotFound | Code::MethodNotAllowed
+        );
+        let title = if is_missing { t.not_found_title } else { t.problem_title };
         let text = match error.code() {
-            Code::ResourceNotFound | Code::OrganizationNotFound | Code::MethodNotAllowed => {
-                t.not_found.into()
-            }
+            _ if is_missing => t.not_found.into(),
             Code::ServiceUnavailable => t.unavailable.into(),
             Code::InternalError => t.broken.into(),
             _ if error.is(&Rejection::RestrictedSession) => t.restricted_lead.into(),
@@ -107,7 +110,7 @@ impl ErrorPage {
         let page = match self.unlisted_address(error) {
             Some(address) => Notice::new(&frame, t.unlisted_title, [t.unlisted_lead])
                 .with_value(address, t.unlisted_hint),
-            None => Notice::new(&frame, t.problem_title, [text]).with(link),
+            None => Notice::new(&frame, title, [text]).with(link),
         };
         let page = page.with_icon("alert");
         let mut response = html(error.code().status(), &frame, &page)?;

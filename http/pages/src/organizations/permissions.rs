@@ -1,4 +1,4 @@
-//! The checkboxes with which a form grants permissions.
+//! Permissions in words: the checkboxes of a form, and the list of a role.
 
 use std::borrow::Cow;
 
@@ -13,6 +13,7 @@ use utoipa::ToSchema;
 use utoipa::openapi::request_body::RequestBody;
 
 use super::{Selected, entries};
+use crate::texts::Texts;
 
 /// Name of the checkboxes.
 const FIELD: &str = "permissions";
@@ -43,14 +44,14 @@ impl<T: DeserializeOwned + ToSchema + Send + 'static> Input for FormWithPermissi
     }
 }
 
-/// The checkboxes of one resource.
+/// The permissions of one resource.
 pub(super) struct Resource {
     pub(super) title: String,
-    pub(super) actions: Vec<Checkbox>,
+    pub(super) actions: Vec<Action>,
 }
 
-/// The checkbox of one permission.
-pub(super) struct Checkbox {
+/// One permission of a resource.
+pub(super) struct Action {
     pub(super) permission: String,
     pub(super) label: String,
     pub(super) is_checked: bool,
@@ -81,21 +82,45 @@ pub(super) async fn checkboxes(selected: &Selected, chosen: &str) -> Result<Vec<
             offered.push(permission.clone());
         }
     }
+    Ok(grouped(t, &offered, &chosen))
+}
+
+/// Returns the permissions of a role in the order of their titles. Names that a tenant has defined come last.
+pub(super) fn listed(t: &Texts, mut permissions: Vec<Permission>) -> Vec<Resource> {
+    permissions.sort_by_key(|permission| {
+        let (resource, action) = parts(permission);
+        (position(t.permission_resources, resource), position(t.permission_actions, action))
+    });
+    grouped(t, &permissions, &[])
+}
+
+/// Groups permissions by their resource.
+fn grouped(t: &Texts, permissions: &[Permission], chosen: &[Permission]) -> Vec<Resource> {
     let mut resources: Vec<Resource> = Vec::new();
-    for permission in &offered {
-        let (resource, action) = permission.as_str().split_once(':').unwrap_or(("*", "*"));
+    for permission in permissions {
+        let (resource, action) = parts(permission);
         let title = translated(t.permission_resources, resource);
-        let checkbox = Checkbox {
+        let action = Action {
             permission: permission.to_string(),
             label: translated(t.permission_actions, action),
             is_checked: chosen.contains(permission),
         };
         match resources.iter_mut().find(|known| known.title == title) {
-            Some(known) => known.actions.push(checkbox),
-            None => resources.push(Resource { title, actions: vec![checkbox] }),
+            Some(known) => known.actions.push(action),
+            None => resources.push(Resource { title, actions: vec![action] }),
         }
     }
-    Ok(resources)
+    resources
+}
+
+/// Returns the resource and the action.
+fn parts(permission: &Permission) -> (&str, &str) {
+    permission.as_str().split_once(':').unwrap_or(("*", "*"))
+}
+
+/// Returns the number of entries before a name in a text of the form that [`translated`] reads.
+fn position(titles: &str, name: &str) -> usize {
+    titles.split('|').take_while(|entry| entry.split('=').next() != Some(name)).count()
 }
 
 /// Finds a name in a text of the form `name=Title|other=Other title`. Names that a tenant has defined stay as they are.

@@ -60,7 +60,9 @@ struct RoleRow {
     title: String,
     description: String,
     members: String,
-    permissions: Vec<Permission>,
+    /// Number of permissions in words; `None` for a role that has all.
+    permission_count: Option<String>,
+    resources: Vec<Resource>,
     is_system: bool,
     /// Address of the page that changes the role; `None` for a system role.
     edit: Option<String>,
@@ -145,13 +147,16 @@ impl OrganizationForm for RoleForm {
         let row = |role: RoleInfo| {
             let is_custom = matches!(role.id, RoleId::Custom(_));
             let edit = || selected.address(PATH, &format!("&role={}", role.id));
+            let is_limited = !role.permissions.contains(&Permission::ALL);
+            let permission_count = count(t.role_permission_count, role.permissions.len());
             RoleRow {
                 id: role.id.to_string(),
                 title: role_title(t, role.id, &role.name).to_owned(),
                 // Those of system roles exist only in English.
                 description: if is_custom { role.description } else { String::new() },
                 members: count(t.organization_members, role.member_count as usize),
-                permissions: role.permissions,
+                permission_count: is_limited.then_some(permission_count),
+                resources: permissions::listed(t, role.permissions),
                 is_system: !is_custom,
                 edit: (is_custom && changes_roles).then(edit),
             }

@@ -85,18 +85,19 @@ texts! {
     member_transferred member_transfer_lead role_add role_assigned next_page invitations_title
     invitation_expires invitation_resend organization invitation_revoke invite_title invite_lead
     invite_message invite roles_hidden role roles_title role_new role_edit role_description
-    role_permissions role_permissions_hint role_permissions_invalid permission_resources
-    permission_actions role_delete role_system role_everything role_created role_saved role_deleted
-    name save settings_lead settings_saved settings_locked settings_domains settings_domains_hint
-    settings_ranges settings_ranges_hint settings_range_invalid settings_timeout
-    settings_timeout_hint settings_timeout_invalid settings_mfa settings_sso settings_connect
-    settings_connect_lead settings_connect_submit settings_connect_link settings_connect_open
-    settings_connect_once setup_groups_claim_invalid setup_done_title setup_done_lead
-    setup_saved_title setup_saved_lead setup_ended_title setup_ended_lead setup_required
-    setup_domain_invalid setup_issuer_invalid address_rejected problem_title stale_form not_found
-    unavailable broken unlisted_title unlisted_lead unlisted_hint bad_request fault_summary
-    email_invalid email_missing password_missing password_short password_long password_guessable
-    name_invalid credentials_hidden code_missing codes_locked not_allowed start_again
+    role_permissions role_permission_count role_permissions_hint role_permissions_invalid
+    permission_resources permission_actions role_delete role_system role_everything role_created
+    role_saved role_deleted name save settings_lead settings_saved settings_locked settings_domains
+    settings_domains_hint settings_ranges settings_ranges_hint settings_range_invalid
+    settings_timeout settings_timeout_hint settings_timeout_invalid settings_mfa settings_sso
+    settings_connect settings_connect_lead settings_connect_submit settings_connect_link
+    settings_connect_open settings_connect_once setup_groups_claim_invalid setup_done_title
+    setup_done_lead setup_saved_title setup_saved_lead setup_ended_title setup_ended_lead
+    setup_required setup_domain_invalid setup_issuer_invalid address_rejected problem_title
+    stale_form not_found not_found_title unavailable broken unlisted_title unlisted_lead
+    unlisted_hint bad_request fault_summary email_invalid email_missing password_missing
+    password_short password_long password_guessable name_invalid credentials_hidden code_missing
+    codes_locked not_allowed start_again
 }
 
 texts! {
