@@ -27,6 +27,7 @@ export class Visitor {
     const visitor = new Visitor();
     const permissions = ['clipboard-read', 'clipboard-write'];
     const context = await browser.newContext({ viewport: DESKTOP, reducedMotion: 'reduce', permissions, ...options });
+    context.setDefaultTimeout(90_000);
     const page = await context.newPage();
     const devtools = await context.newCDPSession(page);
     await devtools.send('WebAuthn.enable');

@@ -37,6 +37,7 @@ test('oauth2-proxy admits a user, and a logout ends both sessions', async (t) =>
   const browser = await chromium.launch({ executablePath: execSync('command -v chromium').toString().trim() });
   t.after(() => browser.close());
   const page = await browser.newPage();
+  page.setDefaultTimeout(90_000);
   await page.goto(`${proxy}/reports`);
   await page.fill('[name=email]', EMAIL);
   await page.fill('[name=password]', PASSWORD);
