@@ -53,7 +53,8 @@ async fn one_login_and_one_logout_serve_two_applications_and_the_account_page() 
     let in_forum = session_of(&node, &browser, &forum).await;
     browser.open("/ui/account").await;
     browser.expect_heading("Your account").await;
-    assert_eq!(browser.text().await.matches("· Application").count(), 2);
+    let text = browser.text().await;
+    assert_eq!(text.split_whitespace().filter(|word| *word == "Application").count(), 2, "{text}");
 
     in_shop.log_out().await.expect_ok(200);
     in_forum.expect_revoked().await;
