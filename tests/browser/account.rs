@@ -291,6 +291,8 @@ async fn the_account_pages_work_in_a_browser_and_have_no_accessibility_violation
     has_no_barriers(&browser, "the enrolment of an app").await;
     let secret = browser.run_script("return document.querySelector('code').textContent").await;
     let mut app = App::with_secret(secret.as_str().expect("a secret"));
+    // The first code is that of the previous step, and can expire while a slow browser types it.
+    app.code().await;
     browser.fill("code", &app.code().await).await;
     let double_click =
         "const button = document.querySelector('[value=enable]'); button.click(); button.click();";

@@ -299,7 +299,8 @@ async fn the_pages_of_an_organization_have_no_accessibility_violations() {
         .await;
     browser.press("Create role").await;
     browser.expect_text("Role Editor created.").await;
-    let last = "return document.querySelector('tbody tr:last-child .tags').innerText.split(/\\s+/)";
+    let last =
+        "return [...document.querySelectorAll('tr:last-child dd span')].map(one => one.title)";
     assert_eq!(browser.run_script(last).await, json!(["content:read", "content:write"]));
     for path in [ORGANIZATIONS, MEMBERS, MEMBER, ROLES, SETTINGS] {
         browser.open(&format!("{path}?organization={acme}&user={}", bob.id)).await;
