@@ -65,7 +65,7 @@ test('user', async () => {
   await save('Profile', { 'Last name': 'Murray' });
   await save('Metadata', { 'User metadata': '{"plan": "pro"}' });
   assert.deepEqual((await current()).metadata, { plan: 'pro' });
-  await act('Send mail', { 'Magic link': true });
+  await act('Send email', { 'Magic link': true });
   await act('End session');
   await visitor.see('Ends 1 session.');
   await act('End all sessions');
@@ -87,7 +87,7 @@ test('organization', async () => {
   await act('Change role', { Role: { option: 'Billing' } }, visitor.row('Amara'));
   await visitor.row('Amara').getByText('Billing').waitFor();
   await act('Remove', {}, visitor.row('Amara'));
-  await act('Invite member', { 'Email address': 'new@globex.example', Role: { option: 'Admin' } });
+  await act('Invite member', { 'Email address': 'new@globex.example', Role: { option: 'Administrator' } });
   await open(`${path}/invitations`);
   await act('Resend', {}, visitor.row('new@globex.example'));
   await act('Revoke', {}, visitor.row('new@globex.example'));
@@ -172,7 +172,7 @@ test('sign-in and branding', async () => {
   await page.frameLocator('iframe').getByText('Umbrella').first().waitFor();
   assert.equal((await api('GET /tenant')).settings.mail.brand, 'Acme');
   await save('Brand', {});
-  await page.locator('.segments').getByText('Mail').click();
+  await page.locator('.segments').getByText('Email').click();
   await page.frameLocator('iframe[src*="page=mail"]').getByText('Umbrella').first().waitFor();
   await act('Restore defaults');
   assert.equal((await api('GET /tenant')).settings.mail.brand, '');
@@ -239,7 +239,7 @@ test('tenants, cluster, backup and mail', async () => {
   await open('mail');
   await visitor.button('Details').click();
   await page.frameLocator('iframe').getByRole('link').first().waitFor();
-  assert.match(await act('Send test mail'), /not delivered/);
+  assert.match(await act('Send test email'), /not delivered/);
 
   await visitor.button('Sign out').click();
   await page.waitForURL('**/console/sign-in');

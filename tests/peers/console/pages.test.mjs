@@ -180,7 +180,7 @@ test('a viewer sees each page of the tenant, and each forbidden action names its
   });
   await viewer.open(`${data.tenant.id}/users/${data.user.id}`);
   assert.equal(await viewer.button('Unlock').getAttribute('title'), 'Requires the role Support.');
-  assert.equal(await viewer.button('Delete user').getAttribute('title'), 'Requires the role Admin.');
+  assert.equal(await viewer.button('Delete user').getAttribute('title'), 'Requires the role Administrator.');
   await viewer.check('user');
   await viewer.open(`${data.tenant.id}/cluster`);
   await viewer.see('Requires the role Operator.');

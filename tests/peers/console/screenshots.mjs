@@ -3,6 +3,7 @@
  * and dark, at 1280 and 390 px.
  */
 
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
 import { DESKTOP, launch, PHONE, Visitor } from './browser.mjs';
@@ -15,6 +16,8 @@ const browser = await launch();
 const data = await seed(node, 'acme');
 await createBackup(node);
 const visitor = await Visitor.signIn(browser, node);
+// The font of the system differs between machines.
+await visitor.page.evaluate(() => (document.body.style.fontFamily = '"Liberation Sans", Arial, sans-serif'));
 
 async function save(path, name, { colorScheme = 'light', viewport = DESKTOP, fullPage = false } = {}) {
   await visitor.page.emulateMedia({ colorScheme });
@@ -39,5 +42,8 @@ if (directory) {
   await save(image('users'), 'users');
   await save(image('user'), `users/${data.user.id}`);
   await save(image('cluster'), 'cluster', { colorScheme: 'dark' });
+  // 256 colours need a third of the bytes.
+  const images = ['overview', 'users', 'user', 'cluster'].map(image);
+  execFileSync('pngquant', ['--force', '--nofs', '--ext', '.png', ...images]);
 }
 await browser.close();

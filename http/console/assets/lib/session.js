@@ -10,7 +10,12 @@ import { route } from './router.js';
 const RANKS = ['viewer', 'support', 'admin', 'operator'];
 
 /** @type {Record<AdminRole, string>} */
-export const ROLE_NAMES = { viewer: t('Viewer'), support: t('Support'), admin: t('Admin'), operator: t('Operator') };
+export const ROLE_NAMES = {
+  viewer: t('Viewer'),
+  support: t('Support'),
+  admin: t('Administrator'),
+  operator: t('Operator'),
+};
 
 export const session = { administrator: /** @type {Administrator | undefined} */ (undefined) };
 

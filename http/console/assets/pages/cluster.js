@@ -40,7 +40,7 @@ const resumeDeliveries = action({
   operation: 'POST /admin/cluster/resume',
   role: 'operator',
   label: t('Resume'),
-  description: t('Sends the waiting webhooks and mails. Do this only if the former cluster has stopped.'),
+  description: t('Sends the waiting webhooks and emails. Do this only if the former cluster has stopped.'),
   success: t('Deliveries resumed.'),
 });
 
@@ -74,9 +74,10 @@ function Verdict({ cluster: { health, toleratedFailures, nodes, shards, replicas
   // The last response may be older than the outage.
   const state = useStore(outage) ? 'unavailable' : health;
   const { tone, icon, label } = VERDICTS[state];
+  const noTolerance = nodes.length === 1 ? t('single node') : t('tolerates no failure');
   const tolerance = toleratedFailures
     ? plural(toleratedFailures, 'tolerates {count} failure', 'tolerates {count} failures')
-    : t('tolerates no failure');
+    : noTolerance;
   const summary = [
     plural(nodes.length, '{count} node', '{count} nodes'),
     plural(shards.length, '{count} shard', '{count} shards'),
@@ -94,7 +95,7 @@ function Verdict({ cluster: { health, toleratedFailures, nodes, shards, replicas
     ${warnings.length > 0 && html`<${Notice} tone="warn">${warnings.map((warning) => html`<p>${warning}</p>`)}<//>`}
     ${
       deliveriesPausedAt &&
-      html`<${Notice} tone="warn" action=${resume}><p>${t('Webhooks and mail are paused since the restore.')}</p><//>`
+      html`<${Notice} tone="warn" action=${resume}><p>${t('Webhooks and emails are paused since the restore.')}</p><//>`
     }`;
 }
 

@@ -20,7 +20,7 @@ import { action, fill, formatNumber, html, request, session, t, useQuery } from 
 
 /** @type {Column<Api.OutboxMail>[]} */
 const COLUMNS = [
-  { label: t('Mail'), cell: (mail) => subject({ icon: 'mail', name: mail.subject, detail: mail.to }) },
+  { label: t('Email'), cell: (mail) => subject({ icon: 'mail', name: mail.subject, detail: mail.to }) },
   { label: t('Tenant'), cell: (mail) => html`<code>${mail.tenantId}</code>` },
   { label: t('Created'), cell: (mail) => time(mail.createdAt) },
   { label: t('Actions'), isActions: true, cell: ({ links: [first] }) => first && openLink(first, t('Open link')) },
@@ -33,13 +33,13 @@ export function Mail({ params: { cursor } }) {
   const sendTest = action({
     operation: 'POST /admin/mail/test',
     role: 'operator',
-    label: t('Send test mail'),
+    label: t('Send test email'),
     icon: 'send',
     initial: { to: session.administrator?.email },
     fields: [{ name: 'to', label: t('Email address'), type: 'email', isRequired: true }],
     result: ({ delivered, reply }) => html`
       <${Notice} tone=${delivered ? 'good' : 'bad'}>
-        ${delivered ? t('The mail server has accepted the mail.') : t('The mail was not delivered.')}
+        ${delivered ? t('The mail server has accepted the email.') : t('The email was not delivered.')}
       <//>
       <${CodeBlock} code=${reply} />`,
   });
@@ -47,7 +47,7 @@ export function Mail({ params: { cursor } }) {
   return html`
     <${Page} title=${t('Mail')} lead=${lead} actions=${actionButton(sendTest, 'primary')}>
       ${loaded(server, serverState)}
-      <${Card} title=${t('Outbox')} description=${t('Mails stay here while no mail server is configured.')}>
+      <${Card} title=${t('Outbox')} description=${t('Emails stay here while no mail server is configured.')}>
         ${table({
           query: outbox,
           rows: outbox.data?.mails,
@@ -68,7 +68,7 @@ export function Mail({ params: { cursor } }) {
 function serverState({ host, from, waiting, failingSince, lastError }) {
   const state = failingSince ? status('bad', t('Failing')) : status('good', t('Healthy'));
   const setting = html`<code>mail.smtp_url</code>`;
-  const missing = fill(t('Users receive no mail until you set {setting} in the configuration.'), { setting });
+  const missing = fill(t('Users receive no emails until you set {setting} in the configuration.'), { setting });
   const failing = fill(t('Deliveries began to fail {time}. Janua retries them.'), { time: time(failingSince) });
   return html`
     ${!host && html`<${Notice} tone="warn"><p>${missing}</p><//>`}

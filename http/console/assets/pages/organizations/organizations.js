@@ -271,7 +271,7 @@ function invite(orgId, roles) {
     fields: [
       { name: 'email', label: t('Email address'), type: 'email', isRequired: true },
       { name: 'role', label: t('Role'), type: 'select', choices: roleChoices(roles) },
-      { name: 'message', label: t('Message'), type: 'textarea', hint: t('Optional. It appears in the mail.') },
+      { name: 'message', label: t('Message'), type: 'textarea', hint: t('Optional. It appears in the email.') },
     ],
     success: ({ email }) => t('Invitation sent to {email}.', { email }),
   });

@@ -7,7 +7,7 @@ import { action, html, request, t, useQuery } from '../../lib/index.js';
 
 const SYSTEM_ROLES = new Map([
   ['owner', t('Owner')],
-  ['admin', t('Admin')],
+  ['admin', t('Administrator')],
   ['member', t('Member')],
   ['viewer', t('Viewer')],
 ]);

@@ -98,7 +98,7 @@ function createSetupLink(orgId) {
     label: t('Create setup link'),
     description: t('Whoever has the link can set up single sign-on and directory sync for this organization.'),
     fields: [
-      { name: 'email', label: t('Email address'), type: 'email', hint: t('Optional. The link is also mailed to it.') },
+      { name: 'email', label: t('Email address'), type: 'email', hint: t('Optional. The link is also emailed to it.') },
     ],
     result: ({ url, expiresAt }) => html`
       <${Secret} label=${t('Setup link')} value=${url} />

@@ -74,10 +74,10 @@ function warnings({ mailServer }, isChecklistHidden, webhooks) {
     return html`<${Notice} tone="warn" action=${action}><p>${text}</p><//>`;
   };
   return [
-    mailServer === 'failing' && warning(t('The mail server fails. Users receive no mail.'), mail),
+    mailServer === 'failing' && warning(t('The mail server fails. Users receive no emails.'), mail),
     mailServer === 'none' &&
       isChecklistHidden &&
-      warning(t('No mail server is configured. Users receive no mail.'), mail),
+      warning(t('No mail server is configured. Users receive no emails.'), mail),
     failing > 0 && warning(plural(failing, '{count} webhook is failing.', '{count} webhooks are failing.'), 'webhooks'),
   ];
 }
@@ -214,10 +214,10 @@ function mailStep({ mailServer }) {
   const isDone = mailServer !== 'none';
   const setting = html`<code>mail.smtp_url</code>`;
   return {
-    title: t('Send mail'),
+    title: t('Send email'),
     text: isDone
       ? t('A mail server is configured.')
-      : fill(t('An operator sets {setting} in the configuration. Until then, mails stay in the outbox.'), { setting }),
+      : fill(t('An operator sets {setting} in the configuration. Until then, emails stay in the outbox.'), { setting }),
     isDone,
     button: allows('operator') && html`<a class="button plain small" href=${link('mail')}>${t('Open outbox')}</a>`,
   };
@@ -227,7 +227,7 @@ function mailStep({ mailServer }) {
 function brandingStep({ settings: { mail, branding } }) {
   return {
     title: t('Add your brand'),
-    text: t('Show your name, logo and colour on pages and in mails.'),
+    text: t('Show your name, logo and colour on pages and in emails.'),
     isDone: Boolean(mail.brand || branding.logoUrl || branding.primaryColor),
     button: html`<a class="button plain small" href=${link('branding')}>${t('Customize')}</a>`,
   };

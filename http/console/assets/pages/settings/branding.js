@@ -47,11 +47,11 @@ export function Branding({ tenant, params }) {
 
   const save = saveSection(tenant, { title: t('Brand'), fields: FIELDS, showsDefaults: false });
   const switches = html`
-    ${segments('preview', page, { 'sign-in': t('Page'), mail: t('Mail') })}
+    ${segments('preview', page, { 'sign-in': t('Page'), mail: t('Email') })}
     ${segments('scheme', scheme, { light: t('Light'), dark: t('Dark') })}`;
   // A new frame for each address keeps the previews out of the browser's history.
   return html`
-    <${Page} title=${t('Branding')} lead=${t('The look of the hosted pages and of mails.')}>
+    <${Page} title=${t('Branding')} lead=${t('The look of the hosted pages and of emails.')}>
       <div class="columns">
         <div class="stack">
           <${FormCard} action=${save} onChange=${setValues} />

@@ -76,7 +76,7 @@ const createUser = action({
       name: 'password',
       label: t('Password'),
       type: 'password',
-      hint: t('Without a password, the user signs in by mail.'),
+      hint: t('Without a password, the user signs in by email.'),
     },
     { name: 'emailVerified', label: t('Mark the address as verified'), type: 'checkbox' },
   ],
