@@ -33,7 +33,7 @@ async fn a_passkey_is_added_and_signs_its_owner_in_without_an_address() {
     browser.press("Add a passkey").await;
     browser.expect_text("The passkey was added.").await;
     assert!(!browser.text().await.contains("You have no passkeys yet."));
-    browser.press("Your account").await;
+    browser.open("/ui/account").await;
     browser.press("Sign out").await;
     browser.expect_heading("You are signed out").await;
 

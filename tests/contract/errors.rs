@@ -103,11 +103,13 @@ async fn of_tenants() -> Vec<(u16, String)> {
     let operator = node.keys().operator;
     let default = node.api.request(Method::POST, "/admin/tenants").bearer_auth(&operator);
     let backup = node.api.request(Method::GET, "/admin/backup").bearer_auth(&operator);
+    let outdated = node.server(Method::PATCH, "/tenant").header("If-Match", "\"outdated\"");
     node.configure(json!({ "requireVerifiedEmail": true })).await;
     vec![
         met(node.api.login(&alice.email, PASSWORD).await),
         met(answer(default.json(&json!({ "slug": "default" }))).await),
         met(answer(backup).await),
+        met(answer(outdated.json(&json!({ "name": "Other" }))).await),
         met(answer(request.header("X-Tenant-ID", "ten_other")).await),
         met(answer(alice.session.request(Method::GET, "/admin/tenants/default")).await),
     ]

@@ -230,5 +230,5 @@ async fn a_later_import_reports_a_second_factor_that_it_cannot_apply_and_restore
     assert!(import(&server, &[line.clone()]).await["errors"].to_string().contains("totpSecret"));
     delete().await;
     assert_eq!(import(&server, &[line]).await["errors"][0]["code"], "resource_not_found");
-    assert_eq!(user(&server, "1").await, Value::Null);
+    assert_eq!(get(&server, "/users").await.json()["data"]["totalCount"], 0);
 }

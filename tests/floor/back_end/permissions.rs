@@ -152,10 +152,10 @@ async fn a_permission_of_the_product_opens_no_endpoint() {
         let definition = json!({ "id": id, "name": "Support", "roles": ["member"] });
         product.call("POST /permissions", definition).await
     };
-    for id in ["users:write", "webhooks:write"] {
+    for id in ["users:write", "webhooks:write", "users:support", "tenant:write"] {
         assert_eq!(define(id).await.status, 409, "{id}");
     }
-    data(define("users:support").await);
+    data(define("users:help").await);
     let reset = format!("DELETE /users/{}/mfa", product.alice.id);
     assert_eq!(product.send(&product.bob.token, &reset, json!({})).await.status, 403);
 }

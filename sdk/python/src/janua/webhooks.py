@@ -49,7 +49,7 @@ def verify_webhook(
             if not timestamp.isdecimal() or abs(time.time() - int(timestamp)) > tolerance:
                 raise InvalidSignatureError("The webhook is too old")
             # A test event is not in the log, so it has no position there.
-            return cast(JanuaEvent, Event.model_validate({"sequence": 0, **json.loads(body)}))
+            return cast(JanuaEvent, Event.model_validate({"sequence": 0, "epoch": 0, **json.loads(body)}))
     raise InvalidSignatureError("The signature does not match")
 
 
