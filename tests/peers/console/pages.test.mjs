@@ -128,7 +128,7 @@ test('a failed page shows message and request id, and tries again', async (conte
   await intercept(context, (route) => route.fulfill({ status: 500, json, headers: { 'X-Request-ID': 'req_42' } }));
   await each(LOADING, async (route) => {
     await visitor.open(route);
-    assert.match(await page.getByRole('alert').first().innerText(), /The disk is on fire.*req_42.*Try again/s, route);
+    assert.match(await page.getByRole('alert').first().innerText(), /The disk is on fire.*req_42.*Try again/s);
     await visitor.check(route, /status of 500/);
   });
   await page.unrouteAll();

@@ -19,7 +19,9 @@ const TIMEOUT_MS = 5000;
 export const outage = new Store(/** @type {Outage | undefined} */ (undefined));
 
 export async function checkHealth() {
-  const found = await findOutage();
+  let found = await findOutage();
+  // One lost request must not disable the console.
+  if (found && !found.unreachable) found = await findOutage();
   if (JSON.stringify(found) !== JSON.stringify(outage.value)) outage.set(found);
 }
 
