@@ -4,13 +4,16 @@
 //! its own replica, so that the stream continues while leaders change. If that node has no replica, the leader delivers
 //! them through it.
 
+use std::time::Duration;
+
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 use http::header::CONTENT_TYPE;
-use http::{HeaderName, HeaderValue};
+use http::{Extensions, HeaderName, HeaderValue};
 use janua_actors::capability::audit::{EventStream, StreamRequest};
+use janua_actors::error::RequestError;
 use janua_state::capability::audit;
 use janua_state::event::{Event, EventType};
 use utoipa::openapi::schema::{SchemaType, Type};
@@ -69,6 +72,19 @@ pub(crate) fn relay(app: &App, response: &mut Response) {
         && let Body::Stream(messages, held) = std::mem::take(response.body_mut())
     {
         *response.body_mut() = Body::Stream(messages.take_until(app.streams_end()).boxed(), held);
+    }
+}
+
+/// Marks a request whose connection is among the last free ones, and must not become an event stream.
+#[derive(Clone, Copy)]
+pub(crate) struct NoStream;
+
+/// Rejects the event stream in the response to a request with `NoStream`.
+pub(crate) fn require_room(request: &Extensions, response: &mut Response) {
+    if request.get::<NoStream>().is_some() && is_open(response) {
+        metrics::counter!("janua_http_connections_refused_total", "reason" => "stream")
+            .increment(1);
+        reject(response, RequestError::Overloaded { retry_after: Duration::from_secs(5) }.into());
     }
 }
 

@@ -145,6 +145,7 @@ where
     };
     event_stream::open(app, &mut response);
     session_stream::open(app, &mut response);
+    event_stream::require_room(&head.extensions, &mut response);
     finish(app, &request, &mut response);
     if head.version == Version::HTTP_2 {
         // HTTP/2 closes connections with GOAWAY and forbids this header (RFC 9113 §8.2.2).

@@ -1,9 +1,11 @@
-//! One login for the account page and all applications, in a real browser.
+//! One login for the account page and all applications.
 
+use janua_pages::form::browser_binding;
 use janua_tests::chromium::Browser;
 use janua_tests::node::answer;
 use janua_tests::server::Server;
 use janua_tests::users::PASSWORD;
+use janua_tests::visitor::Visitor;
 use janua_tests::{Node, Session, User};
 use reqwest::Method;
 use serde_json::json;
@@ -85,4 +87,37 @@ async fn an_owner_with_110_permissions_stays_signed_in() {
     browser.press("Sign out").await;
     browser.expect_heading("You are signed out").await;
     session.expect_revoked().await;
+}
+
+#[tokio::test]
+async fn a_copied_cookie_ends_with_the_other_sessions() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
+    visitor.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
+    let change = [("currentPassword", PASSWORD), ("password", "Another-long-river-28!")];
+    for (page, fields) in
+        [("/ui/account", &[("action", "end-others")][..]), ("/ui/password", &change)]
+    {
+        let mut copy = visitor.clone();
+        copy.expect_signed_in().await;
+        visitor.go_to(page).await;
+        visitor.submit(page, fields).await;
+        visitor.expect_heading("Your account");
+        copy.go_to("/ui/account").await;
+        copy.expect_heading("Sign in");
+    }
+}
+
+#[tokio::test]
+async fn a_link_to_the_callback_yields_no_code() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    let [shop, _] = applications(&node).await;
+    let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
+    visitor.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
+    let binding = browser_binding(visitor.cookie("janua-form").expect("a cookie"));
+    let state = format!("{binding}.redirect_uri%3D{}", callback(&shop));
+    visitor.go_to(&format!("/ui/callback?linked=1&state={state}")).await;
+    visitor.expect_text("Continue as");
 }

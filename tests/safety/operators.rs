@@ -149,6 +149,25 @@ async fn clients_cannot_block_the_admin_listener() {
 }
 
 #[tokio::test]
+async fn streams_leave_connections_for_other_requests() {
+    let setup = Node::with("http.max_connections", 30).with("sessions.streams", 30);
+    let node = setup.start().await;
+    let alice = node.register("alice").await;
+    let mut streams = Vec::new();
+    let rejected = loop {
+        let request = alice.session.request(Method::GET, "/sessions/current/stream");
+        let response = request.send().await.expect("a response");
+        if response.status() != 200 {
+            break response;
+        }
+        streams.push(response);
+    };
+    assert_eq!(rejected.status(), 503);
+    assert!(rejected.headers().contains_key("retry-after") && streams.len() > 20);
+    alice.session.expect_active().await;
+}
+
+#[tokio::test]
 async fn an_untrusted_proxy_is_logged_once() {
     let node = Node::start().await;
     for _ in 0..3 {

@@ -138,7 +138,7 @@ impl TenantRef {
         let access_token = self.access_token(&claims, context.idempotency.is_some()).await?;
         let tokens = Tokens { access_token, refresh_token, expires };
         let cookie = match context.hosted_login {
-            Some(_) => Some(self.session_cookie(&claims, &seed).await?),
+            Some(_) => Some(self.session_cookie(user, session, &seed).await?),
             None => None,
         };
         Ok(LoggedIn { profile, session, device, tokens, cookie, password_removed })

@@ -73,7 +73,7 @@ impl TenantRef {
             return Ok(Arc::new(active));
         }
         let activity = Activity { user, session, seen: now };
-        if !active.timeouts.newly_elapsed(&active.session, now).is_empty() {
+        if !active.timeouts.allows_lost_activity(&active.session, now) {
             return Box::pin(self.commit_activity(activity)).await.map(Arc::new);
         }
         if active.needs_activity(now) && self.report_activity(activity) {
@@ -101,9 +101,10 @@ impl TenantRef {
         Ok(ActiveSession { user, session, restriction, timeouts })
     }
 
-    /// Writes the first activity after the timeout of an organization.
+    /// Writes the first activity after a pause, for a session with an idle timeout.
     ///
-    /// Invariant: a timeout is committed before it is reported, so that no buffered activity revokes it.
+    /// Invariant: a timeout never elapses early, although a change of the leader drops buffered activity. An elapsed
+    /// timeout is committed before it is reported, so that no buffered activity revokes it.
     async fn commit_activity(&self, activity: Activity) -> Result<ActiveSession, RequestError> {
         let Activity { user, session, .. } = activity;
         self.propose(&Context::system(), RecordActivity { activity: vec![activity] }).await?;

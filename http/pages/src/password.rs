@@ -15,6 +15,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::account::confirmation::{current_password, needs_login};
+use super::account::end_other_sessions;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::Page;
@@ -81,7 +82,7 @@ async fn set(call: Call, Form(form): Form<PasswordForm>) -> Result<Raw, Error> {
         return page.continue_flow(&call, caller).await;
     }
     match set_password(&call, caller, &form).await {
-        Ok(()) if has_password => page.go_to_with("/ui/account", "done=password").map(Raw),
+        Ok(()) if has_password => end_other_sessions(&page, &call, "done=password").await,
         Ok(()) => page.continue_flow(&call, caller).await,
         Err(error) if needs_login(&error) => page.sign_in_again(),
         Err(error) => {

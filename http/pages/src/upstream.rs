@@ -199,6 +199,11 @@ async fn receive_callback(call: Call, _: Empty) -> Result<Raw, Error> {
         };
     }
     if parameter(&call.query, "linked").is_some() {
+        // Any site can send the browser here, so an application receives its code only through a form.
+        if page.frame.flow.return_to.is_none() && page.frame.flow.redirect.is_some() {
+            page.frame.flow.provider = None;
+            return page.go_to("/ui/sign-in").map(Raw);
+        }
         return linked(&mut page, &call).await;
     }
     let error = parameter(&call.query, "error").unwrap_or_default();

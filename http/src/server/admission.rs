@@ -10,6 +10,9 @@ use ipnet::IpNet;
 use crate::limits::key::Network;
 use crate::settings::Settings;
 
+/// Maximum number of connections that event streams leave to other requests. They leave at most a tenth.
+const MAX_RESERVE: usize = 256;
+
 /// Counter of open connections.
 pub struct Admission {
     max: usize,
@@ -59,6 +62,12 @@ impl Admission {
         permit.network = Some(network);
         drop(open);
         Some(permit)
+    }
+
+    /// True if a connection may become an event stream. Streams stay open without traffic, and could otherwise take all
+    /// connections from behind a proxy.
+    pub fn allows_stream(&self) -> bool {
+        self.all.load(Ordering::Relaxed) <= self.max - MAX_RESERVE.min(self.max / 10)
     }
 }
 

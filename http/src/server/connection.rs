@@ -99,10 +99,14 @@ where
     let service = service_fn(|request: Request<hyper::body::Incoming>| {
         let is_http2 = request.version() == Version::HTTP_2;
         let in_flight = requests.begin(is_http2);
+        let allows_stream = is_http2 || server.admission(kind).allows_stream();
         let app = Arc::clone(&server.app);
         async move {
             let expects_continue = request.headers().contains_key(EXPECT);
-            let (head, mut body) = request.into_parts();
+            let (mut head, mut body) = request.into_parts();
+            if !allows_stream {
+                head.extensions.insert(event_stream::NoStream);
+            }
             let request = Request::from_parts(head, &mut body);
             let mut response = pipeline::answer(&app, kind, peer, request).await;
             if !is_http2 && in_flight.is_next() && event_stream::is_open(&response) {

@@ -171,17 +171,20 @@ impl Server {
         }
     }
 
+    fn admission(&self, kind: Listener) -> &Arc<Admission> {
+        match kind {
+            Listener::Public | Listener::Internal => &self.admission,
+            Listener::Admin => &self.admin_admission,
+        }
+    }
+
     fn serve_connection(
         self: &Arc<Self>,
         stream: TcpStream,
         peer: std::net::IpAddr,
         kind: Listener,
     ) {
-        let admission = match kind {
-            Listener::Public | Listener::Internal => &self.admission,
-            Listener::Admin => &self.admin_admission,
-        };
-        let Some(permit) = admission.admit(peer) else { return };
+        let Some(permit) = self.admission(kind).admit(peer) else { return };
         let server = Arc::clone(self);
         self.spawn(async move {
             let _permit = permit;

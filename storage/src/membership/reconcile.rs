@@ -125,6 +125,10 @@ impl Inner {
         let successor =
             if let Step::TransferLeadership(successor) = step { Some(successor) } else { None };
         if let Err(problem) = take(shard, step).await {
+            // After a change of the leader, the new one continues.
+            if shard.members().is_none() {
+                return NEXT_CHECK;
+            }
             tracing::warn!(shard = shard.id().0, %problem, "the members of a shard could not be changed");
             if let Some(successor) = successor {
                 let (wait, _) =

@@ -157,6 +157,18 @@ async fn inactivity_ends_the_session_of_a_managed_member_and_the_access_of_a_gue
 }
 
 #[tokio::test]
+async fn activity_that_a_timeout_depends_on_is_written_before_the_response() {
+    let node = Node::start().await;
+    let alice = node.register("alice").await;
+    let organization = alice.session.creates_organization("Acme").await;
+    alice.session.sets_rules(&organization, json!({ "sessionTimeout": 10 })).await.expect_ok(200);
+    // The recorded activity covers a tenth of the timeout and two seconds.
+    tokio::time::sleep(Duration::from_millis(3200)).await;
+    let listed = alice.session.list().await;
+    assert_ne!(listed[0]["lastActiveAt"], listed[0]["createdAt"]);
+}
+
+#[tokio::test]
 async fn a_tenant_can_reserve_the_creation_of_organizations_for_servers() {
     let node = Node::start().await;
     let alice = node.register("alice").await;

@@ -9,7 +9,7 @@ use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::capability::sessions::{
-    BrowserLogin, Claims, PresentedCookie, RecordVisit, Session, Transfer,
+    BrowserLogin, PresentedCookie, RecordVisit, ReplaceCookie, Session, Transfer,
 };
 use janua_state::command::{ApplyError, Rejection};
 use zeroize::Zeroizing;
@@ -80,6 +80,19 @@ impl TenantRef {
         Ok(code)
     }
 
+    /// Ends all other sessions of a browser's user, and returns a new cookie. Copies of the old one are then invalid.
+    pub async fn replace_cookie(
+        &self,
+        context: &Context,
+        caller: &SessionCaller,
+    ) -> Result<SessionCookie, RequestError> {
+        let seed = Secret::new(Purpose::RefreshToken, self.number(), &self.0.node.clock.random());
+        let cookie = self.session_cookie(caller.user(), caller.session(), &seed).await?;
+        let replace = ReplaceCookie { cookie: SecretHash::of_bytes(&*cookie_secret(&seed)) };
+        self.propose(&context.for_step().by(caller), replace).await?;
+        Ok(cookie)
+    }
+
     /// Creates the part of a new session that binds it to the browser.
     pub(super) fn browser_login(&self, login: &HostedLogin, seed: &Secret) -> BrowserLogin {
         let presented =
@@ -93,13 +106,14 @@ impl TenantRef {
     /// without a request of the browser.
     pub(super) async fn session_cookie(
         &self,
-        claims: &Claims,
+        user: UserId,
+        session: SessionId,
         seed: &Secret,
     ) -> Result<SessionCookie, RequestError> {
         let tokens = &self.settings().await?.tokens;
         let ttl = Duration::from_secs(tokens.session_ttl);
         let lifetime = if tokens.sliding_session { MAX_COOKIE_LIFETIME } else { ttl };
-        let (user, session, secret) = (claims.user, claims.session, cookie_secret(seed));
+        let secret = cookie_secret(seed);
         let parts: [&[u8]; 3] = [user.as_bytes(), session.as_bytes(), &*secret];
         let mut text = Zeroizing::new(cookie_prefix(self.number()));
         URL_SAFE_NO_PAD.encode_string(Zeroizing::new(parts.concat()), &mut text);

@@ -160,7 +160,7 @@ fn register_labelled() {
     for actor in ["outbox_sender", "session", "tenant", "webhook", "webhooks"] {
         counter!("janua_actor_failures_total", "actor" => actor).absolute(0);
     }
-    for reason in ["address", "total"] {
+    for reason in ["address", "stream", "total"] {
         counter!("janua_http_connections_refused_total", "reason" => reason).absolute(0);
     }
     for outcome in ["delayed", "refused", "sender_rejected", "sent"] {

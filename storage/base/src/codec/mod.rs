@@ -4,6 +4,7 @@
 //! encoded example of every released format, and a test decodes them all.
 
 mod decoder;
+mod skipped;
 
 #[cfg(test)]
 mod tests;
@@ -12,6 +13,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use self::decoder::Decoder;
+pub use self::skipped::SkippedText;
 use crate::error::StorageError;
 
 /// Version of everything that has no version of its own.

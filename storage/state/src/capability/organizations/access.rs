@@ -59,10 +59,13 @@ impl View<'_> {
         organization: OrganizationId,
         user: UserId,
     ) -> Result<bool, StorageError> {
-        match self.get::<User>(user)? {
-            Some(user) => self.manages(organization, &user.profile.email),
-            None => Ok(false),
-        }
+        Ok(self.manager_of(user)? == Some(organization))
+    }
+
+    /// The organization that has verified the domain of a user's address.
+    pub(super) fn manager_of(&self, user: UserId) -> Result<Option<OrganizationId>, StorageError> {
+        let Some(user) = self.get::<User>(user)? else { return Ok(None) };
+        Ok(self.organization_by_address(&user.profile.email)?.map(|owner| owner.id))
     }
 }
 
@@ -162,8 +165,12 @@ pub(crate) fn membership_of_token(
             authorized => authorized.map(Some),
         };
     }
-    match select(&view.organizations_of(session.user)?, session.organization) {
-        Some((organization, member)) if meets_rules(view, organization, member, request)? => {
+    let memberships = view.rules_of(session.user)?;
+    let Some((selected, member)) = select(&memberships, session.organization) else {
+        return Ok(None);
+    };
+    match view.get::<Organization>(selected.id)? {
+        Some(organization) if meets_rules(view, &organization, member, request)? => {
             Ok(Some(member.clone()))
         }
         _ => Ok(None),
@@ -172,12 +179,15 @@ pub(crate) fn membership_of_token(
 
 /// Checks that the organization which manages a user accepts a login, or the refresh of a session.
 pub(crate) fn accept_login(view: &View<'_>, login: Authentication<'_>) -> Result<(), ApplyError> {
-    for (organization, member) in view.organizations_of(login.user)? {
-        if organization.settings.sso_required && view.manages_user(organization.id, login.user)? {
-            require_single_sign_on(view, &organization, &member, login)?;
-        }
+    let memberships = view.rules_of(login.user)?;
+    if !memberships.iter().any(|(organization, _)| organization.settings.sso_required) {
+        return Ok(());
     }
-    Ok(())
+    let manager = view.manager_of(login.user)?;
+    match memberships.iter().find(|(organization, _)| Some(organization.id) == manager) {
+        Some((organization, member)) => require_single_sign_on(view, organization, member, login),
+        None => Ok(()),
+    }
 }
 
 fn require_address(organization: &Organization, address: Option<IpAddr>) -> Result<(), Rejection> {
@@ -193,9 +203,9 @@ fn require_address(organization: &Organization, address: Option<IpAddr>) -> Resu
 
 /// Single sign-on is a login by a connection of the organization. While it has none, it is a login by a provider of
 /// the tenant. A managed owner may also use a passkey, so that a broken connection does not lock the account for ever.
-fn require_single_sign_on(
+fn require_single_sign_on<Text>(
     view: &View<'_>,
-    organization: &Organization,
+    organization: &Organization<Text>,
     member: &Member,
     login: Authentication<'_>,
 ) -> Result<(), ApplyError> {

@@ -5,9 +5,11 @@
 
 use std::collections::BTreeSet;
 
+use janua_base::codec::SkippedText;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::counts::{MemberCounts, RoleHolder};
@@ -290,10 +292,10 @@ impl Member {
 
 /// The membership with which a session acts if a request names no organization: the selected one, else the only one.
 /// A hidden membership does not count.
-pub fn select(
-    memberships: &[(Organization, Member)],
+pub fn select<Text>(
+    memberships: &[(Organization<Text>, Member)],
     selected: Option<OrganizationId>,
-) -> Option<&(Organization, Member)> {
+) -> Option<&(Organization<Text>, Member)> {
     let mut known = memberships.iter().filter(|(_, member)| member.admission != Admission::Hidden);
     let chosen = known.clone().find(|(organization, _)| Some(organization.id) == selected);
     chosen.or_else(|| known.next().filter(|_| known.next().is_none()))
@@ -315,6 +317,21 @@ impl View<'_> {
         &self,
         user: UserId,
     ) -> Result<Vec<(Organization, Member)>, StorageError> {
+        self.read_memberships(user)
+    }
+
+    /// The same without the texts of the organizations, for the rules that each request of a session checks.
+    pub(super) fn rules_of(
+        &self,
+        user: UserId,
+    ) -> Result<Vec<(Organization<SkippedText>, Member)>, StorageError> {
+        self.read_memberships(user)
+    }
+
+    fn read_memberships<Text: Serialize + DeserializeOwned>(
+        &self,
+        user: UserId,
+    ) -> Result<Vec<(Organization<Text>, Member)>, StorageError> {
         let mut found = Vec::new();
         for id in self.organization_ids(user)? {
             let (organization, member) = (self.get(id)?, self.get::<Member>((id, user))?);

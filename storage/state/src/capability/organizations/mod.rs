@@ -19,6 +19,7 @@ mod timeouts;
 pub(crate) mod withdrawal;
 
 use janua_base::ids::OrganizationId;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 pub use authors::Credential;
@@ -198,39 +199,41 @@ janua_base::declare_ids! {
     InvitationId = "inv_";
 }
 
-/// An organization.
+/// An organization. With [`SkippedText`] as `Text`, reading it is cheap however large its owner has made it.
+///
+/// [`SkippedText`]: janua_base::codec::SkippedText
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Organization {
+pub struct Organization<Text = String> {
     /// Permanent id of the organization.
     pub id: OrganizationId,
     /// Display name of the organization.
-    pub name: String,
+    pub name: Text,
     /// Name of the organization in URLs, unique in the tenant.
-    pub slug: String,
+    pub slug: Text,
     /// The main domain of the organization, as its owner has entered it.
-    pub domain: Option<String>,
+    pub domain: Option<Text>,
     /// URL of its logo.
-    pub logo: Option<String>,
+    pub logo: Option<Text>,
     /// Name of its subscription plan.
-    pub plan: String,
-    pub subscription_status: String,
+    pub plan: Text,
+    pub subscription_status: Text,
     /// Id in the tenant's application, unique in the tenant.
-    pub external_id: Option<String>,
+    pub external_id: Option<Text>,
     /// A JSON object in text form.
-    pub metadata: String,
+    pub metadata: Text,
     /// The number of members at which nobody else can join.
     pub max_members: Option<u32>,
     /// The rules for its members.
-    pub settings: Settings,
+    pub settings: Settings<Text>,
     /// Time of creation.
     pub created: Timestamp,
 }
 
 /// The rules for the members of an organization.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Settings {
+pub struct Settings<Text = String> {
     /// The domains whose addresses may join. Any address may join if there are none.
-    pub allowed_domains: Vec<String>,
+    pub allowed_domains: Vec<Text>,
     /// True if members sign in by single sign-on only.
     pub sso_required: bool,
     /// True if members need a second factor.
@@ -240,10 +243,10 @@ pub struct Settings {
     /// Time of the last change of `session_timeout`.
     pub session_timeout_changed: Option<Timestamp>,
     /// The address ranges (CIDR) from which members may act. Every address is allowed if there are none.
-    pub allowed_ip_ranges: Vec<String>,
+    pub allowed_ip_ranges: Vec<Text>,
 }
 
-impl Record for Organization {
+impl<Text: Serialize + DeserializeOwned> Record for Organization<Text> {
     const KIND: u8 = 23;
     type Key<'a> = OrganizationId;
 }

@@ -32,14 +32,18 @@ impl Timeout {
         organization: &Organization,
         member: &Member,
     ) -> Result<Option<Self>, StorageError> {
-        let Some(seconds) = organization.settings.session_timeout else { return Ok(None) };
+        let Some(timeout) = Self::of_guest(organization, member) else { return Ok(None) };
+        Ok(Some(Self { is_managed: view.manages_user(organization.id, member.user)?, ..timeout }))
+    }
+
+    fn of_guest<Text>(organization: &Organization<Text>, member: &Member) -> Option<Self> {
         let changed = organization.settings.session_timeout_changed;
-        Ok(Some(Self {
+        Some(Self {
             organization: organization.id,
-            duration_ms: u64::from(seconds) * 1000,
+            duration_ms: u64::from(organization.settings.session_timeout?) * 1000,
             since: changed.map_or(member.joined, |changed| changed.max(member.joined)),
-            is_managed: view.manages_user(organization.id, member.user)?,
-        }))
+            is_managed: false,
+        })
     }
 
     fn resolution(&self) -> u64 {
@@ -83,8 +87,12 @@ impl Timeouts {
     /// Reads the timeouts of a user.
     pub fn of(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
         let mut timeouts = Vec::new();
-        for (organization, member) in view.organizations_of(user)? {
-            timeouts.extend(Timeout::of(view, &organization, &member)?);
+        for (organization, member) in view.rules_of(user)? {
+            timeouts.extend(Timeout::of_guest(&organization, &member));
+        }
+        let manager = if timeouts.is_empty() { None } else { view.manager_of(user)? };
+        for timeout in &mut timeouts {
+            timeout.is_managed = manager == Some(timeout.organization);
         }
         Ok(Self(timeouts))
     }
@@ -106,8 +114,16 @@ impl Timeouts {
         self.end(session) <= now
     }
 
+    /// True if no timeout elapses early, even if an activity at `now` is never recorded.
+    pub fn allows_lost_activity(&self, session: &Session, now: Timestamp) -> bool {
+        self.0.iter().all(|timeout| {
+            session.timed_out.contains(&timeout.organization)
+                || timeout.deadline(session).0 >= now.0.saturating_add(timeout.duration_ms)
+        })
+    }
+
     /// The organizations whose timeout has elapsed, and which the session does not list yet.
-    pub fn newly_elapsed(&self, session: &Session, now: Timestamp) -> Vec<OrganizationId> {
+    pub(crate) fn newly_elapsed(&self, session: &Session, now: Timestamp) -> Vec<OrganizationId> {
         let elapsed = self.0.iter().filter(|timeout| timeout.has_elapsed(session, now));
         let organizations = elapsed.map(|timeout| timeout.organization);
         organizations.filter(|organization| !session.timed_out.contains(organization)).collect()

@@ -11,7 +11,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{EndReason, Session, end};
+use super::{EndReason, RevokeOthers, Session, end};
 use crate::capability::organizations::Timeouts;
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::users::User;
@@ -88,7 +88,7 @@ impl BrowserLogin {
         let (cookie, visited) = (self.cookie, context.now);
         let mut browser =
             Browser { cookie, previous_cookie: None, visited, applications: Vec::new() };
-        match self.former_session(context)? {
+        match self.former_session(context, session.user)? {
             Some(former) if session.restricts(&context.view(), &former)? => {
                 browser.applications.push(former.id);
             }
@@ -116,20 +116,47 @@ impl BrowserLogin {
         Ok(is_continued)
     }
 
+    /// Reads the session of the presented cookie. A replaced cookie counts only for a login of the same user.
     fn former_session(
         &self,
         context: &ApplyContext<'_, '_>,
+        new_user: UserId,
     ) -> Result<Option<Session>, StorageError> {
         let Some(PresentedCookie { user, session, hash }) = self.presented else { return Ok(None) };
         let matches = |session: &Session, browser: &Browser| {
             let is_recent = context.now.since(session.authenticated) <= PREVIOUS_COOKIE_GRACE;
-            browser.cookie == hash || (is_recent && browser.previous_cookie == Some(hash))
+            let is_repeated = is_recent && user == new_user;
+            browser.cookie == hash || (is_repeated && browser.previous_cookie == Some(hash))
         };
         let timeouts = Timeouts::of(&context.view(), user)?;
         Ok(context.get::<Session>((user, session))?.filter(|session| {
             session.as_browser().is_some_and(|browser| matches(session, browser))
                 && !timeouts.has_ended(session, context.now)
         }))
+    }
+}
+
+/// Replaces the cookie of the current browser, and ends all other sessions of its user.
+///
+/// Invariant: neither a copy of the old cookie nor a session that it has obtained remains valid.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReplaceCookie {
+    /// Hash of the new cookie's secret.
+    pub cookie: SecretHash,
+}
+
+impl Command for ReplaceCookie {
+    const NAME: &'static str = "sessions.replace_cookie";
+    type Reply = ();
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        let mut session = context.session()?;
+        let Holder::Browser(browser) = &mut session.holder else {
+            return Err(Rejection::InvalidToken.into());
+        };
+        (browser.cookie, browser.previous_cookie) = (self.cookie, None);
+        session.save(context)?;
+        RevokeOthers.apply(context).map(drop)
     }
 }
 
@@ -243,10 +270,10 @@ impl Session {
     pub(super) fn extend_browser(
         &self,
         context: &mut ApplyContext<'_, '_>,
+        timeouts: &Timeouts,
     ) -> Result<(), StorageError> {
         let Some(mut browser) = self.read_browser(&context.view())? else { return Ok(()) };
-        let timeouts = Timeouts::of(&context.view(), self.user)?;
-        if browser.extend(&timeouts, self.last_active, self.expires) {
+        if browser.extend(timeouts, self.last_active, self.expires) {
             context.put::<Self>((browser.user, browser.id), &browser)?;
         }
         Ok(())

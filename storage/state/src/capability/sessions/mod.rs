@@ -10,7 +10,7 @@ mod transfer;
 
 use serde::{Deserialize, Serialize};
 
-pub use browser::{Browser, BrowserLogin, Holder, PresentedCookie, RecordVisit};
+pub use browser::{Browser, BrowserLogin, Holder, PresentedCookie, RecordVisit, ReplaceCookie};
 pub use end::{EndAll, EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
 pub(crate) use end::{end_all, end_restricted, revoke};
 pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshedSession, Rotation};
@@ -28,7 +28,7 @@ use super::{Capability, CommandType, Hooks, RecordType, TokenType};
 use crate::capability::organizations::Timeouts;
 use crate::capability::organizations::access::{self, SessionRequest};
 use crate::capability::roles::Grants;
-use crate::capability::users::User;
+use crate::capability::users::{Activity, User};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::{EventType, Origin};
 use crate::event_type::details::{EMAIL, METHOD, PROVIDER, REASON, SESSION_ID, SUCCESS};
@@ -48,6 +48,7 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Transfer>(),
         CommandType::of::<SelectOrganization>(),
         CommandType::of::<RecordVisit>(),
+        CommandType::of::<ReplaceCookie>(),
     ],
     records: &[RecordType::of::<Session>(), RecordType::of::<EndedSession>()],
     tokens: &[TokenType::of::<SessionTransfer>()],
@@ -233,35 +234,34 @@ pub(crate) fn require_live(
     Ok(())
 }
 
-/// Records the last activity of a live session.
+/// Records the last activity of a live session. `timeouts` are those of its user.
 pub(crate) fn record_activity(
     context: &mut ApplyContext<'_, '_>,
-    user: UserId,
-    session: SessionId,
-    seen: Timestamp,
+    timeouts: &Timeouts,
+    Activity { user, session, seen }: Activity,
 ) -> Result<(), StorageError> {
-    if let Some(mut session) = context.get::<Session>((user, session))?
-        && session.last_active < seen
-    {
-        session.set_last_active(context, seen)?;
-        session.save(context)?;
+    match context.get::<Session>((user, session))? {
+        Some(mut session) if session.last_active < seen => {
+            session.save_activity(context, timeouts, seen)
+        }
+        _ => Ok(()),
     }
-    Ok(())
 }
 
 impl Session {
-    /// Sets the time of the last activity. The caller saves the session.
+    /// Saves the session with the time of its last activity, which also counts for its browser's session.
     ///
     /// Invariant: an activity does not restore the access to an organization whose timeout has elapsed.
-    fn set_last_active(
+    fn save_activity(
         &mut self,
-        context: &ApplyContext<'_, '_>,
+        context: &mut ApplyContext<'_, '_>,
+        timeouts: &Timeouts,
         time: Timestamp,
     ) -> Result<(), StorageError> {
-        let elapsed = Timeouts::of(&context.view(), self.user)?.newly_elapsed(self, time);
-        self.timed_out.extend(elapsed);
+        self.timed_out.extend(timeouts.newly_elapsed(self, time));
         self.last_active = time;
-        Ok(())
+        self.save(context)?;
+        self.extend_browser(context, timeouts)
     }
 
     /// Records a refresh. With `ttl_ms`, the session lasts at least that long from now.
@@ -270,16 +270,15 @@ impl Session {
         context: &mut ApplyContext<'_, '_>,
         ttl_ms: Option<u64>,
     ) -> Result<(), StorageError> {
-        self.set_last_active(context, context.now)?;
         if let Some(ttl) = ttl_ms {
             self.expires = self.expires.max(Timestamp(context.now.0.saturating_add(ttl)));
         }
-        self.save(context)
+        let timeouts = Timeouts::of(&context.view(), self.user)?;
+        self.save_activity(context, &timeouts, context.now)
     }
 
     fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
-        context.put::<Self>((self.user, self.id), self)?;
-        self.extend_browser(context)
+        context.put::<Self>((self.user, self.id), self)
     }
 
     /// The claims of the next access token, which never outlives the session.

@@ -10,7 +10,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::end::{self, EndReason, EndedSession};
+use super::end::{self, EndReason, EndedSession, Expire};
 use super::{AccessGrant, Claims, REUSE_DETECTED, Session};
 use crate::capability::organizations::Timeouts;
 use crate::capability::organizations::access::{self, Authentication, SessionRequest};
@@ -70,12 +70,12 @@ impl Command for Refresh {
     type Reply = RefreshedSession;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<RefreshedSession, ApplyError> {
+        let mut session = live_session(context, &self.presented)?;
         let (view, now) = (context.view(), context.now);
-        let mut session = view.session_of_token(&self.presented)?;
         if let Some(repeated) = self.repeat(&view, &session, context.address, now)? {
             return Ok(repeated);
         }
-        session.require_renewable(&view, now)?;
+        access::accept_login(&view, Authentication::from(&session))?;
         if session.token != self.presented.hashes {
             return revoke_reused(context, &session);
         }
@@ -141,6 +141,21 @@ impl Session {
     }
 }
 
+/// Reads the session of a refresh token, and ends it if its time is over.
+///
+/// Invariant: an expiry is committed before it is reported, so that a longer timeout does not revive the session.
+fn live_session(
+    context: &mut ApplyContext<'_, '_>,
+    token: &PresentedToken,
+) -> Result<Session, ApplyError> {
+    let session = context.view().session_of_token(token)?;
+    if Timeouts::of(&context.view(), session.user)?.has_ended(&session, context.now) {
+        Expire { user: session.user, session: session.id }.apply(context)?;
+        return Err(ApplyError::FailedAttempt(Rejection::SessionExpired));
+    }
+    Ok(session)
+}
+
 /// The session that a refresh token may log out: with its current token, or with the predecessor after a lost response.
 ///
 /// Invariant: the token of an ended session and an older token reach no other session of the browser.
@@ -148,10 +163,7 @@ pub(super) fn session_to_log_out(
     context: &mut ApplyContext<'_, '_>,
     token: &PresentedToken,
 ) -> Result<Session, ApplyError> {
-    let session = context.view().session_of_token(token)?;
-    if Timeouts::of(&context.view(), session.user)?.has_ended(&session, context.now) {
-        return Err(Rejection::SessionExpired.into());
-    }
+    let session = live_session(context, token)?;
     let predecessor = session.rotation.as_ref().map(|rotation| rotation.predecessor);
     if session.token != token.hashes && predecessor != Some(token.hashes.secret) {
         return revoke_reused(context, &session);

@@ -101,14 +101,13 @@ impl SessionTransfer {
             ..parent.clone()
         };
         session.require_renewable(&context.view(), now)?;
-        session.set_last_active(context, now)?;
         start::admit(context, &mut user, &session, new.max)?;
         let siblings = parent.applications(&context.view())?;
         if let Holder::Browser(browser) = &mut parent.holder {
             browser.applications = siblings.iter().chain([&session]).map(|one| one.id).collect();
         }
         parent.save(context)?;
-        session.save(context)?;
+        session.renew(context, None)?;
         user.profile.last_active = now;
         user.save(context)?;
         let (claims, device) = (session.claims(context, &new.access)?, session.device);

@@ -1,5 +1,6 @@
 //! Accounts and profiles.
 
+mod activity;
 mod administration;
 mod erasure;
 mod external_ids;
@@ -13,6 +14,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+pub use activity::{Activity, RecordActivity};
 pub(crate) use administration::change_email;
 pub use administration::{Action, Create, Delete, EndSessions, Manage, ManagedUser, UpdateAccount};
 pub(crate) use erasure::delete;
@@ -26,7 +28,7 @@ pub use suspension::SuspendedBy;
 pub(crate) use suspension::{reactivate, suspend};
 
 use janua_base::error::StorageError;
-use janua_base::ids::{DeviceId, SessionId, UserId};
+use janua_base::ids::{DeviceId, UserId};
 use janua_base::password::Password;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -35,7 +37,7 @@ use super::{Capability, CommandType, RecordType};
 use crate::capability::organizations;
 use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::confirmed_user;
-use crate::capability::{phones, sessions};
+use crate::capability::phones;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::Resource;
@@ -238,22 +240,6 @@ pub struct DeleteOwnAccount {
     pub verified: Option<u32>,
 }
 
-/// Records the last activity of some users.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RecordActivity {
-    pub activity: Vec<Activity>,
-}
-
-/// The last activity of a user.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Activity {
-    pub user: UserId,
-    /// Session of the user.
-    pub session: SessionId,
-    /// Time of the request.
-    pub seen: Timestamp,
-}
-
 impl User {
     /// Generation of the current password; 0 if there is none. Mailed tokens are only valid for one
     /// generation.
@@ -366,25 +352,6 @@ impl Command for DeleteOwnAccount {
         let user = confirmed_user(context, self.verified)?;
         organizations::require_other_owners(context, user.profile.id)?;
         erasure::delete(context, user)
-    }
-}
-
-impl Command for RecordActivity {
-    const NAME: &'static str = "users.record_activity";
-    type Reply = ();
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        for Activity { user: id, session, seen } in self.activity {
-            let seen = seen.min(context.now);
-            if let Some(mut user) = context.get::<User>(id)?
-                && user.profile.last_active < seen
-            {
-                user.profile.last_active = seen;
-                context.put::<User>(id, &user)?;
-            }
-            sessions::record_activity(context, id, session, seen)?;
-        }
-        Ok(())
     }
 }
 

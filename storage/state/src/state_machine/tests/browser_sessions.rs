@@ -5,7 +5,7 @@ use janua_base::pkce::Proof;
 use super::*;
 use crate::capability::sessions::{
     Browser, BrowserLogin, EndReason, EndedSession, Holder, LogOut, PresentedCookie, RecordVisit,
-    Revoke, RevokeOthers, Session, Transfer,
+    ReplaceCookie, Revoke, RevokeOthers, Session, Transfer,
 };
 use crate::capability::upstream::{FlowOutcome, RedeemCode};
 
@@ -227,11 +227,26 @@ fn the_refresh_token_of_an_expired_session_logs_nobody_out() {
 }
 
 #[test]
-fn a_replaced_cookie_ends_no_session_after_a_minute() {
+fn a_replaced_cookie_counts_only_for_its_user_and_for_a_minute() {
     let mut world = World::with_browser();
     world.register(20).expect("a session");
     world.log_in_on_page(1, 5, (1, 1));
-    world.pass(Duration::from_secs(61));
     world.log_in_on_page(20, 6, (1, 1));
     assert_eq!(world.live_sessions(), [1, 2, 3, 4]);
+    world.pass(Duration::from_secs(61));
+    world.log_in_on_page(1, 7, (1, 1));
+    assert_eq!(world.live_sessions(), [1, 2, 3, 4, 7]);
+}
+
+#[test]
+fn a_new_cookie_leaves_nothing_to_a_copy_of_the_old_one() {
+    let mut world = World::with_browser();
+    world.log_in_on_page(1, 5, (1, 1));
+    let replace = ReplaceCookie { cookie: secret(0, 9) };
+    assert_eq!(world.propose_as(within(2), replace.clone()), Err(Rejection::InvalidToken));
+    world.must(request(within(1), &replace));
+    assert_eq!(world.live_sessions(), [1]);
+    let kept = world.get::<Session>((user(1), session(1))).expect("a session");
+    let browser = kept.as_browser().expect("a browser");
+    assert_eq!((browser.cookie, browser.previous_cookie), (replace.cookie, None));
 }

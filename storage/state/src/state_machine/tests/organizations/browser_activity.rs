@@ -3,7 +3,7 @@
 use super::super::browser_sessions::within;
 use super::rules::{configure, verify_domain};
 use super::*;
-use crate::capability::sessions::{Expire, RecordVisit, SelectOrganization};
+use crate::capability::sessions::{Expire, LogOut, RecordVisit, SelectOrganization};
 use crate::capability::users::{Activity, RecordActivity};
 
 /// Less than the timeout, and more than half of it.
@@ -66,4 +66,27 @@ fn a_new_application_does_not_escape_the_timeout_of_a_guest() {
     let select = SelectOrganization { access: new.access.clone() };
     assert_eq!(world.open_application(1, new).claims.organization, None);
     assert_eq!(world.act(within(4), select).err(), Some(Rejection::SessionTimedOut));
+}
+
+#[test]
+fn a_longer_timeout_revives_no_session_that_was_reported_as_expired() {
+    let mut world = with_timeout(true);
+    world.pass(2 * PAUSE);
+    assert_eq!(world.refresh(2, 12).err(), Some(Rejection::SessionExpired));
+    let log_out = LogOut { token: Some(world.presented(3)) };
+    assert_eq!(world.propose(log_out), Err(Rejection::SessionExpired));
+    assert_eq!(world.live_sessions(), [1]);
+}
+
+#[test]
+fn one_entry_records_the_activity_of_several_users_and_sessions() {
+    let mut world = with_timeout(true);
+    world.register(9).expect("a session");
+    world.pass(PAUSE);
+    let (sessions, seen) = ([(1, 2), (9, 9), (8, 8), (1, 3)], world.now);
+    let activity = sessions.map(|(of, id)| Activity { user: user(of), session: session(id), seen });
+    world.propose(RecordActivity { activity: activity.into() }).expect("an activity");
+    world.pass(PAUSE);
+    assert_eq!(active(&mut world), [1, 2, 3]);
+    assert_eq!([1, 9].map(|number| world.user(number).profile.last_active), [seen; 2]);
 }
