@@ -45,10 +45,15 @@ pub fn cpu_of_threads(process: u32) -> HashMap<PathBuf, Duration> {
 
 /// Returns the current and the maximum resident memory of a process in MiB.
 pub fn memory_of(process: u32) -> (f64, f64) {
-    let file = format!("/proc/{process}/status");
-    let mebibytes = |name: &str| {
-        let text = field(&file, name);
-        text.trim_end_matches(" kB").parse::<f64>().unwrap_or(f64::NAN) / 1024.0
-    };
-    (mebibytes("VmRSS"), mebibytes("VmHWM"))
+    (mebibytes(process, "VmRSS"), mebibytes(process, "VmHWM"))
+}
+
+/// Returns the part of the resident memory that maps files, such as the program, in MiB.
+pub fn file_memory_of(process: u32) -> f64 {
+    mebibytes(process, "RssFile")
+}
+
+fn mebibytes(process: u32, name: &str) -> f64 {
+    let text = field(&format!("/proc/{process}/status"), name);
+    text.trim_end_matches(" kB").parse::<f64>().unwrap_or(f64::NAN) / 1024.0
 }
