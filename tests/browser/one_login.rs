@@ -90,23 +90,19 @@ async fn an_owner_with_110_permissions_stays_signed_in() {
 }
 
 #[tokio::test]
-async fn a_copied_cookie_ends_with_the_other_sessions() {
+async fn a_change_of_the_password_ends_a_copied_cookie() {
     let node = Node::start().await;
     let alice = node.register("alice").await;
     let mut visitor = Visitor::open(&node, "/ui/sign-in").await;
     visitor.submit("/ui/sign-in", &[("email", &alice.email), ("password", PASSWORD)]).await;
+    let mut copy = visitor.clone();
+    copy.expect_signed_in().await;
+    visitor.go_to("/ui/password").await;
     let change = [("currentPassword", PASSWORD), ("password", "Another-long-river-28!")];
-    for (page, fields) in
-        [("/ui/account", &[("action", "end-others")][..]), ("/ui/password", &change)]
-    {
-        let mut copy = visitor.clone();
-        copy.expect_signed_in().await;
-        visitor.go_to(page).await;
-        visitor.submit(page, fields).await;
-        visitor.expect_heading("Your account");
-        copy.go_to("/ui/account").await;
-        copy.expect_heading("Sign in");
-    }
+    visitor.submit("/ui/password", &change).await;
+    visitor.expect_heading("Your account");
+    copy.go_to("/ui/account").await;
+    copy.expect_heading("Sign in");
 }
 
 #[tokio::test]

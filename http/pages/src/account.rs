@@ -187,7 +187,8 @@ async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
             ignore_missing(caller.tenant.revoke_session(&context, caller, session).await)?;
         }
         "end-others" => {
-            return end_other_sessions(&page, &call, "done=ended-others").await;
+            caller.tenant.revoke_other_sessions(&context, caller).await?;
+            return page.go_to_with(PATH, "done=ended-others").map(Raw);
         }
         _ => {
             caller.tenant.log_out_caller(&context, caller).await?;
@@ -197,13 +198,6 @@ async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
         }
     }
     page.go_to_with(PATH, "done=ended").map(Raw)
-}
-
-/// Ends the other sessions of the user and all copies of this browser's cookie, and returns to the account page.
-pub async fn end_other_sessions(page: &Page, call: &Call, query: &str) -> Result<Raw, Error> {
-    let (caller, response) = (call.session()?, page.go_to_with(PATH, query)?);
-    let cookie = caller.tenant.replace_cookie(&call.context(), caller).await?;
-    Ok(page.keep_session(call, response, &cookie))
 }
 
 /// Accepts the removal of a record that no longer exists. After a double click, the browser sends

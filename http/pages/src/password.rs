@@ -15,7 +15,6 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::account::confirmation::{current_password, needs_login};
-use super::account::end_other_sessions;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::Page;
@@ -82,7 +81,11 @@ async fn set(call: Call, Form(form): Form<PasswordForm>) -> Result<Raw, Error> {
         return page.continue_flow(&call, caller).await;
     }
     match set_password(&call, caller, &form).await {
-        Ok(()) if has_password => end_other_sessions(&page, &call, "done=password").await,
+        Ok(()) if has_password => {
+            let response = page.go_to_with("/ui/account", "done=password")?;
+            let cookie = caller.tenant.replace_browser_session(&call.context(), caller).await?;
+            Ok(page.keep_session(&call, response, &cookie))
+        }
         Ok(()) => page.continue_flow(&call, caller).await,
         Err(error) if needs_login(&error) => page.sign_in_again(),
         Err(error) => {

@@ -99,7 +99,7 @@ where
     let service = service_fn(|request: Request<hyper::body::Incoming>| {
         let is_http2 = request.version() == Version::HTTP_2;
         let in_flight = requests.begin(is_http2);
-        let allows_stream = is_http2 || server.admission(kind).allows_stream();
+        let allows_stream = server.admission(kind).allows_stream();
         let app = Arc::clone(&server.app);
         async move {
             let expects_continue = request.headers().contains_key(EXPECT);

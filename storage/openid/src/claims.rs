@@ -131,7 +131,7 @@ impl LiveFamily {
             SessionRequest { session: &session, address: self.authorization.address, now };
         let selected = self.authorization.membership.map(|(organization, _)| organization);
         let mut accepted = Vec::new();
-        for (organization, member) in view.organizations_of(session.user)? {
+        for (organization, member) in view.rules_of(session.user)? {
             if (member.admission != Admission::Hidden || selected == Some(organization.id))
                 && rejection_of(access::authorize(view, organization.id, request, None))?.is_none()
             {

@@ -145,7 +145,7 @@ fn only_membership(
     user: UserId,
     caller: Option<&SessionCaller>,
 ) -> Result<Option<Member>, RequestError> {
-    let memberships = view.organizations_of(user)?;
+    let memberships = view.rules_of(user)?;
     let selected = caller.and_then(|caller| caller.active.session.organization);
     match select(&memberships, selected) {
         Some((_, member)) => Ok(Some(member.clone())),

@@ -9,7 +9,7 @@ use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::capability::sessions::{
-    BrowserLogin, PresentedCookie, RecordVisit, ReplaceCookie, Session, Transfer,
+    BrowserLogin, PresentedCookie, RecordVisit, ReplaceBrowserSession, Session, Transfer,
 };
 use janua_state::command::{ApplyError, Rejection};
 use zeroize::Zeroizing;
@@ -80,15 +80,19 @@ impl TenantRef {
         Ok(code)
     }
 
-    /// Ends all other sessions of a browser's user, and returns a new cookie. Copies of the old one are then invalid.
-    pub async fn replace_cookie(
+    /// Moves the login of a browser to a new session after a change of the password, and returns its cookie.
+    pub async fn replace_browser_session(
         &self,
         context: &Context,
         caller: &SessionCaller,
     ) -> Result<SessionCookie, RequestError> {
-        let seed = Secret::new(Purpose::RefreshToken, self.number(), &self.0.node.clock.random());
-        let cookie = self.session_cookie(caller.user(), caller.session(), &seed).await?;
-        let replace = ReplaceCookie { cookie: SecretHash::of_bytes(&*cookie_secret(&seed)) };
+        let clock = &self.0.node.clock;
+        let seed = Secret::new(Purpose::RefreshToken, self.number(), &clock.random());
+        let (ms, random) = clock.id_bits();
+        let session = SessionId::new(ms, random);
+        let cookie = self.session_cookie(caller.user(), session, &seed).await?;
+        let replace =
+            ReplaceBrowserSession { session, cookie: SecretHash::of_bytes(&*cookie_secret(&seed)) };
         self.propose(&context.for_step().by(caller), replace).await?;
         Ok(cookie)
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::*;
+use crate::capability::sessions::{EndReason, EndedSession, LogOut};
 use crate::event::{ACTOR, EventType};
 
 /// Records whose changes need no event, by their kind.
@@ -53,6 +54,8 @@ pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
     let before = &world.records;
     let mut changed = BTreeSet::new();
     let mut events = 0;
+    // A logout may find that its session has expired, and then does the work of `sessions.expire`.
+    let mut is_expiry = false;
     for (key, value) in
         changes.writes.iter().filter(|(key, value)| before.get(*key) != value.as_ref())
     {
@@ -61,6 +64,10 @@ pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
             (Some((_, Event::KIND)), Some(value)) => {
                 events += 1;
                 check_details(&record::decode(value).expect("an event"));
+            }
+            (Some((_, EndedSession::KIND)), Some(value)) if command == LogOut::NAME => {
+                let marker: EndedSession = record::decode(value).expect("a marker");
+                is_expiry = marker.reason == EndReason::Expired;
             }
             (Some((_, kind)), _) => drop(changed.insert(kind)),
         }
@@ -71,7 +78,9 @@ pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
     assert!(size <= crate::state_machine::MAX_CHANGES, "{command} has {size} changes");
     let is_bookkeeping = |kind: &u8| BOOKKEEPING.iter().any(|(known, _)| known == kind);
     changed.retain(|kind| !is_bookkeeping(kind) && !world.bookkeeping.contains(kind));
-    let is_silent = command.starts_with("test.") || SILENT.iter().any(|(name, _)| *name == command);
+    let is_silent = is_expiry
+        || command.starts_with("test.")
+        || SILENT.iter().any(|(name, _)| *name == command);
     assert!(
         events > 0 || is_silent || changed.is_empty(),
         "{command} changes {changed:?} without an event"

@@ -43,7 +43,7 @@ impl Relations {
     /// Reads the relations of a user. The command may be about to end them.
     pub(crate) fn of(context: &ApplyContext<'_, '_>, user: UserId) -> Result<Self, StorageError> {
         let manager = manager_of(context, user)?;
-        let mut memberships = context.view().organizations_of(user)?;
+        let mut memberships = context.view().rules_of(user)?;
         memberships.retain(|(organization, member)| {
             member.admission != Admission::Hidden && Some(organization.id) != manager
         });

@@ -321,7 +321,7 @@ impl View<'_> {
     }
 
     /// The same without the texts of the organizations, for the rules that each request of a session checks.
-    pub(super) fn rules_of(
+    pub fn rules_of(
         &self,
         user: UserId,
     ) -> Result<Vec<(Organization<SkippedText>, Member)>, StorageError> {

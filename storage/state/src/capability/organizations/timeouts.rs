@@ -117,7 +117,7 @@ impl Timeouts {
     /// True if no timeout elapses early, even if an activity at `now` is never recorded.
     pub fn allows_lost_activity(&self, session: &Session, now: Timestamp) -> bool {
         self.0.iter().all(|timeout| {
-            session.timed_out.contains(&timeout.organization)
+            (!timeout.is_managed && session.timed_out.contains(&timeout.organization))
                 || timeout.deadline(session).0 >= now.0.saturating_add(timeout.duration_ms)
         })
     }

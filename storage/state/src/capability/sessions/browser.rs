@@ -11,7 +11,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{EndReason, RevokeOthers, Session, end};
+use super::{EndReason, Session, end, start};
 use crate::capability::organizations::Timeouts;
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::users::User;
@@ -57,6 +57,12 @@ pub struct Browser {
     pub applications: Vec<SessionId>,
 }
 
+impl Browser {
+    fn new(cookie: SecretHash, visited: Timestamp) -> Self {
+        Self { cookie, previous_cookie: None, visited, applications: Vec::new() }
+    }
+}
+
 /// A cookie that a browser has presented. It is not verified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PresentedCookie {
@@ -85,9 +91,8 @@ impl BrowserLogin {
         context: &mut ApplyContext<'_, '_>,
         session: &mut Session,
     ) -> Result<bool, StorageError> {
-        let (cookie, visited) = (self.cookie, context.now);
-        let mut browser =
-            Browser { cookie, previous_cookie: None, visited, applications: Vec::new() };
+        let cookie = self.cookie;
+        let mut browser = Browser::new(cookie, context.now);
         match self.former_session(context, session.user)? {
             Some(former) if session.restricts(&context.view(), &former)? => {
                 browser.applications.push(former.id);
@@ -136,27 +141,30 @@ impl BrowserLogin {
     }
 }
 
-/// Replaces the cookie of the current browser, and ends all other sessions of its user.
+/// Ends all sessions of the current user after a change of the password, and continues the browser's login in a new one.
 ///
-/// Invariant: neither a copy of the old cookie nor a session that it has obtained remains valid.
+/// Invariant: a copy of the old cookie retains nothing. The new id also rejects its requests that are in progress.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReplaceCookie {
+pub struct ReplaceBrowserSession {
+    /// Id of the new session.
+    pub session: SessionId,
     /// Hash of the new cookie's secret.
     pub cookie: SecretHash,
 }
 
-impl Command for ReplaceCookie {
-    const NAME: &'static str = "sessions.replace_cookie";
+impl Command for ReplaceBrowserSession {
+    const NAME: &'static str = "sessions.replace_browser_session";
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let mut session = context.session()?;
-        let Holder::Browser(browser) = &mut session.holder else {
-            return Err(Rejection::InvalidToken.into());
-        };
-        (browser.cookie, browser.previous_cookie) = (self.cookie, None);
+        let (mut user, former, now) = (context.user()?, context.session()?, context.now);
+        former.as_browser().ok_or(Rejection::InvalidToken)?;
+        end::end_all(context, &mut user, None, EndReason::PasswordChanged)?;
+        let holder = Holder::Browser(Box::new(Browser::new(self.cookie, now)));
+        let session = Session { id: self.session, holder, created: now, ..former };
+        start::admit(context, &mut user, &session, 1)?;
         session.save(context)?;
-        RevokeOthers.apply(context).map(drop)
+        Ok(user.save(context)?)
     }
 }
 

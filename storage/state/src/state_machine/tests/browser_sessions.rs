@@ -5,7 +5,7 @@ use janua_base::pkce::Proof;
 use super::*;
 use crate::capability::sessions::{
     Browser, BrowserLogin, EndReason, EndedSession, Holder, LogOut, PresentedCookie, RecordVisit,
-    ReplaceCookie, Revoke, RevokeOthers, Session, Transfer,
+    ReplaceBrowserSession, Revoke, RevokeOthers, Session, Transfer,
 };
 use crate::capability::upstream::{FlowOutcome, RedeemCode};
 
@@ -239,14 +239,17 @@ fn a_replaced_cookie_counts_only_for_its_user_and_for_a_minute() {
 }
 
 #[test]
-fn a_new_cookie_leaves_nothing_to_a_copy_of_the_old_one() {
+fn a_replaced_browser_session_leaves_nothing_to_a_copy_of_its_cookie() {
     let mut world = World::with_browser();
-    world.log_in_on_page(1, 5, (1, 1));
-    let replace = ReplaceCookie { cookie: secret(0, 9) };
+    let (code, new) = (secret(1, 9), new_login(6, temporary(6)));
+    let transfer = Transfer { code, challenge: None };
+    world.must(request(within(1), &transfer));
+    world.pass(Duration::from_secs(1));
+    let replace = ReplaceBrowserSession { session: session(9), cookie: secret(0, 9) };
     assert_eq!(world.propose_as(within(2), replace.clone()), Err(Rejection::InvalidToken));
     world.must(request(within(1), &replace));
-    assert_eq!(world.live_sessions(), [1]);
-    let kept = world.get::<Session>((user(1), session(1))).expect("a session");
-    let browser = kept.as_browser().expect("a browser");
-    assert_eq!((browser.cookie, browser.previous_cookie), (replace.cookie, None));
+    assert_eq!(world.live_sessions(), [9]);
+    assert_eq!(world.propose_as(within(1), transfer), Err(Rejection::SessionRevoked));
+    assert!(world.propose(RedeemCode { code, proof: Proof::None, new }).is_err());
+    assert_eq!(world.open_application(9, new_session(7)).claims.authenticated, START);
 }
