@@ -65,7 +65,7 @@ impl Admission {
     }
 
     /// True if a connection may become an event stream. Streams stay open without traffic, and could otherwise take all
-    /// connections from behind a proxy.
+    /// connections of the node.
     pub fn allows_stream(&self) -> bool {
         self.all.load(Ordering::Relaxed) <= self.max - MAX_RESERVE.min(self.max / 10)
     }

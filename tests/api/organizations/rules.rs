@@ -162,7 +162,8 @@ async fn activity_that_a_timeout_depends_on_is_written_before_the_response() {
     let alice = node.register("alice").await;
     let organization = alice.session.creates_organization("Acme").await;
     alice.session.sets_rules(&organization, json!({ "sessionTimeout": 10 })).await.expect_ok(200);
-    // The recorded activity covers a tenth of the timeout and two seconds.
+    // The recorded activity covers a tenth of the timeout and two seconds. The test needs a longer pause, and
+    // cannot poll for its end, because each request is an activity.
     tokio::time::sleep(Duration::from_millis(3200)).await;
     let listed = alice.session.list().await;
     assert_ne!(listed[0]["lastActiveAt"], listed[0]["createdAt"]);

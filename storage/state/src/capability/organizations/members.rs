@@ -320,7 +320,7 @@ impl View<'_> {
         self.read_memberships(user)
     }
 
-    /// The same without the texts of the organizations, for the rules that each request of a session checks.
+    /// The organizations of a user without their texts, each with the membership. Each request of a session reads them.
     pub fn rules_of(
         &self,
         user: UserId,

@@ -199,7 +199,7 @@ janua_base::declare_ids! {
     InvitationId = "inv_";
 }
 
-/// An organization. With [`SkippedText`] as `Text`, reading it is cheap however large its owner has made it.
+/// An organization. With [`SkippedText`] as `Text`, decoding allocates none of its texts.
 ///
 /// [`SkippedText`]: janua_base::codec::SkippedText
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
