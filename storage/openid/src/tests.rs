@@ -364,5 +364,5 @@ fn a_resource_server_limits_the_scopes_and_the_life_of_its_tokens() {
 
 #[test]
 fn everything_that_was_ever_written_is_read_and_written_alike() {
-    golden::check(include_str!("../golden/v1.txt"), golden::formats([&CAPABILITY]));
+    golden::check(golden::formats([&CAPABILITY]));
 }

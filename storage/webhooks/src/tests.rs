@@ -288,5 +288,5 @@ fn the_first_proof_of_the_only_member_disables_the_webhooks_of_former_members() 
 
 #[test]
 fn everything_that_was_ever_written_is_read_and_written_alike() {
-    golden::check(include_str!("../golden/v1.txt"), golden::formats([&CAPABILITY]));
+    golden::check(golden::formats([&CAPABILITY]));
 }

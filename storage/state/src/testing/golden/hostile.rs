@@ -3,7 +3,7 @@
 use janua_base::codec::{self, VERSION};
 use serde::de::DeserializeOwned;
 
-use super::{GOLDEN, from_hex};
+use super::{from_hex, read};
 use crate::command::{EncodedCommand, Outcome, Proposal};
 use crate::event::Event;
 
@@ -43,7 +43,8 @@ fn hostile(dice: &mut u64, valid: &[Vec<u8>]) -> Vec<u8> {
 
 #[test]
 fn random_bytes_neither_panic_nor_cost_more_than_their_size() {
-    let lines = GOLDEN.lines().filter_map(|line| line.rsplit_once(' '));
+    let golden = read();
+    let lines = golden.lines().filter_map(|line| line.rsplit_once(' '));
     let valid: Vec<_> = lines.map(|(_, hex)| from_hex(hex)).collect();
     let costs: [(&str, Cost); 4] = [
         ("Proposal", cost::<Proposal>),

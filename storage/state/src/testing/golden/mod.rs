@@ -1,7 +1,8 @@
 //! Format of everything that is stored, in `golden/v1.txt`: a line for each sample of each registered type. A line
 //! remains after a release, because programs read what earlier ones have written.
 //!
-//! To add the lines of a new type, run the test: it prints them.
+//! To add the lines of a new type, run the test: it prints them. Before the first release, `UPDATE_GOLDEN=1` makes the
+//! test write the whole file again.
 
 #[cfg(test)]
 mod hostile;
@@ -16,8 +17,12 @@ use crate::capability::Capability;
 use crate::command::Command;
 use crate::record::{self, Record};
 
-#[cfg(test)]
-const GOLDEN: &str = include_str!("../../../golden/v1.txt");
+/// The golden file of the crate under test.
+const FILE: &str = "golden/v1.txt";
+
+fn read() -> String {
+    std::fs::read_to_string(FILE).expect("a golden file")
+}
 
 /// The encoding of a type.
 pub struct Format {
@@ -89,8 +94,22 @@ fn from_hex(text: &str) -> Vec<u8> {
     (0..text.len()).step_by(2).map(digits).collect()
 }
 
-/// Panics unless each line of a golden file is read and written alike, and each sample has a line.
-pub fn check(golden: &str, formats: Vec<(String, &Format)>) {
+/// Replaces the samples in the golden file, and keeps its comments.
+fn write(formats: &[(String, &Format)]) {
+    let mut text: String =
+        read().split_inclusive('\n').filter(|line| line.starts_with('#')).collect();
+    for (name, format) in formats {
+        text.extend((format.samples)().iter().map(|sample| format!("{name} {}\n", to_hex(sample))));
+    }
+    std::fs::write(FILE, text).expect("a writable golden file");
+}
+
+/// Panics unless each line of the golden file is read and written alike, and each sample has a line.
+pub fn check(formats: Vec<(String, &Format)>) {
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        write(&formats);
+    }
+    let golden = read();
     let mut missing = Vec::new();
     for (name, format) in formats {
         let known: Vec<_> = golden
@@ -117,5 +136,5 @@ fn everything_that_was_ever_written_is_read_and_written_alike() {
     const OUTCOME: Format = Format::of_value::<Outcome>();
     let mut all = vec![("proposal".into(), &PROPOSAL), ("outcome".into(), &OUTCOME)];
     all.extend(formats(crate::capability::registry().capabilities()));
-    check(GOLDEN, all);
+    check(all);
 }
