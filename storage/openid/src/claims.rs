@@ -9,7 +9,7 @@ use janua_state::capability::roles::{Grants, RoleId};
 use janua_state::capability::scim::Scope;
 use janua_state::capability::sessions::Method;
 use janua_state::capability::users::{Profile, User};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
@@ -26,6 +26,7 @@ pub(crate) struct ProfileUpdate(Timestamp);
 
 impl Record for ProfileUpdate {
     const KIND: u8 = 216;
+    const BOUND: Bound = Bound::Per("User");
     type Key<'a> = UserId;
 }
 

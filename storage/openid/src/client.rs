@@ -6,7 +6,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::tenants::Algorithm;
 use janua_state::command::{ApplyError, Reply};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
@@ -195,6 +195,7 @@ pub struct Client {
 
 impl Record for Client {
     const KIND: u8 = 200;
+    const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     type Key<'a> = ClientId;
 
     fn expires(&self) -> Option<Timestamp> {

@@ -9,7 +9,7 @@ use janua_state::capability::audit::Snapshot;
 use janua_state::capability::organizations::Organization;
 use janua_state::command::{ApplyError, Command, Rejection};
 use janua_state::event::{EventType, PendingEvent};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +29,7 @@ pub(crate) struct UnusedRegistrations(u32);
 
 impl Record for UnusedRegistrations {
     const KIND: u8 = 201;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -38,6 +39,7 @@ pub(crate) struct UnusedClient(ClientId);
 
 impl Record for UnusedClient {
     const KIND: u8 = 217;
+    const BOUND: Bound = Bound::Per("Client");
     type Key<'a> = (Timestamp, ClientId);
 }
 

@@ -4,7 +4,7 @@
 
 use janua_base::timestamp::Timestamp;
 use janua_state::command::ApplyError;
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +26,7 @@ pub(crate) struct ClientRemoval {
 
 impl Record for ClientRemoval {
     const KIND: u8 = 202;
+    const BOUND: Bound = Bound::Step;
     type Key<'a> = ClientId;
 
     fn expires(&self) -> Option<Timestamp> {

@@ -8,7 +8,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::sessions::EndReason;
 use janua_state::command::{ApplyError, Command, Rejection};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
@@ -44,6 +44,7 @@ pub(crate) struct Code {
 
 impl Record for Code {
     const KIND: u8 = 209;
+    const BOUND: Bound = Bound::Expiry(&["account_changes"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = SecretHash;
 

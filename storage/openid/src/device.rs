@@ -6,7 +6,7 @@ use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::command::{ApplyError, Command, Rejection};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
@@ -46,6 +46,7 @@ pub struct DeviceAuthorization {
 
 impl Record for DeviceAuthorization {
     const KIND: u8 = 210;
+    const BOUND: Bound = Bound::Expiry(&["oauth"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = SecretHash;
 
@@ -64,6 +65,7 @@ pub(crate) struct UserCode {
 
 impl Record for UserCode {
     const KIND: u8 = 211;
+    const BOUND: Bound = Bound::Per("DeviceAuthorization");
     const SINGLE_USE: bool = true;
     type Key<'a> = &'a str;
 

@@ -12,7 +12,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::capability::organizations::{Member, Organization, Timeouts, access};
 use janua_state::capability::sessions::{EndReason, Session};
 use janua_state::command::{ApplyError, Command, Reply};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
@@ -46,6 +46,7 @@ pub struct Family {
 
 impl Record for Family {
     const KIND: u8 = 212;
+    const BOUND: Bound = Bound::Setting("sessions.per_user");
     type Key<'a> = FamilyKey;
 
     fn expires(&self) -> Option<Timestamp> {

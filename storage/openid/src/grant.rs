@@ -10,7 +10,7 @@ use janua_state::capability::users::User;
 use janua_state::command::{ApplyError, Command, Rejection};
 use janua_state::event::{EventType, PendingEvent};
 use janua_state::pagination::{Page, PageRequest};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
@@ -40,6 +40,7 @@ pub struct Grant {
 
 impl Record for Grant {
     const KIND: u8 = 206;
+    const BOUND: Bound = Bound::Setting("sessions.per_user");
     type Key<'a> = (UserId, ClientId);
 }
 
@@ -49,6 +50,7 @@ pub(crate) struct ClientUser(pub UserId);
 
 impl Record for ClientUser {
     const KIND: u8 = 207;
+    const BOUND: Bound = Bound::Per("Grant");
     type Key<'a> = (ClientId, UserId);
 }
 

@@ -5,7 +5,7 @@
 
 use janua_state::capability::tenants::SigningKey;
 use janua_state::command::{ApplyError, Command, Rejection};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +18,7 @@ pub struct IssuerKeys {
 
 impl Record for IssuerKeys {
     const KIND: u8 = 205;
+    const BOUND: Bound = Bound::Per("SigningKey");
     type Key<'a> = u32;
 }
 

@@ -7,7 +7,7 @@ use janua_base::ids::{SessionId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::sessions::{EndReason, Session};
 use janua_state::command::{ApplyError, Command};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
@@ -22,6 +22,7 @@ pub(crate) struct SessionClients(Vec<ClientId>);
 
 impl Record for SessionClients {
     const KIND: u8 = 214;
+    const BOUND: Bound = Bound::Per("Session");
     type Key<'a> = (UserId, SessionId);
 }
 
@@ -58,6 +59,7 @@ pub struct Logout {
 
 impl Record for Logout {
     const KIND: u8 = 215;
+    const BOUND: Bound = Bound::Per("Event");
     /// The queue and the sequence.
     type Key<'a> = (bool, u64);
 }

@@ -6,7 +6,7 @@ use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::command::{ApplyError, Command, Rejection};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
@@ -31,6 +31,7 @@ pub struct PushedRequest {
 
 impl Record for PushedRequest {
     const KIND: u8 = 208;
+    const BOUND: Bound = Bound::Expiry(&["oauth"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = SecretHash;
 

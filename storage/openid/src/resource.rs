@@ -6,7 +6,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::capability::audit::Snapshot;
 use janua_state::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::event::{EventType, PendingEvent};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
@@ -39,6 +39,7 @@ pub struct ResourceServer {
 
 impl Record for ResourceServer {
     const KIND: u8 = 203;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = ResourceServerId;
 }
 
@@ -54,6 +55,7 @@ pub(crate) struct IdentifierOwner(ResourceServerId);
 
 impl Record for IdentifierOwner {
     const KIND: u8 = 204;
+    const BOUND: Bound = Bound::Per("ResourceServer");
     type Key<'a> = &'a str;
 }
 

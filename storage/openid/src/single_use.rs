@@ -3,7 +3,7 @@
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::command::{ApplyError, Command};
-use janua_state::record::Record;
+use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +18,7 @@ pub struct SpentId {
 
 impl Record for SpentId {
     const KIND: u8 = 213;
+    const BOUND: Bound = Bound::Expiry(&["oauth"]);
     type Key<'a> = SecretHash;
 
     fn expires(&self) -> Option<Timestamp> {

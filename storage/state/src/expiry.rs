@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::capability::{self, Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command};
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// Registration of the index.
@@ -33,6 +33,7 @@ pub struct Entry;
 
 impl Record for Entry {
     const KIND: u8 = 2;
+    const BOUND: Bound = Bound::Index;
     type Key<'a> = (Timestamp, &'a [u8]);
 }
 

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::capability::{Capability, EncodedReply, RecordType};
 use crate::command::{ApplyError, Outcome, Rejection};
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -71,6 +71,7 @@ pub struct RecordedOutcome {
 
 impl Record for RecordedOutcome {
     const KIND: u8 = 64;
+    const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     type Key<'a> = [u8; 32];
 
     fn expires(&self) -> Option<Timestamp> {
@@ -92,6 +93,7 @@ pub struct OutcomeOfUser;
 
 impl Record for OutcomeOfUser {
     const KIND: u8 = 65;
+    const BOUND: Bound = Bound::Per("RecordedOutcome");
     type Key<'a> = (UserId, [u8; 32]);
 }
 

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::capability::sessions::Session;
 use crate::capability::{Capability, RecordType};
 use crate::command::{ApplyError, Rejection};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -80,6 +80,7 @@ pub struct OneTimeToken {
 
 impl Record for OneTimeToken {
     const KIND: u8 = 66;
+    const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = SecretHash;
 

@@ -17,7 +17,7 @@ use crate::capability::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::notice::Notice;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -97,6 +97,7 @@ impl Message {
 
 impl Record for Message {
     const KIND: u8 = 67;
+    const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = (Channel, MessageId);
 
@@ -124,6 +125,7 @@ pub struct Length(pub u32);
 
 impl Record for Length {
     const KIND: u8 = 68;
+    const BOUND: Bound = Bound::Per("Message");
     const SINGLE_USE: bool = true;
     type Key<'a> = Channel;
 }
@@ -134,6 +136,7 @@ pub struct OrganizationLength(pub u32);
 
 impl Record for OrganizationLength {
     const KIND: u8 = 130;
+    const BOUND: Bound = Bound::Per("Message");
     const SINGLE_USE: bool = true;
     type Key<'a> = OrganizationId;
 }

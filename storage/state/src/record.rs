@@ -14,6 +14,33 @@ use serde::de::DeserializeOwned;
 use crate::command::ApplyError;
 use crate::state_machine::ApplyContext;
 
+/// The limit of the records of one type. A name of a rate limit is a key of `[limits]` in `cluster.toml`.
+///
+/// Invariant: nobody but a server adds records without a limit. `testing/bound_checks.rs` checks the declarations.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Bound {
+    /// Only servers add records.
+    Servers,
+    /// A tenant has one record.
+    Single,
+    /// An owner has at most this number of records. Their keys begin with its id.
+    Count(usize),
+    /// This setting limits the number of records of an owner.
+    Setting(&'static str),
+    /// Each record of the type with this name causes a small, fixed number of records.
+    Per(&'static str),
+    /// The records count for the storage quota of an organization.
+    Quota,
+    /// The records expire, and one of these rate limits counts the request that adds one.
+    Expiry(&'static [&'static str]),
+    /// The records remain, and one of these rate limits counts the request that adds one.
+    Rate(&'static [&'static str]),
+    /// A record describes unfinished work on other records, and expires at once.
+    Step,
+    /// A record lists an expiring record of any type, and ends at its time.
+    Index,
+}
+
 /// A type of record.
 pub trait Record: Serialize + DeserializeOwned {
     /// Number of the type in keys. A released number is never reused.
@@ -21,6 +48,9 @@ pub trait Record: Serialize + DeserializeOwned {
     /// The erasure of a tenant follows the order of keys: records that grant access to it have the
     /// lowest numbers.
     const KIND: u8;
+
+    /// The limit of these records. It has no default, so that no type can omit it.
+    const BOUND: Bound;
 
     /// Version of the encoding. A released type that gains a field gets the next one.
     const VERSION: u8 = 1;
@@ -121,6 +151,7 @@ mod tests {
 
     impl Record for FirstNote {
         const KIND: u8 = 255;
+        const BOUND: Bound = Bound::Servers;
         type Key<'a> = u64;
     }
 
@@ -133,6 +164,7 @@ mod tests {
 
     impl Record for Note {
         const KIND: u8 = 255;
+        const BOUND: Bound = Bound::Servers;
         const VERSION: u8 = 2;
         type Key<'a> = u64;
 

@@ -18,7 +18,7 @@ use crate::capability::{self, Capability, Hooks, RecordType};
 use crate::command::ApplyError;
 use crate::one_time_token::OneTimeToken;
 use crate::outbox::Message;
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// Registration of the index.
@@ -39,6 +39,7 @@ pub struct SubjectEntry {
 
 impl Record for SubjectEntry {
     const KIND: u8 = 72;
+    const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     const SINGLE_USE: bool = true;
     type Key<'a> = ([u8; 17], &'a [u8]);
 
@@ -61,6 +62,7 @@ pub struct PendingRemoval {
 
 impl Record for PendingRemoval {
     const KIND: u8 = 122;
+    const BOUND: Bound = Bound::Step;
     type Key<'a> = [u8; 17];
 
     fn expires(&self) -> Option<Timestamp> {

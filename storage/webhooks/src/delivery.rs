@@ -8,7 +8,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::EventId;
 use janua_base::timestamp::Timestamp;
 use janua_state::command::{ApplyError, Command, Rejection};
-use janua_state::record::{self, Record};
+use janua_state::record::{self, Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 
@@ -34,6 +34,7 @@ pub struct Cursor {
 
 impl Record for Cursor {
     const KIND: u8 = 92;
+    const BOUND: Bound = Bound::Per("Webhook");
     type Key<'a> = WebhookId;
 }
 
@@ -139,6 +140,7 @@ pub struct FailedDelivery(pub Delivery);
 
 impl Record for FailedDelivery {
     const KIND: u8 = 93;
+    const BOUND: Bound = Bound::Count(2 * MAX_FAILED_DELIVERIES);
     type Key<'a> = (WebhookId, DeliveryId);
 
     fn expires(&self) -> Option<Timestamp> {
@@ -152,6 +154,7 @@ pub struct DeliveryLog(pub Vec<Delivery>);
 
 impl Record for DeliveryLog {
     const KIND: u8 = 94;
+    const BOUND: Bound = Bound::Per("Webhook");
     type Key<'a> = WebhookId;
 }
 

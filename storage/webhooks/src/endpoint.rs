@@ -10,7 +10,7 @@ use janua_state::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::event::{Event, PendingEvent};
 use janua_state::event_type::{EventType, matches};
 use janua_state::notice::Item;
-use janua_state::record::{self, Record};
+use janua_state::record::{self, Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
@@ -59,6 +59,7 @@ pub struct PreviousSecret {
 
 impl Record for Webhook {
     const KIND: u8 = 90;
+    const BOUND: Bound = Bound::Quota;
     type Key<'a> = WebhookId;
 }
 
@@ -74,6 +75,7 @@ pub struct WebhookOwner(pub WebhookId);
 
 impl Record for WebhookOwner {
     const KIND: u8 = 91;
+    const BOUND: Bound = Bound::Per("Webhook");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = ([u8; 16], WebhookId);
 

@@ -17,7 +17,7 @@ use crate::event::{EventType, PendingEvent};
 use crate::event_type::{DetailType, Resource};
 use crate::pagination::{Page, PageRequest};
 use crate::permission::Permissions;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -88,6 +88,7 @@ pub struct ApiKey {
 
 impl Record for ApiKey {
     const KIND: u8 = 18;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = SecretHash;
 }
 
@@ -97,6 +98,7 @@ pub struct CurrentSecret(pub SecretHash);
 
 impl Record for CurrentSecret {
     const KIND: u8 = 19;
+    const BOUND: Bound = Bound::Per("ApiKey");
     type Key<'a> = ApiKeyId;
 }
 
@@ -111,6 +113,7 @@ pub struct Usage {
 
 impl Record for Usage {
     const KIND: u8 = 24;
+    const BOUND: Bound = Bound::Per("ApiKey");
     type Key<'a> = ApiKeyId;
 }
 

@@ -46,7 +46,7 @@ use super::{Capability, RecordType, statistics};
 use crate::effect::Topic;
 use crate::event::{Detail, Event, Origin, PendingEvent, Personal};
 use crate::event_type::{EventType, Resource};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -69,6 +69,7 @@ pub const CAPABILITY: Capability = Capability {
 /// An event is stored under its sequence number.
 impl Record for Event {
     const KIND: u8 = 80;
+    const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     type Key<'a> = u64;
 }
 
@@ -83,6 +84,7 @@ pub struct Head {
 
 impl Record for Head {
     const KIND: u8 = 81;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -98,6 +100,7 @@ pub struct Epoch {
 
 impl Record for Epoch {
     const KIND: u8 = 88;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 

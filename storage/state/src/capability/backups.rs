@@ -13,7 +13,7 @@ use super::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{ACTOR, Detail, EventType, PendingEvent};
 use crate::event_type::DetailType;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// Registration of the capability.
@@ -62,6 +62,7 @@ pub struct BackupHistory {
 
 impl Record for BackupHistory {
     const KIND: u8 = 180;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 

@@ -24,7 +24,7 @@ use settings::{AgreedVersion, ReplicaCount};
 
 use super::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection, Reply};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::{ApplyContext, ShardTime};
 use crate::view::View;
 
@@ -105,6 +105,7 @@ pub struct Node {
 
 impl Record for Node {
     const KIND: u8 = 6;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = u64;
 }
 

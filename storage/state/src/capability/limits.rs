@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, RecordType};
 use crate::command::{ApplyError, Rejection};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -105,6 +105,7 @@ pub struct Exhausted<B> {
 
 impl Record for Counter {
     const KIND: u8 = 69;
+    const BOUND: Bound = Bound::Expiry(&["authentication", "account_changes"]);
     /// The bucket, and the owner of the count, such as a normalized address.
     type Key<'a> = (u8, &'a str);
 

@@ -17,7 +17,7 @@ use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::details::{EMAIL, METHOD, REASON};
 use crate::event_type::{DetailType, Resource};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 use crate::view::View;
@@ -78,6 +78,7 @@ pub struct Lockout {
 
 impl Record for Lockout {
     const KIND: u8 = 34;
+    const BOUND: Bound = Bound::Expiry(&["authentication"]);
     /// The normalized address, or the name of `in_session`.
     type Key<'a> = &'a str;
 

@@ -10,7 +10,7 @@ use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
 use crate::outbox::OutgoingMessage;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -53,6 +53,7 @@ pub enum CodeState {
 
 impl Record for PhoneCode {
     const KIND: u8 = 44;
+    const BOUND: Bound = Bound::Per("User");
     const SINGLE_USE: bool = true;
     type Key<'a> = UserId;
 
@@ -72,6 +73,7 @@ pub struct SentCodes {
 
 impl Record for SentCodes {
     const KIND: u8 = 45;
+    const BOUND: Bound = Bound::Expiry(&["phone_verification"]);
     /// The number, or the id of the user.
     type Key<'a> = &'a str;
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, RecordType, organizations, sessions, users};
 use crate::event::PendingEvent;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -32,6 +32,7 @@ pub struct Totals {
 
 impl Record for Totals {
     const KIND: u8 = 170;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -48,6 +49,7 @@ pub struct DayCounts {
 
 impl Record for DayCounts {
     const KIND: u8 = 171;
+    const BOUND: Bound = Bound::Per("Event");
     /// The number of the day modulo `KEPT_DAYS`. A day overwrites the oldest one, so that nothing has to expire.
     type Key<'a> = u64;
 }

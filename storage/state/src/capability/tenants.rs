@@ -25,7 +25,7 @@ use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::details::FIELDS;
 use crate::event_type::{DetailType, Resource};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -111,6 +111,7 @@ pub struct Tenant {
 
 impl Record for Tenant {
     const KIND: u8 = 16;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -149,6 +150,7 @@ pub struct SigningKey {
 
 impl Record for SigningKey {
     const KIND: u8 = 17;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = u32;
 
     fn expires(&self) -> Option<Timestamp> {
@@ -175,6 +177,7 @@ pub struct Cluster {
 
 impl Record for Cluster {
     const KIND: u8 = 3;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -184,6 +187,7 @@ pub struct BootstrapKey(pub TenantNumber);
 
 impl Record for BootstrapKey {
     const KIND: u8 = 5;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = SecretHash;
 }
 

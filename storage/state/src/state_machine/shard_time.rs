@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::capability::cluster::SetTime;
 use crate::command::{Command, Proposal};
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::view::View;
 
 /// The largest difference between the clocks of two proposers, in milliseconds.
@@ -38,6 +38,7 @@ struct SlowdownStart {
 
 impl Record for ShardTime {
     const KIND: u8 = 1;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 

@@ -27,7 +27,7 @@ use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{Detail, EventType, PendingEvent};
 use crate::event_type::DetailType;
 use crate::event_type::details::{EMAIL, FIELDS};
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -109,6 +109,7 @@ pub struct Administrator {
 
 impl Record for Administrator {
     const KIND: u8 = 160;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = AdministratorId;
 }
 
@@ -118,6 +119,7 @@ pub struct Operators(BTreeMap<AdministratorId, bool>);
 
 impl Record for Operators {
     const KIND: u8 = 161;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::effect::Topic;
 use crate::event::{ACTOR, Detail, Event, Personal};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -56,6 +56,7 @@ pub struct ListEntry(u64);
 
 impl Record for ListEntry {
     const KIND: u8 = 82;
+    const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = ([u8; 17], u64);
 }
 
@@ -70,6 +71,7 @@ pub struct ListBounds {
 
 impl Record for ListBounds {
     const KIND: u8 = 83;
+    const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = [u8; 17];
 }
 
@@ -79,6 +81,7 @@ pub struct AddressEntry(u64);
 
 impl Record for AddressEntry {
     const KIND: u8 = 84;
+    const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = ([u8; 16], u64);
 }
 

@@ -11,7 +11,7 @@ use super::index;
 use super::tree::BLOCK;
 use crate::command::ApplyError;
 use crate::event::Event;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -34,6 +34,7 @@ pub struct Checkpoint {
 
 impl Record for Checkpoint {
     const KIND: u8 = 86;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -66,6 +67,7 @@ pub(super) struct Retention {
 
 impl Record for Retention {
     const KIND: u8 = 87;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 
     fn expires(&self) -> Option<Timestamp> {

@@ -8,7 +8,7 @@ use janua_base::error::StorageError;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -21,6 +21,7 @@ pub struct MerkleNode([u8; 32]);
 
 impl Record for MerkleNode {
     const KIND: u8 = 85;
+    const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = (u64, u64);
 }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::events::{DELIVERIES_PAUSED, DELIVERIES_RESUMED, event};
 use crate::command::{ApplyError, Command};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// The pause. The record exists only while it lasts.
@@ -17,6 +17,7 @@ pub struct DeliveryPause {
 
 impl Record for DeliveryPause {
     const KIND: u8 = 181;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::events::{REPLICAS_CHANGED, event};
 use super::{NodeState, nodes};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -38,6 +38,7 @@ pub struct AgreedVersion(u16);
 
 impl Record for AgreedVersion {
     const KIND: u8 = 11;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -47,6 +48,7 @@ pub struct ReplicaCount(u8);
 
 impl Record for ReplicaCount {
     const KIND: u8 = 12;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 

@@ -8,7 +8,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::record::Record;
+use crate::record::{Bound, Record};
 
 /// Time for which a second factor counts as recently verified.
 pub const VERIFICATION_TTL: Duration = Duration::from_secs(15 * 60);
@@ -64,6 +64,7 @@ pub struct FactorVerification {
 
 impl Record for Factors {
     const KIND: u8 = 36;
+    const BOUND: Bound = Bound::Per("User");
     type Key<'a> = UserId;
 }
 

@@ -21,7 +21,7 @@ use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
 use crate::one_time_token::OneTimeToken;
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -37,6 +37,7 @@ pub struct FailedCodes(Lockout);
 
 impl Record for FailedCodes {
     const KIND: u8 = 37;
+    const BOUND: Bound = Bound::Expiry(&["authentication"]);
     type Key<'a> = (UserId, Option<OrganizationId>);
 
     fn expires(&self) -> Option<Timestamp> {

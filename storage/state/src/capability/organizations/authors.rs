@@ -18,7 +18,7 @@ use crate::capability::single_sign_on::SetupLink;
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Rejection};
 use crate::permission::{Permission, Permissions};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -48,6 +48,7 @@ pub struct AuthoredInvitation(pub UserId, pub InvitationId);
 
 impl Record for AuthoredInvitation {
     const KIND: u8 = 111;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, (UserId, InvitationId));
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::{Member, find};
 use crate::capability::roles::RoleId;
 use crate::command::{ApplyError, Rejection};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// Entry of the members with a role, in the order of their ids.
@@ -18,6 +18,7 @@ pub struct RoleHolder(pub UserId);
 
 impl Record for RoleHolder {
     const KIND: u8 = 15;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, (RoleId, UserId));
 }
@@ -35,6 +36,7 @@ pub struct MemberCounts {
 
 impl Record for MemberCounts {
     const KIND: u8 = 29;
+    const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;
 }

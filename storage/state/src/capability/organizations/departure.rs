@@ -8,7 +8,7 @@ use super::member_changes::is_locked_out;
 use super::{MEMBER_REMOVED, Member, Organization, event, lifecycle, search, suspensions};
 use crate::capability::users::{Profile, User};
 use crate::command::ApplyError;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// A deleted account that still has memberships. The record expires at once: each removal is one step, and the last one
@@ -22,6 +22,7 @@ pub struct Departure {
 
 impl Record for Departure {
     const KIND: u8 = 151;
+    const BOUND: Bound = Bound::Step;
     type Key<'a> = UserId;
 
     fn expires(&self) -> Option<Timestamp> {

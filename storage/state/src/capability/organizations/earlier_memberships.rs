@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Member, event, search};
 use crate::capability::users::{self, Profile, Status, User};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -43,6 +43,7 @@ pub struct FrozenAccount {
 
 impl Record for FrozenAccount {
     const KIND: u8 = 110;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, UserId);
 }

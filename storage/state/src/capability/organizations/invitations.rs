@@ -24,7 +24,7 @@ use crate::event::{EventType, PendingEvent};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::TokenMail;
 use crate::permission::Permissions;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -56,6 +56,7 @@ pub struct Invitation {
 
 impl Record for Invitation {
     const KIND: u8 = 30;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, InvitationId);
 

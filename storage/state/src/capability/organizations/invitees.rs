@@ -15,7 +15,7 @@ use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::one_time_token::OneTimeToken;
 use crate::pagination::{Page, PageBuilder, PageRequest};
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 use crate::view::View;
@@ -29,6 +29,7 @@ pub struct Invitee(pub OrganizationId, pub InvitationId);
 
 impl Record for Invitee {
     const KIND: u8 = 142;
+    const BOUND: Bound = Bound::Per("Invitation");
     type Key<'a> = ([u8; 17], OrganizationId);
 }
 

@@ -24,7 +24,7 @@ use crate::capability::{sessions, upstream};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::PendingEvent;
 use crate::permission::Permissions;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -51,6 +51,7 @@ pub struct Member {
 
 impl Record for Member {
     const KIND: u8 = 22;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, UserId);
 
@@ -74,6 +75,7 @@ pub struct Memberships(BTreeSet<OrganizationId>);
 
 impl Record for Memberships {
     const KIND: u8 = 27;
+    const BOUND: Bound = Bound::Per("User");
     type Key<'a> = UserId;
 }
 

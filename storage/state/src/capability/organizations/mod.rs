@@ -54,7 +54,7 @@ use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::details::{EMAIL, FIELDS};
 use crate::event_type::{DetailType, Resource};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// Registration of the capability.
@@ -248,6 +248,7 @@ pub struct Settings<Text = String> {
 
 impl<Text: Serialize + DeserializeOwned> Record for Organization<Text> {
     const KIND: u8 = 23;
+    const BOUND: Bound = Bound::Rate(&["account_changes"]);
     type Key<'a> = OrganizationId;
 }
 
@@ -263,6 +264,7 @@ pub struct SlugOwner(pub OrganizationId);
 
 impl Record for SlugOwner {
     const KIND: u8 = 26;
+    const BOUND: Bound = Bound::Per("Organization");
     type Key<'a> = &'a str;
 }
 
@@ -272,6 +274,7 @@ pub struct ExternalIdOwner(pub OrganizationId);
 
 impl Record for ExternalIdOwner {
     const KIND: u8 = 131;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = &'a str;
 }
 

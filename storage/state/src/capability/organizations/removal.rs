@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::capability;
 use crate::command::ApplyError;
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// The number of records that one command removes, so that others do not wait long.
@@ -24,6 +24,7 @@ pub struct Removal {
 
 impl Record for Removal {
     const KIND: u8 = 14;
+    const BOUND: Bound = Bound::Step;
     type Key<'a> = OrganizationId;
 
     fn expires(&self) -> Option<Timestamp> {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::Member;
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::command::{ApplyError, Rejection};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// The roles of a member by their source.
@@ -52,6 +52,7 @@ pub struct RetainedDemotion {
 
 impl Record for RetainedDemotion {
     const KIND: u8 = 126;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, UserId);
 }

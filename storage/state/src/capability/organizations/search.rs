@@ -12,7 +12,7 @@ use crate::capability::roles::RoleId;
 use crate::capability::users::search::fold;
 use crate::capability::users::{Profile, User};
 use crate::pagination::{Page, PageBuilder, PageRequest};
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -30,6 +30,7 @@ pub struct SearchEntry {
 
 impl Record for SearchEntry {
     const KIND: u8 = 28;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     /// The text ends with a zero byte, so that a name sorts before longer ones.
     type Key<'a> = (OrganizationId, (&'a [u8], UserId));

@@ -10,7 +10,7 @@ use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member, event};
 use crate::capability::users::{SuspendedBy, User};
 use crate::command::ApplyError;
 use crate::event::PendingEvent;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// The suspension of a former member.
@@ -19,6 +19,7 @@ pub struct RetainedSuspension(OrganizationId);
 
 impl Record for RetainedSuspension {
     const KIND: u8 = 150;
+    const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = (UserId, OrganizationId);
 }
 

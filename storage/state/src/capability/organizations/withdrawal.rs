@@ -20,7 +20,7 @@ use crate::capability::users::{Status, User};
 use crate::command::ApplyError;
 use crate::event::PendingEvent;
 use crate::notice::{Item, Notice, NoticeKind};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -58,6 +58,7 @@ pub struct Withdrawal {
 
 impl Record for Withdrawal {
     const KIND: u8 = 112;
+    const BOUND: Bound = Bound::Step;
     type Key<'a> = (OrganizationId, [u8; 16]);
 
     fn expires(&self) -> Option<Timestamp> {

@@ -22,7 +22,7 @@ use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
 use crate::one_time_token::OneTimeToken;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 use crate::view::View;
@@ -88,6 +88,7 @@ pub struct Passkey {
 
 impl Record for Passkey {
     const KIND: u8 = 38;
+    const BOUND: Bound = Bound::Count(MAX_PASSKEYS);
     type Key<'a> = (UserId, CredentialId);
 }
 
@@ -106,6 +107,7 @@ pub struct CredentialOwner {
 
 impl Record for CredentialOwner {
     const KIND: u8 = 39;
+    const BOUND: Bound = Bound::Per("Passkey");
     type Key<'a> = SecretHash;
 }
 

@@ -9,7 +9,7 @@ use crate::capability::organizations::{self, Member, RoleHolder, SetRole};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
 use crate::permission::Permissions;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// Maximum number of custom roles of an organization.
@@ -36,6 +36,7 @@ pub struct Role {
 
 impl Record for Role {
     const KIND: u8 = 25;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, CustomRoleId);
 }
@@ -57,6 +58,7 @@ pub struct DeletedRole {
 
 impl Record for DeletedRole {
     const KIND: u8 = 52;
+    const BOUND: Bound = Bound::Step;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, CustomRoleId);
 

@@ -13,7 +13,7 @@ use crate::capability::organizations::Organization;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::permission::Permission;
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// The number of custom roles that one step of a [`PermissionRemoval`] reads.
@@ -34,6 +34,7 @@ pub struct PermissionDefinition {
 
 impl Record for PermissionDefinition {
     const KIND: u8 = 31;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = &'a str;
 }
 
@@ -147,6 +148,7 @@ pub struct PermissionRemoval {
 
 impl Record for PermissionRemoval {
     const KIND: u8 = 134;
+    const BOUND: Bound = Bound::Step;
     type Key<'a> = ();
 
     fn expires(&self) -> Option<Timestamp> {

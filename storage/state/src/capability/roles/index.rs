@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::{PermissionDefinition, SystemRole};
 use crate::command::{ApplyError, Rejection};
 use crate::permission::{Permission, Permissions};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -38,6 +38,7 @@ struct Entry {
 
 impl Record for Definitions {
     const KIND: u8 = 133;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 

@@ -16,7 +16,7 @@ use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::Detail;
 use crate::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use crate::permission::Permissions;
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -33,6 +33,7 @@ pub struct ResourceGrant {
 
 impl Record for ResourceGrant {
     const KIND: u8 = 136;
+    const BOUND: Bound = Bound::Quota;
     /// Number of the list, and the resource.
     type Key<'a> = (u64, &'a str);
 }
@@ -53,6 +54,7 @@ pub struct ResourceList {
 
 impl Record for ResourceList {
     const KIND: u8 = 135;
+    const BOUND: Bound = Bound::Quota;
     type Key<'a> = (OrganizationId, UserId);
 }
 
@@ -66,6 +68,7 @@ pub struct ResourceRemoval {
 
 impl Record for ResourceRemoval {
     const KIND: u8 = 137;
+    const BOUND: Bound = Bound::Step;
     type Key<'a> = u64;
 
     fn expires(&self) -> Option<Timestamp> {

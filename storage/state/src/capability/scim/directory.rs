@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Scope;
 use crate::capability::organizations::Organization;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// State of the directory of an organization.
@@ -23,6 +23,7 @@ pub struct DirectoryState {
 
 impl Record for DirectoryState {
     const KIND: u8 = 174;
+    const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;
 }

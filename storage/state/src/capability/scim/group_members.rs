@@ -12,7 +12,7 @@ use crate::capability::organizations::{Member, Organization};
 use crate::capability::roles::RoleId;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -32,6 +32,7 @@ pub struct GroupMember {
 
 impl Record for GroupMember {
     const KIND: u8 = 103;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, (GroupId, UserId));
 }
@@ -42,6 +43,7 @@ pub struct UserGroup(pub GroupId);
 
 impl Record for UserGroup {
     const KIND: u8 = 104;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, (UserId, GroupId));
 }
@@ -66,6 +68,7 @@ pub struct PendingMembers {
 
 impl Record for PendingMembers {
     const KIND: u8 = 120;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, (GroupId, u32));
 
@@ -208,6 +211,7 @@ pub struct GroupUpdate {
 
 impl Record for GroupUpdate {
     const KIND: u8 = 105;
+    const BOUND: Bound = Bound::Step;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, GroupId);
 
@@ -272,6 +276,7 @@ pub struct FormerGroups {
 
 impl Record for FormerGroups {
     const KIND: u8 = 121;
+    const BOUND: Bound = Bound::Step;
     type Key<'a> = (Scope, UserId);
 
     fn expires(&self) -> Option<Timestamp> {

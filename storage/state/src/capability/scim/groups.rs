@@ -11,7 +11,7 @@ use super::{DirectoryState, GROUP_CREATED, GROUP_DELETED, GROUP_UPDATED, Scope, 
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::command::{ApplyError, Rejection};
 use crate::event::{EventType, PendingEvent};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 janua_base::declare_ids! {
@@ -45,6 +45,7 @@ pub struct ScimGroup {
 
 impl Record for ScimGroup {
     const KIND: u8 = 102;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, GroupId);
 }

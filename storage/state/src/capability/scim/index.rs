@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Scope;
 use crate::capability::users::EmailOwner;
 use crate::command::{ApplyError, Rejection};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -50,6 +50,7 @@ pub struct IndexEntry(pub [u8; 16]);
 
 impl Record for IndexEntry {
     const KIND: u8 = 101;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     /// Attribute and digest of the value, then the id.
     type Key<'a> = (Scope, (ValueKey, [u8; 16]));

@@ -13,7 +13,7 @@ use super::{GroupId, ScimGroup, Scope};
 use crate::capability::organizations::{Member, Organization, RoleSources};
 use crate::capability::single_sign_on;
 use crate::command::{ApplyError, Command};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// The number of groups or members that are read at once.
@@ -41,6 +41,7 @@ enum Position {
 
 impl Record for Remapping {
     const KIND: u8 = 125;
+    const BOUND: Bound = Bound::Step;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{DirectoryState, Scope};
 use crate::capability::single_sign_on::SetupLink;
 use crate::command::{ApplyError, Command};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// The number of requests that are kept for each organization.
@@ -38,6 +38,7 @@ pub struct ScimClientRequests {
 
 impl Record for ScimClientRequests {
     const KIND: u8 = 107;
+    const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;
 

@@ -12,7 +12,7 @@ use crate::capability::organizations::{self, Credential, Member, withdrawal};
 use crate::capability::roles::Grants;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::permission::{Permission, Permissions};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -32,6 +32,7 @@ pub struct ScimToken {
 
 impl Record for ScimToken {
     const KIND: u8 = 42;
+    const BOUND: Bound = Bound::Per("Organization");
     type Key<'a> = SecretHash;
 
     fn expires(&self) -> Option<Timestamp> {
@@ -51,6 +52,7 @@ pub struct CurrentScimToken {
 
 impl Record for CurrentScimToken {
     const KIND: u8 = 106;
+    const BOUND: Bound = Bound::Per("Organization");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = OrganizationId;
 

@@ -12,7 +12,7 @@ use crate::capability::organizations::Member;
 use crate::capability::users::{Delete, EndSessions, Status, UPDATED, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::permission::Permission;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -36,6 +36,7 @@ pub struct ScimUser {
 
 impl Record for ScimUser {
     const KIND: u8 = 100;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, UserId);
 }

@@ -16,7 +16,7 @@ use crate::capability::organizations::{Timeouts, access};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 use crate::view::View;
@@ -86,6 +86,7 @@ pub struct EndedSession {
 
 impl Record for EndedSession {
     const KIND: u8 = 51;
+    const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = SessionId;
 
     fn expires(&self) -> Option<Timestamp> {

@@ -34,7 +34,7 @@ use crate::capability::users::{Activity, User};
 use crate::command::{ApplyError, Rejection, Reply};
 use crate::event::{EventType, Origin};
 use crate::event_type::details::{EMAIL, METHOD, PROVIDER, REASON, SESSION_ID, SUCCESS};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -165,6 +165,7 @@ pub struct Session {
 
 impl Record for Session {
     const KIND: u8 = 20;
+    const BOUND: Bound = Bound::Setting("sessions.per_user");
     type Key<'a> = (UserId, SessionId);
 
     fn expires(&self) -> Option<Timestamp> {

@@ -20,7 +20,7 @@ use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::notice::Item;
 use crate::permission::Permissions;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -52,6 +52,7 @@ pub struct Connection {
 
 impl Record for Connection {
     const KIND: u8 = 53;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, ConnectionId);
 
@@ -72,6 +73,7 @@ pub struct ConnectionOwner(pub OrganizationId);
 
 impl Record for ConnectionOwner {
     const KIND: u8 = 54;
+    const BOUND: Bound = Bound::Per("Connection");
     type Key<'a> = ConnectionId;
 }
 

@@ -12,7 +12,7 @@ use super::{DOMAIN_ADDED, DOMAIN_REMOVED, DOMAIN_VERIFIED};
 use crate::capability::organizations::{self, Organization};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -35,6 +35,7 @@ pub struct Domain {
 
 impl Record for Domain {
     const KIND: u8 = 55;
+    const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, &'a str);
 
@@ -55,6 +56,7 @@ pub struct DomainOwner(pub OrganizationId);
 
 impl Record for DomainOwner {
     const KIND: u8 = 56;
+    const BOUND: Bound = Bound::Per("Domain");
     type Key<'a> = &'a str;
 }
 

@@ -19,7 +19,7 @@ use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::OutgoingMessage;
 use crate::permission::{Permission, Permissions};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 use crate::view::View;
@@ -50,6 +50,7 @@ pub struct SetupLink {
 
 impl Record for SetupLink {
     const KIND: u8 = 57;
+    const BOUND: Bound = Bound::Quota;
     const SINGLE_USE: bool = true;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, SecretHash);

@@ -10,7 +10,7 @@ use super::Connection;
 use crate::capability::roles::RoleId;
 use crate::capability::upstream::FlowOutcome;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -46,6 +46,7 @@ pub enum TestResult {
 
 impl Record for TestLogin {
     const KIND: u8 = 58;
+    const BOUND: Bound = Bound::Per("Connection");
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (OrganizationId, (ConnectionId, Timestamp));
 

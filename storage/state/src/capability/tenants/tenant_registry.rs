@@ -16,7 +16,7 @@ use super::{BootstrapKey, CREATED, DELETED};
 use crate::capability::backups::RECOVERY_KEY_SET;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -33,6 +33,7 @@ pub struct TenantRegistryEntry {
 
 impl Record for TenantRegistryEntry {
     const KIND: u8 = 4;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = &'a str;
 }
 
@@ -50,6 +51,7 @@ pub struct TenantCount(u32);
 
 impl Record for TenantCount {
     const KIND: u8 = 175;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -59,6 +61,7 @@ pub struct SlugOwner(TenantNumber);
 
 impl Record for SlugOwner {
     const KIND: u8 = 7;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = &'a str;
 }
 
@@ -68,6 +71,7 @@ pub struct LastTenantNumber(TenantNumber);
 
 impl Record for LastTenantNumber {
     const KIND: u8 = 8;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -82,6 +86,7 @@ pub struct BackupRecipient {
 
 impl Record for BackupRecipient {
     const KIND: u8 = 10;
+    const BOUND: Bound = Bound::Single;
     type Key<'a> = ();
 }
 
@@ -151,6 +156,7 @@ pub struct SetRecoveryKey {
 
 impl Record for IncompleteTenant {
     const KIND: u8 = 9;
+    const BOUND: Bound = Bound::Servers;
     type Key<'a> = TenantNumber;
 }
 

@@ -14,7 +14,7 @@ use crate::capability::single_sign_on::{Connection, ConnectionOwner};
 use crate::capability::users::{Profile, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 use crate::view::View;
@@ -37,6 +37,7 @@ pub struct Identity {
 
 impl Record for Identity {
     const KIND: u8 = 40;
+    const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     /// Key: the user and the provider.
     type Key<'a> = (UserId, &'a str);
 }
@@ -47,6 +48,7 @@ pub struct IdentityOwner(UserId);
 
 impl Record for IdentityOwner {
     const KIND: u8 = 41;
+    const BOUND: Bound = Bound::Per("Identity");
     type Key<'a> = SecretHash;
 }
 

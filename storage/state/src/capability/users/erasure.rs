@@ -19,7 +19,7 @@ use crate::capability::{audit, passwords};
 use crate::command::ApplyError;
 use crate::event::{Event, PendingEvent};
 use crate::idempotency;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -44,6 +44,7 @@ pub struct Erasure {
 
 impl Record for Erasure {
     const KIND: u8 = 35;
+    const BOUND: Bound = Bound::Step;
     type Key<'a> = UserId;
 
     fn expires(&self) -> Option<Timestamp> {
@@ -75,6 +76,7 @@ pub struct FormerAddress {
 
 impl Record for FormerAddress {
     const KIND: u8 = 113;
+    const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = (UserId, &'a str);
 }
 

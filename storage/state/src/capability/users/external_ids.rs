@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::User;
 use crate::pagination::MAX_RECORDS_READ;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -16,6 +16,7 @@ pub struct ExternalIdHolder(UserId);
 
 impl Record for ExternalIdHolder {
     const KIND: u8 = 132;
+    const BOUND: Bound = Bound::Per("User");
     /// The external id, a zero byte as its end, and the user.
     type Key<'a> = ((&'a str, u8), UserId);
 }

@@ -29,7 +29,7 @@ use crate::capability::upstream::Identity;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::PendingEvent;
 use crate::permission::Permission;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -46,6 +46,7 @@ pub(super) struct DeletedImport(Timestamp);
 
 impl Record for DeletedImport {
     const KIND: u8 = 190;
+    const BOUND: Bound = Bound::Per("Event");
     type Key<'a> = SecretHash;
 
     fn expires(&self) -> Option<Timestamp> {

@@ -42,7 +42,7 @@ use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::Resource;
 use crate::event_type::details::{EMAIL, FIELDS, METHOD, PROVIDER};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -194,6 +194,7 @@ pub struct User {
 
 impl Record for User {
     const KIND: u8 = 32;
+    const BOUND: Bound = Bound::Rate(&["authentication", "account_changes"]);
     type Key<'a> = UserId;
 }
 
@@ -209,6 +210,7 @@ pub struct EmailOwner(pub UserId);
 
 impl Record for EmailOwner {
     const KIND: u8 = 33;
+    const BOUND: Bound = Bound::Per("User");
     type Key<'a> = &'a str;
 }
 

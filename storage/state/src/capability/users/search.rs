@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::{EmailOwner, Profile, User};
 use crate::capability::organizations;
 use crate::pagination::{Page, PageBuilder};
-use crate::record::{self, Record};
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -23,6 +23,7 @@ pub struct NameHolder(UserId);
 
 impl Record for NameHolder {
     const KIND: u8 = 172;
+    const BOUND: Bound = Bound::Per("User");
     /// The name in lower case, a zero byte as its end, and the user.
     type Key<'a> = ((&'a str, u8), UserId);
 }
@@ -33,6 +34,7 @@ pub struct NewestFirst(UserId);
 
 impl Record for NewestFirst {
     const KIND: u8 = 173;
+    const BOUND: Bound = Bound::Per("User");
     type Key<'a> = [u8; 16];
 }
 

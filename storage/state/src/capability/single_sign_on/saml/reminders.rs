@@ -12,7 +12,7 @@ use crate::capability::organizations::{Organization, withdrawal};
 use crate::capability::single_sign_on::CONNECTION_EXPIRING;
 use crate::command::ApplyError;
 use crate::notice::{Item, NoticeKind};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// Time between the second reminder and the expiry.
@@ -33,6 +33,7 @@ pub struct CertificateReminder {
 
 impl Record for CertificateReminder {
     const KIND: u8 = 154;
+    const BOUND: Bound = Bound::Per("Connection");
     type Key<'a> = ConnectionId;
 
     fn expires(&self) -> Option<Timestamp> {

@@ -13,7 +13,7 @@ use crate::capability::single_sign_on::{Connection, Protocol};
 use crate::capability::upstream::{CompleteProviderLogin, Flow, FlowOutcome};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::one_time_token::OneTimeToken;
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -25,6 +25,7 @@ pub struct UsedAssertion {
 
 impl Record for UsedAssertion {
     const KIND: u8 = 152;
+    const BOUND: Bound = Bound::Expiry(&["authentication"]);
     /// The connection, and the hash of the `ID`.
     type Key<'a> = (ConnectionId, SecretHash);
 

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::{IdpMetadata, SamlSettings};
 use crate::capability::single_sign_on::{CONNECTION_UPDATED, Protocol};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::record::Record;
+use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// Time between two scheduled refreshes.
@@ -34,6 +34,7 @@ pub struct RefreshTimer {
 
 impl Record for RefreshTimer {
     const KIND: u8 = 153;
+    const BOUND: Bound = Bound::Per("Connection");
     type Key<'a> = ConnectionId;
 
     fn expires(&self) -> Option<Timestamp> {
