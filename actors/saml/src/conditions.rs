@@ -17,6 +17,9 @@ const TOLERANCE: Duration = Duration::from_secs(3 * 60);
 const MAX_AGE: Duration = Duration::from_secs(60 * 60);
 const MAX_ID_BYTES: usize = 256;
 
+/// The supported conditions. Each assertion is used once, and Janua issues no assertions of its own.
+const CONDITIONS: [&str; 3] = ["AudienceRestriction", "OneTimeUse", "ProxyRestriction"];
+
 impl Validation<'_> {
     /// Checks and reads an assertion that a verified signature covers.
     pub(crate) fn read_verified(
@@ -29,6 +32,7 @@ impl Validation<'_> {
             return Err(Reason::Structure.failure("an ID of the Assertion", "none"));
         }
         limit(id.len(), MAX_ID_BYTES, "bytes in the ID")?;
+        check_structure(response, assertion)?;
         self.check_issuers(response, assertion)?;
         let conditions = self.check_audience(assertion)?;
         if let Some(destination) = response.attribute("Destination") {
@@ -159,6 +163,23 @@ impl Validation<'_> {
         let expected = format!("{name} of {} {relation} {}", element.name(), self.now);
         Reason::Time.failure(expected, element.attribute(name).unwrap_or_default())
     }
+}
+
+/// Requires an assertion of SAML 2.0 about a login, with only supported conditions (Core §2.5.1.1).
+fn check_structure(response: Element<'_>, assertion: Element<'_>) -> Result<(), Failure> {
+    for element in [response, assertion] {
+        equal(Reason::Structure, "Version", "2.0", element.attribute("Version").unwrap_or_default())?;
+    }
+    if assertion.children(ASSERTION, "AuthnStatement").next().is_none() {
+        return Err(Reason::Structure.failure("an AuthnStatement", "none"));
+    }
+    for condition in assertion.children(ASSERTION, "Conditions").flat_map(Element::elements) {
+        if !CONDITIONS.iter().any(|name| condition.is(ASSERTION, name)) {
+            let expected = format!("only the conditions {}", CONDITIONS.join(", "));
+            return Err(Reason::Structure.failure(expected, &condition.data.name));
+        }
+    }
+    Ok(())
 }
 
 fn equal(reason: Reason, name: &str, expected: &str, received: &str) -> Result<(), Failure> {

@@ -151,16 +151,18 @@ impl KeyId {
     }
 }
 
-/// The key that an unverified token claims. Returns `None` for a token of another type (RFC 8725 §3.11).
+/// The key that an unverified token claims. Returns `None` for a token of another type (RFC 8725 §3.11), or
+/// with a critical extension.
 pub fn key_of(token: &str) -> Option<KeyId> {
     #[derive(Deserialize)]
     struct Header {
         kid: String,
         typ: String,
+        crit: Option<serde::de::IgnoredAny>,
     }
     let header = URL_SAFE_NO_PAD.decode(token.split('.').next()?).ok()?;
-    let Header { kid, typ } = serde_json::from_slice(&header).ok()?;
-    KeyId::parse(kid).filter(|_| typ == "JWT")
+    let Header { kid, typ, crit } = serde_json::from_slice(&header).ok()?;
+    KeyId::parse(kid).filter(|_| typ == "JWT" && crit.is_none())
 }
 
 /// Required claims of a token. The caller checks the expiry, because it has the clock.

@@ -1,7 +1,7 @@
-//! The reasons `issuer`, `audience`, `recipient`, `time` and `request`.
+//! The content of a verified assertion, and the reasons `issuer`, `audience`, `recipient`, `time` and `request`.
 
 use janua_base::timestamp::Timestamp;
-use janua_saml::Reason::{Audience, Issuer, Recipient, Request, Time};
+use janua_saml::Reason::{Audience, Issuer, Recipient, Request, Structure, Time};
 use janua_saml::Validation;
 
 use crate::connection::validation;
@@ -24,6 +24,26 @@ fn a_valid_response_has_an_id_and_times() {
     let assertion = accepted(&response(&signed(ASSERTION)));
     assert_eq!((&*assertion.id, assertion.is_unsolicited), ("_assertion", false));
     assert_eq!(assertion.authenticated_at, Some(at("11:00:00")));
+}
+
+#[test]
+fn an_unknown_condition_is_rejected() {
+    let with = |condition| response(&signed(&ASSERTION.before("</saml:Conditions>", condition)));
+    accepted(&with(r#"<saml:OneTimeUse/><saml:ProxyRestriction Count="0"/>"#));
+    for unknown in ["<saml:Condition/>", "<saml:Other/>", r#"<OneTimeUse xmlns="urn:other"/>"#] {
+        rejected(&with(unknown), Structure, "only the conditions");
+    }
+}
+
+#[test]
+fn an_assertion_has_version_2_and_reports_a_login() {
+    let statement = r#"<saml:AuthnStatement AuthnInstant="2026-03-01T11:00:00Z"/>"#;
+    for other in [String::new(), format!("<saml:Advice>{statement}</saml:Advice>")] {
+        rejected(&changed(statement, &other), Structure, "an AuthnStatement");
+    }
+    let (version, other) = (r#"Version="2.0""#, r#"Version="1.1""#);
+    rejected(&changed(version, other), Structure, "the Version 2.0");
+    rejected(&response(&signed(ASSERTION)).with(version, other), Structure, "the Version 2.0");
 }
 
 #[test]

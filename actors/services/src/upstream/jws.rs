@@ -49,6 +49,9 @@ pub enum JwsError {
     /// The text is not a signed token.
     #[error("the token is malformed")]
     Malformed,
+    /// The header has `crit`. No extension is supported (RFC 7515 §4.1.11).
+    #[error("the token has a critical extension")]
+    CriticalExtension,
     /// The algorithm is not accepted.
     #[error("the signature algorithm {0:?} is not accepted")]
     Algorithm(String),
@@ -82,6 +85,9 @@ impl ProviderKeys {
         let (message, signature) = token.trim().rsplit_once('.').ok_or(JwsError::Malformed)?;
         let (header, payload) = message.split_once('.').ok_or(JwsError::Malformed)?;
         let header = object(header).ok_or(JwsError::Malformed)?;
+        if header.contains_key("crit") {
+            return Err(JwsError::CriticalExtension);
+        }
         let text = |name: &str| header.get(name).and_then(Value::as_str);
         let name = text("alg").unwrap_or_default();
         let known = ALGORITHMS.iter().find(|(known, _)| *known == name);
@@ -209,6 +215,16 @@ mod tests {
         let set = json!({ "keys": [unknown, encryption, 7, { "kty": "AKP" }, jwk(&key, None)] });
         let token = signed(&key, &json!({ "alg": "ES256", "kid": "x" }));
         assert!(ProviderKeys::of(&set).verify(&token).is_ok());
+    }
+
+    #[test]
+    fn a_critical_extension_is_rejected() {
+        let key = key();
+        let keys = ProviderKeys::of(&json!({ "keys": [jwk(&key, None)] }));
+        for crit in [json!(["b64"]), json!([]), json!("exp"), Value::Null] {
+            let token = signed(&key, &json!({ "alg": "ES256", "crit": crit }));
+            assert_eq!(keys.verify(&token).err(), Some(JwsError::CriticalExtension));
+        }
     }
 
     #[test]
