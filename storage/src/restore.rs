@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{BufReader, Write};
+use std::io::{BufReader, Read, Write};
 use std::path::Path;
 
 use janua_base::error::StorageError;
@@ -210,12 +210,17 @@ async fn unpack_shards(
     }
 }
 
+/// Reads the authenticated description of the cluster from the first bytes of an archive.
+pub fn read_head(start: &[u8], key: &RecoveryKey) -> Result<ClusterHead, ArchiveError> {
+    cluster(&mut Reader::new(Decryptor::new(start, key)?))
+}
+
 fn open(file: &Path, key: &RecoveryKey) -> Result<Reader<BufReader<File>>, ArchiveError> {
     let source = BufReader::with_capacity(BLOCK, File::open(file)?);
     Ok(Reader::new(Decryptor::new(source, key)?))
 }
 
-fn cluster(archive: &mut Reader<BufReader<File>>) -> Result<ClusterHead, ArchiveError> {
+fn cluster(archive: &mut Reader<impl Read>) -> Result<ClusterHead, ArchiveError> {
     match archive.item()? {
         Item::Cluster(head) => Ok(head),
         _ => Err(misplaced()),

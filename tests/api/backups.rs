@@ -125,6 +125,29 @@ async fn a_piped_backup_starts_the_schedule_which_survives_a_failure() {
 }
 
 #[tokio::test]
+async fn the_content_and_not_the_name_makes_a_backup_the_latest() {
+    let (node, directory) = (Node::start().await, tempfile::tempdir().unwrap());
+    let file = |year: u16| directory.path().join(format!("janua-{year}0101T000000.000Z-{:032}.backup", 0));
+    let back_up = async |year| Janua::command(["backup"]).and(file(year)).against(&node).run().await.expect_success();
+    let printed = back_up(2997).await.stdout;
+    let key = printed.split_whitespace().find(|word| word.starts_with("jrk_")).unwrap();
+    back_up(2001).await;
+    std::fs::write(file(2998), "no backup").unwrap();
+    let check_latest = async || {
+        let command = Janua::command(["restore", "--check", "--scheduled", "latest"]);
+        command.with("JANUA_RECOVERY_KEY", key).with("JANUA_BACKUP__DIRECTORY", directory.path()).run().await
+    };
+    let done = check_latest().await.expect_success();
+    assert!(done.stdout.contains("janua-2001"), "{done:?}");
+    assert!(done.stderr.contains("was renamed") && done.stderr.contains("janua-2998"), "{done:?}");
+
+    std::fs::write(file(2999), &std::fs::read(file(2001)).unwrap()[..200]).unwrap();
+    let done = check_latest().await;
+    assert_eq!(done.code, Some(1));
+    assert!(done.stderr.contains("the latest readable backup is janua-2001"), "{done:?}");
+}
+
+#[tokio::test]
 async fn a_restored_copy_sends_nothing_until_it_is_resumed_and_has_a_new_epoch() {
     let (receiver, server) =
         (WebhookReceiver::start().await, MailServer::start(&smtp::Setup::default()).await);

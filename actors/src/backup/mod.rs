@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use janua_base::encryption::Key;
 use janua_base::ids::TenantNumber;
+use janua_base::timestamp::Timestamp;
 use janua_engine::backup::recovery_key::{Recipient, RecoveryPublicKey};
 use janua_engine::backup::{Archive, BackupOptions};
 use janua_state::capability::backups::{BackupHistory, Scheduled, StartBackup};
@@ -85,10 +86,11 @@ impl LocalNode {
         let to = self.decrypt_recipient(&recipient.ok_or(Rejection::RecoveryKeyConflict)?)?;
         let (key, active) = (to.public, self.register_backup());
         let node = self.shards.shards().node_id();
+        let begun = scheduled.as_ref().map_or_else(|| self.clock.now(), |scheduled| scheduled.time);
         let start =
             StartBackup { id: active.id, node, key_fingerprint: key.fingerprint(), scheduled };
         self.propose_anywhere(TenantNumber::CLUSTER, context, &start).await?;
-        match self.archive(to).await {
+        match self.archive(to, begun).await {
             Ok(archive) => Ok(RunningBackup::new(active, archive, key)),
             Err(error) => {
                 active.fail(reason(&error)).await;
@@ -106,7 +108,7 @@ impl LocalNode {
     /// Decision: the first shard, which has the directory of tenants, is read first. Every tenant
     /// in that directory is then present in its own shard. A tenant that is created meanwhile may
     /// be in its shard alone; a restore removes it.
-    async fn archive(self: &Arc<Self>, to: Recipient) -> Result<Archive, RequestError> {
+    async fn archive(self: &Arc<Self>, to: Recipient, begun: Timestamp) -> Result<Archive, RequestError> {
         let mut parts = Vec::new();
         for shard in self.shards.iter() {
             parts.push(self.part_of(shard).await?);
@@ -121,7 +123,7 @@ impl LocalNode {
             key: self.cluster_key.clone(),
             data_version: agreed(&records)?.into(),
             program: env!("CARGO_PKG_VERSION").into(),
-            begun: self.clock.now(),
+            begun,
             to,
             random: self.clock.random(),
         };

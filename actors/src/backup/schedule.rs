@@ -80,10 +80,11 @@ impl LocalNode {
         let due_in = records.history.due_in(schedule.interval, self.clock.now());
         let Some(due_in) = due_in.filter(|due_in| *due_in < LOOK_AHEAD) else { return Ok(()) };
         tokio::time::sleep(due_in).await;
-        let name = BackupName::new(records.cluster, self.clock.now());
+        let time = self.clock.now();
+        let name = BackupName::new(records.cluster, time);
         let location = schedule.store.location(name.as_str());
         let scheduled =
-            Scheduled { interval_ms: millis(schedule.interval), location: location.clone() };
+            Scheduled { interval_ms: millis(schedule.interval), location: location.clone(), time };
         let mut backup = self.start_backup(&Context::system(), Some(scheduled)).await?;
         let chunks = stream::unfold(&mut backup, |backup| async move {
             let chunk = backup.next().await?;
@@ -95,7 +96,9 @@ impl LocalNode {
         }
         backup.complete().await;
         tracing::info!(location, "a scheduled backup is complete");
-        if let Err(error) = schedule.store.prune(&name, schedule.keep).await {
+        let times = [time].into_iter().chain(records.history.scheduled);
+        let written: Vec<_> = times.map(|time| BackupName::new(records.cluster, time)).collect();
+        if let Err(error) = schedule.store.prune(&written, schedule.keep).await {
             tracing::warn!(%error, "old backups were not removed");
         }
         Ok(())

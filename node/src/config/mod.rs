@@ -112,7 +112,7 @@ sections! {
     /// Scheduled backups.
     backup: Backup {
         interval: Option<Span>,
-        keep: Number<1, 100_000>,
+        keep: Number<1, 10_000>,
         directory: Option<PathBuf>,
         bucket: Option<String>,
         endpoint: Option<WebUrl>,

@@ -183,10 +183,24 @@ impl Bucket {
         }
     }
 
-    pub(super) async fn download(&self, name: &str, path: &Path) -> Result<(), StoreError> {
+    async fn get(&self, name: &str) -> Result<Response, StoreError> {
         let key = self.key(name);
         let url = self.bucket.get_object(Some(&self.credentials), &key).sign(SIGNED_FOR);
-        let mut response = self.send(Method::GET, url, &[]).await?;
+        self.send(Method::GET, url, &[]).await
+    }
+
+    pub(super) async fn read_start(&self, name: &str, length: usize) -> Result<Vec<u8>, StoreError> {
+        let (mut response, mut start) = (self.get(name).await?, Vec::new());
+        while start.len() < length
+            && let Some(chunk) = response.chunk().await.map_err(|error| self.error(root(&error)))?
+        {
+            start.extend(chunk);
+        }
+        Ok(start)
+    }
+
+    pub(super) async fn download(&self, name: &str, path: &Path) -> Result<(), StoreError> {
+        let mut response = self.get(name).await?;
         let mut file = File::create(path).await.map_err(failure(path))?;
         while let Some(chunk) = response.chunk().await.map_err(|error| self.error(root(&error)))? {
             file.write_all(&chunk).await.map_err(failure(path))?;

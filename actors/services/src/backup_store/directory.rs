@@ -5,7 +5,7 @@ use std::path::Path;
 
 use futures::StreamExt;
 use tokio::fs::{self, DirBuilder, File, OpenOptions};
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::{BackupName, Chunks, StoreError};
 
@@ -65,12 +65,19 @@ pub(super) async fn list(directory: &Path) -> Result<Vec<(String, u64)>, StoreEr
     let mut entries = fs::read_dir(directory).await.map_err(failure(directory))?;
     let mut files = Vec::new();
     while let Some(entry) = entries.next_entry().await.map_err(failure(directory))? {
-        if let (Ok(name), Ok(metadata)) = (entry.file_name().into_string(), entry.metadata().await)
+        if let (Ok(name), Ok(metadata)) = (entry.file_name().into_string(), fs::metadata(entry.path()).await)
+            && metadata.is_file()
         {
             files.push((name, metadata.len()));
         }
     }
     Ok(files)
+}
+
+pub(super) async fn read_start(path: &Path, length: usize) -> Result<Vec<u8>, StoreError> {
+    let (file, mut start) = (File::open(path).await.map_err(failure(path))?, Vec::new());
+    file.take(length as u64).read_to_end(&mut start).await.map_err(failure(path))?;
+    Ok(start)
 }
 
 pub(super) async fn remove(directory: &Path, name: &str) -> Result<(), StoreError> {

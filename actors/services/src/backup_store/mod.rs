@@ -1,11 +1,14 @@
 //! The place of scheduled backups: a directory, or a bucket of an S3-compatible service.
 //!
 //! Invariant: a file appears under its name only when it is complete.
+//!
+//! Invariant: a name proves nothing, because everybody who can write to the store can choose it.
 
 mod bucket;
 mod directory;
 mod name;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use futures::stream::BoxStream;
@@ -44,7 +47,7 @@ impl BackupStore {
         }
     }
 
-    /// Lists the backups of all clusters with their sizes in bytes, oldest first.
+    /// Lists the backups of all clusters with their sizes in bytes, sorted by name.
     pub async fn list(&self) -> Result<Vec<(BackupName, u64)>, StoreError> {
         let files = match self {
             Self::Directory(directory) => directory::list(directory).await?,
@@ -67,15 +70,25 @@ impl BackupStore {
         }
     }
 
-    /// Removes the oldest backups of the cluster that has just written `newest`, until `keep` remain. Files of other
-    /// clusters and other programs stay.
-    pub async fn prune(&self, newest: &BackupName, keep: usize) -> Result<(), StoreError> {
-        let backups = self.list().await?;
-        // A backup from a time with a wrong clock may sort after the newest one.
-        let is_earlier = |name: &BackupName| name.has_cluster_of(newest) && name != newest;
-        let earlier: Vec<_> =
-            backups.into_iter().map(|(name, _)| name).filter(is_earlier).collect();
-        for name in &earlier[..(earlier.len() + 1).saturating_sub(keep.max(1))] {
+    /// Returns the first bytes of a backup: `length` or more, unless the file is shorter.
+    pub async fn read_start(&self, name: &BackupName, length: usize) -> Result<Vec<u8>, StoreError> {
+        match self {
+            Self::Directory(directory) => directory::read_start(&directory.join(name.as_str()), length).await,
+            Self::Bucket(bucket) => bucket.read_start(name.as_str(), length).await,
+        }
+    }
+
+    /// Removes the oldest backups of a cluster, until `keep` remain. Only the names in `written` count: those that the
+    /// cluster has recorded, newest first. Files of other clusters and other programs stay.
+    pub async fn prune(&self, written: &[BackupName], keep: usize) -> Result<(), StoreError> {
+        let stored: BTreeSet<_> = self.list().await?.into_iter().map(|(name, _)| name).collect();
+        let own: Vec<_> = written.iter().filter(|name| stored.contains(*name)).collect();
+        let Some((kept, surplus)) = own.split_at_checked(keep) else { return Ok(()) };
+        let Some(&oldest) = kept.iter().min() else { return Ok(()) };
+        // The record does not reach back for ever.
+        let older = stored.iter().filter(|name| *name < oldest && name.has_cluster_of(oldest));
+        let outdated: BTreeSet<_> = older.chain(surplus.iter().copied()).collect();
+        for name in outdated {
             match self {
                 Self::Directory(directory) => directory::remove(directory, name.as_str()).await?,
                 Self::Bucket(bucket) => bucket.remove(name.as_str()).await?,
@@ -109,9 +122,23 @@ mod tests {
         }
         let broken = content().chain(stream::iter([Err(StoreError("broken".into()))]));
         assert!(store.put(&name(1, 4), broken.boxed()).await.is_err());
-        store.prune(&name(1, 3), 2).await.expect("a removal");
+        store.prune(&[name(1, 4), name(1, 3), name(1, 2)], 2).await.expect("a removal");
         assert_eq!(store.list().await, Ok(vec![(name(2, 0), 3), (name(1, 2), 3), (name(1, 3), 3)]));
         assert!(foreign.iter().all(|file| directory.path().join(file).exists()));
         assert_eq!(std::fs::read_dir(directory.path()).expect("a list").count(), 5);
+    }
+
+    #[tokio::test]
+    async fn files_with_later_names_displace_no_backup() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let store = BackupStore::Directory(directory.path().into());
+        let name = |ms| BackupName::new([1; 16], Timestamp(ms));
+        for name in [10, 20, 21, 22, 30, 80, 90, 91].map(name) {
+            std::fs::write(directory.path().join(name.as_str()), "").expect("a file");
+        }
+        // The first backup is from a time with a wrong clock.
+        store.prune(&[30, 20, 10, 80].map(name), 2).await.expect("a removal");
+        let expected = [20, 21, 22, 30, 90, 91].map(|ms| (name(ms), 0));
+        assert_eq!(store.list().await, Ok(expected.to_vec()));
     }
 }

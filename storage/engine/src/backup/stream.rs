@@ -25,6 +25,8 @@ const HEAD: usize = ADDRESS + 32;
 /// Bytes of content in a chunk; the last one may have fewer.
 const CHUNK: usize = 64 * 1024;
 const TAG: usize = 16;
+/// Length of the head and the first chunk.
+pub const START_BYTES: usize = HEAD + 4 + CHUNK + TAG;
 /// Flag in the length of the last chunk.
 const LAST: u32 = 1 << 31;
 

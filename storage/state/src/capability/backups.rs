@@ -27,6 +27,9 @@ pub const CAPABILITY: Capability = Capability {
 /// Number of backups in the history.
 const MAX_BACKUPS: usize = 50;
 
+/// Number of scheduled backups whose times are stored: twice the maximum of `backup.keep`.
+const MAX_SCHEDULED: usize = 20_000;
+
 /// Maximum delay before a failed scheduled backup is repeated.
 const RETRY_DELAY: Duration = Duration::from_secs(60);
 
@@ -58,6 +61,8 @@ pub struct BackupHistory {
     pub backups: Vec<Backup>,
     /// Start of the last complete backup, which failed ones may have displaced from the list.
     pub last_complete: Option<Timestamp>,
+    /// The times in the names of scheduled backups, newest first. A file with another name is not from this cluster.
+    pub scheduled: Vec<Timestamp>,
 }
 
 impl Record for BackupHistory {
@@ -112,6 +117,8 @@ pub struct Scheduled {
     pub interval_ms: u64,
     /// File or object of this backup.
     pub location: String,
+    /// The time in its name.
+    pub time: Timestamp,
 }
 
 /// Records the end of a backup.
@@ -169,11 +176,12 @@ impl Command for StartBackup {
         if history.backups.iter().any(|backup| backup.id == id) {
             return Ok(());
         }
-        if let Some(Scheduled { interval_ms, .. }) = scheduled
-            && history.due_in(Duration::from_millis(interval_ms), context.now)
-                != Some(Duration::ZERO)
-        {
-            return Err(Rejection::Stale.into());
+        if let Some(Scheduled { interval_ms, time, .. }) = scheduled {
+            if history.due_in(Duration::from_millis(interval_ms), context.now) != Some(Duration::ZERO) {
+                return Err(Rejection::Stale.into());
+            }
+            history.scheduled.insert(0, time);
+            history.scheduled.truncate(MAX_SCHEDULED);
         }
         let backup = Backup {
             id,

@@ -88,9 +88,12 @@ pub fn run(command: &Restore) -> Result<(), Failure> {
         become_owner(directory)?;
         ensure_empty(directory)?;
     }
-    let backup = command.source.fetch(&config, opened)?;
+    let backup = command.source.fetch(&config, &key, opened)?;
     let about = |error: &dyn std::fmt::Display| failed(format!("{}: {error}", backup.location));
     let contents = inspect(&backup.file, &key).map_err(|error| about(&error))?;
+    if backup.head.as_ref().is_some_and(|head| *head != contents.cluster) {
+        return Err(about(&"it was replaced while it was read"));
+    }
     contents.check(&cut).map_err(|error| about(&error))?;
     if command.check {
         return print(&contents_report(&contents, &backup.location, command.json));
