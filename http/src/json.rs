@@ -4,7 +4,7 @@
 //! - It is one JSON value, with nothing after it.
 //! - It has at most 64 levels.
 //! - It has at most 80,000 values for each MiB. In memory, a value needs up to 400 bytes.
-//! - No object has a duplicate key.
+//! - No object has a duplicate or [reserved](is_reserved_key) key.
 //! - No text contains NUL.
 //!
 //! Reason: serde alone is too lenient. Derived types skip unknown fields unread, and maps keep the
@@ -180,6 +180,12 @@ impl Strict<'_> {
     }
 }
 
+/// True for a key whose text value `serde_json` parses as JSON, if another crate of the program enables that feature.
+/// Such a value would evade all limits.
+pub fn is_reserved_key(key: &str) -> bool {
+    key.starts_with("$serde_json::private::")
+}
+
 fn without_nul<E: serde::de::Error>(text: &str) -> Result<(), E> {
     if text.contains('\0') { Err(E::custom("it contains a NUL character")) } else { Ok(()) }
 }
@@ -238,6 +244,9 @@ impl<'de> Visitor<'de> for Strict<'_> {
         let mut seen = BTreeSet::new();
         while let Some(key) = entries.next_key::<Cow<'de, str>>()? {
             without_nul(&key)?;
+            if is_reserved_key(&key) {
+                return Err(serde::de::Error::custom("reserved key"));
+            }
             entries.next_value_seed(inner)?;
             if !seen.insert(key) {
                 return Err(serde::de::Error::custom("duplicate key"));
@@ -263,6 +272,13 @@ mod tests {
     #[serde(rename_all = "camelCase")]
     struct Device {
         user_agent: String,
+    }
+
+    #[test]
+    fn a_text_cannot_hide_json_from_the_limits() {
+        assert!(
+            decode::<Value>(br#"{"metadata":{"$serde_json::private::RawValue":"[[]]"}}"#).is_err()
+        );
     }
 
     #[test]

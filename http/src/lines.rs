@@ -59,7 +59,7 @@ impl ChunkSender {
 }
 
 /// Maximum length of a line in bytes. The content of a longer line is skipped.
-const MAX_LINE_BYTES: usize = 64 * 1024;
+pub const MAX_LINE_BYTES: usize = 64 * 1024;
 
 /// A body with one `T` on each line.
 pub struct Lines<T> {

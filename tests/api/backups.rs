@@ -127,15 +127,22 @@ async fn a_piped_backup_starts_the_schedule_which_survives_a_failure() {
 #[tokio::test]
 async fn the_content_and_not_the_name_makes_a_backup_the_latest() {
     let (node, directory) = (Node::start().await, tempfile::tempdir().unwrap());
-    let file = |year: u16| directory.path().join(format!("janua-{year}0101T000000.000Z-{:032}.backup", 0));
-    let back_up = async |year| Janua::command(["backup"]).and(file(year)).against(&node).run().await.expect_success();
+    let file =
+        |year: u16| directory.path().join(format!("janua-{year}0101T000000.000Z-{:032}.backup", 0));
+    let back_up = async |year| {
+        Janua::command(["backup"]).and(file(year)).against(&node).run().await.expect_success()
+    };
     let printed = back_up(2997).await.stdout;
     let key = printed.split_whitespace().find(|word| word.starts_with("jrk_")).unwrap();
     back_up(2001).await;
     std::fs::write(file(2998), "no backup").unwrap();
     let check_latest = async || {
         let command = Janua::command(["restore", "--check", "--scheduled", "latest"]);
-        command.with("JANUA_RECOVERY_KEY", key).with("JANUA_BACKUP__DIRECTORY", directory.path()).run().await
+        command
+            .with("JANUA_RECOVERY_KEY", key)
+            .with("JANUA_BACKUP__DIRECTORY", directory.path())
+            .run()
+            .await
     };
     let done = check_latest().await.expect_success();
     assert!(done.stdout.contains("janua-2001"), "{done:?}");

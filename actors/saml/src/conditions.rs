@@ -168,7 +168,12 @@ impl Validation<'_> {
 /// Requires an assertion of SAML 2.0 about a login, with only supported conditions (Core §2.5.1.1).
 fn check_structure(response: Element<'_>, assertion: Element<'_>) -> Result<(), Failure> {
     for element in [response, assertion] {
-        equal(Reason::Structure, "Version", "2.0", element.attribute("Version").unwrap_or_default())?;
+        equal(
+            Reason::Structure,
+            "Version",
+            "2.0",
+            element.attribute("Version").unwrap_or_default(),
+        )?;
     }
     if assertion.children(ASSERTION, "AuthnStatement").next().is_none() {
         return Err(Reason::Structure.failure("an AuthnStatement", "none"));

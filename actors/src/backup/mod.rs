@@ -108,7 +108,11 @@ impl LocalNode {
     /// Decision: the first shard, which has the directory of tenants, is read first. Every tenant
     /// in that directory is then present in its own shard. A tenant that is created meanwhile may
     /// be in its shard alone; a restore removes it.
-    async fn archive(self: &Arc<Self>, to: Recipient, begun: Timestamp) -> Result<Archive, RequestError> {
+    async fn archive(
+        self: &Arc<Self>,
+        to: Recipient,
+        begun: Timestamp,
+    ) -> Result<Archive, RequestError> {
         let mut parts = Vec::new();
         for shard in self.shards.iter() {
             parts.push(self.part_of(shard).await?);

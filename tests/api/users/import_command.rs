@@ -196,6 +196,98 @@ async fn an_import_takes_no_account_and_no_organization_of_a_stranger() {
     assert_eq!(lines[1]["id"], user(&node, "bo").await["id"]);
 }
 
+/// Imports a file with this content, and returns the result.
+async fn import_content(node: &Node, source: &str, content: impl AsRef<[u8]>) -> Value {
+    let file = node.directory().join("export");
+    fs::write(&file, content).unwrap();
+    result(&import(node, source, &file).run().await)
+}
+
+#[tokio::test]
+async fn a_quote_in_a_name_of_firebase_enables_nobody() {
+    let node = Node::start().await;
+    let gap = ",".repeat(21);
+    let row =
+        |id: &str, name: &str| format!("{id},{id}@example.com,true,,,\"{name}\"{gap}true,,\n");
+    let file =
+        row("cy", &format!(r#"Cy"{gap}false,{{"admin":true}},"#)) + &row("ada", "Quill, Ada");
+    let result = import_content(&node, "firebase", file).await;
+    assert_eq!([&result["created"], &result["suspended"], &result["failed"]], [1, 1, 1]);
+    assert!(result["problems"][0]["message"].as_str().unwrap().contains("JSON"));
+    assert_eq!(user(&node, "cy").await, Value::Null);
+}
+
+#[tokio::test]
+async fn a_value_that_no_parser_reads_is_lost_alone() {
+    let node = Node::start().await;
+    let nested = |levels| ("[".repeat(levels) + &"]".repeat(levels)).into_bytes();
+    let mut values = [62, 63, 125, 126, 127, 100_000].map(nested).to_vec();
+    let texts =
+        [r#""\ud800""#, r#""\u0000""#, "1e999", r#"{"$serde_json::private::RawValue":"["}"#];
+    values.extend(texts.map(Vec::from));
+    values.extend([b"\"\xff\"".to_vec(), format!("\"{}\"", "x".repeat(100_000)).into_bytes()]);
+    // Each format has a start, a row with a number and a value, and an end.
+    let formats = [
+        (
+            "auth0",
+            "",
+            r#"{"user_id":"email|%","email":"a%@example.com","user_metadata":{"a":?}}"#,
+            "",
+        ),
+        (
+            "keycloak",
+            "",
+            r#"{"realm":"r","users":[{"id":"k%","email":"k%@example.com","attributes":?}]}"#,
+            "",
+        ),
+        (
+            "supabase",
+            "INSERT INTO auth.users (id, email, raw_user_meta_data) VALUES",
+            r#"('s%', 's%@example.com', '{"a":?}'),"#,
+            "('last', NULL, NULL);",
+        ),
+    ];
+    for (source, start, row, end) in formats {
+        let mut file = format!("{start}\n").into_bytes();
+        for (number, value) in values.iter().enumerate() {
+            let row = row.replace('%', &number.to_string()) + "\n";
+            file.extend(
+                row.split('?').map(str::as_bytes).collect::<Vec<_>>().join(value.as_slice()),
+            );
+        }
+        file.extend(end.as_bytes());
+        let result = import_content(&node, source, file).await;
+        assert_eq!(result["created"], values.len(), "{result}");
+        let losses = codes(&result).into_iter().filter(|code| *code == "field_lost");
+        assert_eq!(losses.count(), values.len() - 1, "{result}");
+    }
+    assert!(user(&node, "a0").await["metadata"]["a"].is_array());
+}
+
+#[tokio::test]
+async fn a_cell_of_clerk_verifies_no_other_address_and_controls_no_terminal() {
+    let node = Node::start().await;
+    let file = b"id,primary_email_address,verified_email_addresses,first_name\n\
+        1,ada@example.com,cy+|ada@example.com,\xff\n2,\x1b[2J\xc2\x9b2J,,\n";
+    let result = import_content(&node, "clerk", file).await;
+    assert_eq!(codes(&result), ["field_lost", "validation_error"]);
+    assert_eq!(result["problems"][1]["email"], " [2J 2J");
+    assert_eq!(user(&node, "ada").await["emailVerified"], false);
+}
+
+#[tokio::test]
+async fn a_username_of_keycloak_takes_no_membership_of_another_user() {
+    let node = Node::start().await;
+    let user = |id: &str, name: &str| json!({ "id": id, "username": name, "email": format!("{id}@example.com") });
+    let realm = json!({
+        "realm": "shop",
+        "users": [user("1", "ada"), user("2", "bo"), user("3", "1"), user("4", "bo\u{a0}")],
+        "organizations": [{ "name": "harbour", "members": [{ "id": "1" }, { "username": "bo" }] }],
+    });
+    assert_eq!(import_content(&node, "keycloak", realm.to_string()).await["created"], 4);
+    assert_eq!(get(&node, "/organizations").await["organizations"][0]["memberCount"], 2);
+}
+
 /// `IMPORTED_USERS=100000` runs it at full size.
 #[tokio::test]
 async fn a_repetition_completes_an_import_that_was_killed() {

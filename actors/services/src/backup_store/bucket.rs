@@ -189,7 +189,11 @@ impl Bucket {
         self.send(Method::GET, url, &[]).await
     }
 
-    pub(super) async fn read_start(&self, name: &str, length: usize) -> Result<Vec<u8>, StoreError> {
+    pub(super) async fn read_start(
+        &self,
+        name: &str,
+        length: usize,
+    ) -> Result<Vec<u8>, StoreError> {
         let (mut response, mut start) = (self.get(name).await?, Vec::new());
         while start.len() < length
             && let Some(chunk) = response.chunk().await.map_err(|error| self.error(root(&error)))?

@@ -65,7 +65,8 @@ pub(super) async fn list(directory: &Path) -> Result<Vec<(String, u64)>, StoreEr
     let mut entries = fs::read_dir(directory).await.map_err(failure(directory))?;
     let mut files = Vec::new();
     while let Some(entry) = entries.next_entry().await.map_err(failure(directory))? {
-        if let (Ok(name), Ok(metadata)) = (entry.file_name().into_string(), fs::metadata(entry.path()).await)
+        if let (Ok(name), Ok(metadata)) =
+            (entry.file_name().into_string(), fs::metadata(entry.path()).await)
             && metadata.is_file()
         {
             files.push((name, metadata.len()));

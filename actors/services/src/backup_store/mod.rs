@@ -71,9 +71,15 @@ impl BackupStore {
     }
 
     /// Returns the first bytes of a backup: `length` or more, unless the file is shorter.
-    pub async fn read_start(&self, name: &BackupName, length: usize) -> Result<Vec<u8>, StoreError> {
+    pub async fn read_start(
+        &self,
+        name: &BackupName,
+        length: usize,
+    ) -> Result<Vec<u8>, StoreError> {
         match self {
-            Self::Directory(directory) => directory::read_start(&directory.join(name.as_str()), length).await,
+            Self::Directory(directory) => {
+                directory::read_start(&directory.join(name.as_str()), length).await
+            }
             Self::Bucket(bucket) => bucket.read_start(name.as_str(), length).await,
         }
     }

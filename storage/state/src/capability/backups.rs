@@ -177,7 +177,9 @@ impl Command for StartBackup {
             return Ok(());
         }
         if let Some(Scheduled { interval_ms, time, .. }) = scheduled {
-            if history.due_in(Duration::from_millis(interval_ms), context.now) != Some(Duration::ZERO) {
+            if history.due_in(Duration::from_millis(interval_ms), context.now)
+                != Some(Duration::ZERO)
+            {
                 return Err(Rejection::Stale.into());
             }
             history.scheduled.insert(0, time);

@@ -56,11 +56,19 @@ fn user(row: &Value) -> ExportedUser {
 
 /// Reads the primary address or number, and whether the list of verified ones has it.
 fn primary(row: &Value, column: &str, list: &str) -> (Option<String>, Value) {
-    // An apostrophe keeps spreadsheets from reading `+` as a formula.
-    let cell = |name: &str| text(&row[name]).map(|text| text.replace("'+", "+"));
+    // An apostrophe keeps spreadsheets from reading `+` as a formula. In an email address, it is a character.
+    let unescaped = |text: String| if text.contains('@') { text } else { text.replace("'+", "+") };
+    let cell = |name: &str| text(&row[name]).map(unescaped);
     let (primary, list) = (cell(column), cell(list).unwrap_or_default());
-    let is_listed =
-        |primary: &String| list.split('|').any(|one| one.trim().eq_ignore_ascii_case(primary));
+    let is_listed = |primary: &String| {
+        // Before its `@`, an email address can contain the separator.
+        let mut is_complete = true;
+        list.split('|').any(|part| {
+            let is_start =
+                std::mem::replace(&mut is_complete, part.contains('@') || !primary.contains('@'));
+            is_start && part.trim().eq_ignore_ascii_case(primary)
+        })
+    };
     let verified = primary.as_ref().map(is_listed).into();
     (primary, verified)
 }

@@ -44,7 +44,8 @@ impl Export {
     pub fn read(mut source: Box<dyn Source>, files: &[PathBuf]) -> Result<Self, Failure> {
         let mut spool = BufWriter::new(tempfile::tempfile().map_err(spool_failure)?);
         let (mut total, mut written) = (0, Ok(()));
-        let mut sink = |user: ExportedUser| {
+        let mut sink = |mut user: ExportedUser| {
+            user.remove_unusable_values();
             total += 1;
             if written.is_ok() {
                 written = serde_json::to_writer(&mut spool, &user);

@@ -1,40 +1,21 @@
 //! Firebase: the JSON or CSV file of `firebase auth:export`.
 
-use std::io::{BufRead, Read};
+use std::io::Read;
 use std::path::Path;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::export::{Sink, Source};
+use super::firebase_csv;
 use super::input::{FileError, Input, Item, next_visible_byte, read_file, read_json};
 use super::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, text, time,
 };
 use crate::failure::Failure;
+use crate::output::print_error;
 
 /// The word `REDACTED` in Base64. An export has it if its author may not read hashes.
 const REDACTED: &str = "UkVEQUNURUQ=";
-
-/// Names of the CSV columns in the JSON form, by their index.
-const COLUMNS: [(usize, &str); 11] = [
-    (0, "localId"),
-    (1, "email"),
-    (2, "emailVerified"),
-    (3, "passwordHash"),
-    (4, "salt"),
-    (5, "displayName"),
-    (6, "photoUrl"),
-    (23, "createdAt"),
-    (25, "phoneNumber"),
-    (26, "disabled"),
-    (ATTRIBUTES_COLUMN, "customAttributes"),
-];
-
-const ATTRIBUTES_COLUMN: usize = 27;
-
-/// The CSV columns with the subjects of providers.
-const PROVIDER_COLUMNS: [(usize, &str); 4] =
-    [(7, "google.com"), (11, "facebook.com"), (15, "twitter.com"), (19, "github.com")];
 
 /// The parameters of Firebase's variant of scrypt.
 pub struct HashConfig {
@@ -134,26 +115,20 @@ impl Firebase {
     }
 
     fn read_csv(&self, input: Input, sink: &mut Sink<'_>) -> Result<(), FileError> {
-        let mut row = String::new();
-        for (index, line) in input.lines().enumerate() {
-            row.push_str(&line?);
-            match cells(&row) {
-                // A quoted cell continues on the next line.
-                None => row.push('\n'),
-                Some(_) if row.trim().is_empty() => row.clear(),
-                Some(cells) => {
-                    let record = record_of(&cells).ok_or_else(|| {
-                        FileError(format!(
-                            "is truncated, or not an export of Firebase (line {})",
-                            index + 1
-                        ))
-                    })?;
-                    sink(self.user(&record)?);
-                    row.clear();
-                }
+        firebase_csv::read(input, |record, is_unambiguous| {
+            let mut user = self.user(&record)?;
+            if !is_unambiguous {
+                let message =
+                    "The row has a comma, quote or line break that moves its cells; export as JSON";
+                user.add_problem(Code::ValidationError, message);
             }
-        }
-        if row.is_empty() { Ok(()) } else { Err(FileError::truncated()) }
+            sink(user);
+            Ok(())
+        })?;
+        print_error(
+            "Warning: Firebase escapes no names in CSV, so users can forge rows; export as JSON",
+        );
+        Ok(())
     }
 }
 
@@ -172,84 +147,4 @@ impl Source for Firebase {
 
 fn other_format() -> FileError {
     FileError::new("is not an export of Firebase: it needs `users`, each with `localId`")
-}
-
-/// Splits a row. Returns `None` if a quoted cell or the custom attributes do not end.
-///
-/// Decision: no CSV library reads these files. Firebase writes the custom attributes as JSON without CSV quoting, and
-/// quotes a name only if it has a comma.
-fn cells(mut rest: &str) -> Option<Vec<String>> {
-    let mut cells = Vec::new();
-    loop {
-        let plain = rest.find(',').unwrap_or(rest.len());
-        let end = if cells.len() == ATTRIBUTES_COLUMN && rest.starts_with('{') {
-            let mut values = serde_json::Deserializer::from_str(rest).into_iter::<Value>();
-            match values.next()? {
-                Ok(_) => values.byte_offset(),
-                Err(error) if error.is_eof() => return None,
-                Err(_) => rest.len(),
-            }
-        } else if rest.starts_with('"') {
-            let ends_cell = |end: &usize| matches!(rest.as_bytes().get(*end), None | Some(b','));
-            Some(quoted_length(rest)?).filter(ends_cell).unwrap_or(plain)
-        } else {
-            plain
-        };
-        let cell = &rest[..end];
-        let quoted = cell.strip_prefix('"').and_then(|cell| cell.strip_suffix('"'));
-        cells.push(quoted.map_or_else(|| cell.to_owned(), |inner| inner.replace("\"\"", "\"")));
-        match rest[end..].strip_prefix(',') {
-            Some(next) => rest = next,
-            None => return Some(cells),
-        }
-    }
-}
-
-/// The length of the quoted text at the start, with its quotes (RFC 4180 §2).
-fn quoted_length(text: &str) -> Option<usize> {
-    let mut end = 0;
-    while text[end..].starts_with('"') {
-        end += text[end + 1..].find('"')? + 2;
-    }
-    Some(end)
-}
-
-/// Converts a row to the JSON form.
-fn record_of(cells: &[String]) -> Option<Value> {
-    // The oldest exports end with the phone number.
-    if cells.len() < 26 || flag(&cells[2].as_str().into()).is_string() {
-        return None;
-    }
-    let cell = |index: usize| cells.get(index).map_or("", String::as_str);
-    let mut record: Value = COLUMNS.iter().map(|(index, name)| (*name, cell(*index))).collect();
-    let accounts = PROVIDER_COLUMNS.iter().filter(|(index, _)| !cell(*index).is_empty());
-    let accounts =
-        accounts.map(|(index, name)| json!({ "providerId": name, "rawId": cell(*index) }));
-    record["providerUserInfo"] = accounts.collect();
-    Some(record)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn custom_attributes_are_read_with_and_without_quoting() {
-        let json = r#"{"a":"b,c","d":["x","y"]}"#;
-        for attributes in [json.to_owned(), format!("\"{}\"", json.replace('"', "\"\""))] {
-            let row =
-                format!("id,a@example.com,true,,,\"Quill, Ada\"{}{attributes},", ",".repeat(22));
-            let record = record_of(&cells(&row).expect("cells")).expect("a record");
-            assert_eq!(
-                (&record["displayName"], &record["customAttributes"]),
-                (&json!("Quill, Ada"), &json!(json))
-            );
-        }
-    }
-
-    #[test]
-    fn a_name_may_begin_with_a_quote() {
-        assert_eq!(cells(r#"a,"Al" Quill,b"#).expect("cells"), ["a", r#""Al" Quill"#, "b"]);
-        assert_eq!(cells(r#"a,"Quill, "#), None);
-    }
 }

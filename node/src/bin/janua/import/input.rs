@@ -11,6 +11,7 @@ use flate2::bufread::MultiGzDecoder;
 use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
+use super::unreadable::{ReadableJson, decode};
 use crate::failure::Failure;
 
 /// The content of a file, without compression and byte order mark.
@@ -100,9 +101,9 @@ pub fn read_csv(
             "is not an export of this source: it has no column {missing}"
         )));
     }
-    for row in reader.records() {
+    for row in reader.byte_records() {
         let row = row.map_err(invalid)?;
-        visit(header.iter().zip(&row).collect())?;
+        visit(header.iter().zip(row.iter().map(decode)).collect())?;
     }
     Ok(())
 }
@@ -117,10 +118,11 @@ pub enum Item {
 
 /// Reads a sequence of JSON objects, or of arrays of objects. Their fields with the names `lists` are streamed.
 pub fn read_json(
-    mut input: Input,
+    input: Input,
     lists: &[&str],
     mut visit: impl FnMut(Item) -> Result<(), FileError>,
 ) -> Result<(), FileError> {
+    let mut input: Input = Box::new(BufReader::new(ReadableJson::new(input)));
     let (mut result, mut items) = (Ok(()), 0);
     while result.is_ok() && next_visible_byte(&mut input)?.is_some() {
         let mut sink = |item| {

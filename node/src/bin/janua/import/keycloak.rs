@@ -20,8 +20,15 @@ pub struct Keycloak {
     realm: Option<String>,
     has_users: bool,
     organizations: Vec<ExportedOrganization>,
-    /// Ids of organizations, by the username or id of a member.
-    memberships: HashMap<String, Vec<String>>,
+    /// Ids of organizations, by their members.
+    memberships: HashMap<Member, Vec<String>>,
+}
+
+/// Reference to a member. A user can choose a username that equals the id of another user.
+#[derive(PartialEq, Eq, Hash)]
+enum Member {
+    Username(String),
+    Id(String),
 }
 
 impl Source for Keycloak {
@@ -41,9 +48,14 @@ impl Source for Keycloak {
     }
 
     fn complete(&self, user: &mut ExportedUser) {
-        let keys = user.aliases.iter().chain([&user.line.external_id]);
+        let keys = user
+            .username
+            .clone()
+            .map(Member::Username)
+            .into_iter()
+            .chain([Member::Id(user.line.external_id.clone())]);
         user.organizations =
-            keys.filter_map(|key| self.memberships.get(key)).next().cloned().unwrap_or_default();
+            keys.filter_map(|key| self.memberships.get(&key)).next().cloned().unwrap_or_default();
     }
 
     fn organizations(&self) -> &[ExportedOrganization] {
@@ -67,7 +79,8 @@ impl Keycloak {
             let slug = text(&organization["alias"]).unwrap_or_else(|| name.clone()).to_lowercase();
             let id = text(&organization["id"]).unwrap_or_else(|| slug.clone());
             for member in elements(&organization["members"]) {
-                if let Some(key) = text(&member["username"]).or_else(|| text(&member["id"])) {
+                let by_name = exact_username(member).map(Member::Username);
+                if let Some(key) = by_name.or_else(|| text(&member["id"]).map(Member::Id)) {
                     self.memberships.entry(key).or_default().push(id.clone());
                 }
             }
@@ -77,12 +90,19 @@ impl Keycloak {
     }
 }
 
+/// Reads a username with its outer spaces, which distinguish two users.
+fn exact_username(record: &Value) -> Option<String> {
+    record["username"]
+        .as_str()
+        .filter(|name| !name.is_empty() && !name.contains('\0'))
+        .map(str::to_owned)
+}
+
 fn user(record: &Value) -> ExportedUser {
-    let username = text(&record["username"]);
     let app_metadata =
         APP_METADATA.iter().filter_map(|name| Some((*name, record.get(name)?.clone())));
     let mut user = ExportedUser::from(ImportLine {
-        external_id: text(&record["id"]).or_else(|| username.clone()).unwrap_or_default(),
+        external_id: text(&record["id"]).or_else(|| exact_username(record)).unwrap_or_default(),
         email: text(&record["email"]),
         email_verified: flag(&record["emailVerified"]),
         first_name: text(&record["firstName"]),
@@ -95,7 +115,7 @@ fn user(record: &Value) -> ExportedUser {
         app_metadata: app_metadata.collect(),
         ..ImportLine::default()
     });
-    user.aliases.extend(username);
+    user.username = exact_username(record);
     if text(&record["serviceAccountClientId"]).is_some() {
         user.add_problem(Code::ServiceAccount, "The user is the service account of a client");
     }

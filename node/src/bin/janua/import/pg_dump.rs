@@ -8,6 +8,7 @@ use std::io::BufRead;
 use serde_json::Value;
 
 use super::input::{FileError, Input, next_visible_byte};
+use super::unreadable::{decode, read_line};
 
 /// Passes each row of the `tables` to `visit`, as an object of texts and nulls. Returns the tables that it has found.
 pub fn read<'t>(
@@ -126,8 +127,8 @@ impl Lexer {
     /// Reads the text format of `COPY`, which begins on the next line and ends with `\.`.
     fn copy_rows(&mut self, add_row: &mut AddRow<'_>) -> Result<(), FileError> {
         self.0.skip_until(b'\n')?;
-        for line in (&mut self.0).lines() {
-            let line = line?;
+        while let Some(line) = read_line(&mut self.0)? {
+            let line = line.trim_end_matches(['\r', '\n']);
             if line == "\\." {
                 return Ok(());
             }
@@ -179,7 +180,7 @@ impl Lexer {
                     while self.peek()?.is_some_and(is_of_word) {
                         word.push(self.byte()?);
                     }
-                    Token::Word(utf8(word)?)
+                    Token::Word(decode(&word))
                 }
                 _ => Token::Symbol(first),
             };
@@ -196,7 +197,7 @@ impl Lexer {
                 b'\\' if has_escapes => text.extend([b'\\', self.byte()?]),
                 byte if byte != quote => text.push(byte),
                 _ if self.peek()? == Some(quote) => text.push(self.byte()?),
-                _ => return utf8(text),
+                _ => return Ok(decode(&text)),
             }
         }
     }
@@ -207,7 +208,7 @@ impl Lexer {
             text.push(self.byte()?);
         }
         text.truncate(text.len() - end.len());
-        utf8(text)
+        Ok(decode(&text))
     }
 
     fn peek(&mut self) -> Result<Option<u8>, FileError> {
@@ -223,11 +224,6 @@ impl Lexer {
 
 fn incomplete() -> FileError {
     FileError::new("is truncated, or not a plain dump of PostgreSQL")
-}
-
-fn utf8(bytes: Vec<u8>) -> Result<String, FileError> {
-    String::from_utf8(bytes)
-        .map_err(|_| FileError::new("is not a plain dump of PostgreSQL in UTF-8"))
 }
 
 /// Replaces the backslash sequences that `pg_dump` writes.

@@ -11,6 +11,9 @@ use super::user::{Code, ExportedUser, Problem};
 use crate::failure::{Failure, failed};
 use crate::output::print;
 
+/// Maximum length of each text of a problem, in characters.
+const MAX_TEXT_LENGTH: usize = 500;
+
 /// Result for one user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -90,7 +93,9 @@ impl Summary {
             self.suspended += usize::from(line.suspended == true);
         }
         for Problem { code, message } in problems {
-            let (external_id, email) = (line.external_id.clone(), line.email.clone());
+            let (external_id, email) =
+                (printable(&line.external_id), line.email.as_deref().map(printable));
+            let message = printable(&message);
             self.problems.push(UserProblem { external_id, email, code, message });
         }
         let Some(report) = &mut self.report else { return Ok(()) };
@@ -113,12 +118,8 @@ impl Summary {
         let mut text = String::new();
         for UserProblem { external_id, email, code, message } in &self.problems {
             let (code, email) = (json!(code), email.as_deref().unwrap_or("no address"));
-            let line = format!(
-                "{}: {external_id} ({email}): {message}",
-                code.as_str().unwrap_or_default()
-            );
-            // Users have chosen some of these texts.
-            text += &(line.replace(char::is_control, " ") + "\n");
+            let code = code.as_str().unwrap_or_default();
+            text += &format!("{code}: {external_id} ({email}): {message}\n");
         }
         let counters = [
             ("total", self.total),
@@ -137,6 +138,17 @@ impl Summary {
         text.extend(counters.map(|(name, count)| format!("  {name:<15}{count:>9}\n")));
         text
     }
+}
+
+/// Returns the start of a user's text, without characters that control a terminal or the direction of writing.
+fn printable(text: &str) -> String {
+    let is_control = |letter: char| {
+        letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    text.chars()
+        .take(MAX_TEXT_LENGTH)
+        .map(|letter| if is_control(letter) { ' ' } else { letter })
+        .collect()
 }
 
 fn report_failure(error: std::io::Error) -> Failure {

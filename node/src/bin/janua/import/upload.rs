@@ -5,7 +5,8 @@ use std::io::{IsTerminal, Write};
 
 use janua_base::email::EmailAddress;
 use janua_base::secret::SecretHash;
-use janua_http::fields::{ExternalId, FieldValue, Metadata};
+use janua_http::fields::{ExternalId, FieldValue};
+use janua_http::lines::MAX_LINE_BYTES;
 use janua_services::clock::{Clock, SystemClock};
 use reqwest::{Method, RequestBuilder};
 use serde_json::Value;
@@ -57,7 +58,15 @@ impl Upload {
             if !user.is_rejected() {
                 self.link_identities(&mut user, &mut claims);
                 add_memberships(&mut user, &organizations);
-                serde_json::to_writer(&mut body, &user.line).map_err(failed)?;
+                let line = serde_json::to_vec(&user.line).map_err(failed)?;
+                if line.len() <= MAX_LINE_BYTES {
+                    body.extend(line);
+                } else {
+                    user.add_problem(
+                        Code::ValidationError,
+                        format!("The user must have at most {MAX_LINE_BYTES} bytes"),
+                    );
+                }
             }
             // An empty line for a rejected user keeps the line numbers equal to the positions.
             body.push(b'\n');
@@ -164,7 +173,7 @@ impl Upload {
     }
 }
 
-/// Finds the problems for which a user is not sent to the node, and values that would make its line too long.
+/// Finds the problems for which a user is not sent to the node.
 fn check(user: &mut ExportedUser, claims: &mut Claims) {
     let Some(email) = user.line.email.clone() else {
         return user.add_problem(Code::NoEmail, "The user has no email address");
@@ -179,16 +188,6 @@ fn check(user: &mut ExportedUser, claims: &mut Claims) {
         user.add_problem(Code::ValidationError, format!("id: {}", invalid.message));
     } else if !claims.insert("id", &user.line.external_id) {
         user.add_problem(Code::ValidationError, "An earlier user in the files has this id");
-    }
-    let fields =
-        [("metadata", &mut user.line.metadata), ("appMetadata", &mut user.line.app_metadata)];
-    let losses = fields.map(|(name, value)| {
-        let invalid = Metadata::new(value.as_object()?.clone()).detail(name)?;
-        *value = Value::Null;
-        Some(format!("{name}: {}", invalid.message))
-    });
-    for loss in losses.into_iter().flatten() {
-        user.add_problem(Code::FieldLost, loss);
     }
 }
 

@@ -2,8 +2,13 @@
 
 use janua_actors::capability::mfa::{InvalidSeed, Seed};
 use janua_base::timestamp::Timestamp;
+use janua_http::fields::{FieldValue, Metadata};
+use janua_http::json;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+/// Maximum length of a text of the profile. The node has lower limits for each field.
+const MAX_TEXT_BYTES: usize = 4096;
 
 /// A user of an export.
 #[derive(Default, Serialize, Deserialize)]
@@ -11,8 +16,8 @@ pub struct ExportedUser {
     pub line: ImportLine,
     /// Accounts at providers, with the names that the source has for them.
     pub identities: Vec<ExportedIdentity>,
-    /// Keys by which other parts of the export refer to the user, besides the id.
-    pub aliases: Vec<String>,
+    /// Name by which other parts of the export refer to the user, besides the id.
+    pub username: Option<String>,
     /// Ids of the user's organizations in the source.
     pub organizations: Vec<String>,
     pub problems: Vec<Problem>,
@@ -112,6 +117,30 @@ impl ExportedUser {
         self.problems.iter().any(|problem| !problem.code.is_loss())
     }
 
+    /// Removes the values of the profile for which the node would reject the whole line.
+    pub fn remove_unusable_values(&mut self) {
+        let Self { line, problems, .. } = self;
+        let mut lose = |message| problems.push(Problem { code: Code::FieldLost, message });
+        for (name, text) in [
+            ("firstName", &mut line.first_name),
+            ("lastName", &mut line.last_name),
+            ("phoneNumber", &mut line.phone_number),
+            ("avatar", &mut line.avatar),
+        ] {
+            if text.take_if(|text| text.len() > MAX_TEXT_BYTES || text.contains('\0')).is_some() {
+                lose(format!("{name}: is too long, or has invalid characters"));
+            }
+        }
+        for (name, value) in
+            [("metadata", &mut line.metadata), ("appMetadata", &mut line.app_metadata)]
+        {
+            if let Some(violation) = metadata_violation(name, value) {
+                *value = Value::Null;
+                lose(format!("{name}: {violation}"));
+            }
+        }
+    }
+
     /// Splits a full name at the first space, unless the user has a name already.
     pub fn set_full_name(&mut self, name: Option<String>) {
         let ImportLine { email, phone_number, first_name, last_name, .. } = &mut self.line;
@@ -144,6 +173,22 @@ impl ExportedUser {
 
     pub fn lose_factor(&mut self, message: impl Into<String>) {
         self.add_problem(Code::SecondFactorLost, message);
+    }
+}
+
+/// Returns the rule that a field with metadata violates.
+fn metadata_violation(name: &str, value: &Value) -> Option<String> {
+    let fits_in_line =
+        || json::decode::<Value>(format!(r#"{{"{name}":{value}}}"#).as_bytes()).is_ok();
+    match value {
+        Value::Null => None,
+        Value::Object(object) if fits_in_line() => {
+            Some(Metadata::new(object.clone()).detail(name)?.message.to_string())
+        }
+        _ => Some(
+            "must be an object of at most 16 KiB and 63 levels, with valid texts and numbers"
+                .into(),
+        ),
     }
 }
 

@@ -11,8 +11,8 @@ use janua_engine::backup::ArchiveError;
 use janua_engine::backup::archive::ClusterHead;
 use janua_engine::backup::recovery_key::RecoveryKey;
 use janua_engine::backup::stream::START_BYTES;
-use janua_storage::restore::read_head;
 use janua_services::backup_store::{BackupName, BackupStore};
+use janua_storage::restore::read_head;
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -52,12 +52,22 @@ impl Source {
     }
 
     /// Finds the backup, and downloads it if necessary. A file that only the earlier user could open is copied.
-    pub fn fetch(&self, config: &Config, key: &RecoveryKey, opened: Option<File>) -> Result<LocalBackup, Failure> {
+    pub fn fetch(
+        &self,
+        config: &Config,
+        key: &RecoveryKey,
+        opened: Option<File>,
+    ) -> Result<LocalBackup, Failure> {
         let unusable = |error| failed(format!("TMPDIR cannot be used: {error}"));
         if let Some(file) = &self.file {
             let location = file.display().to_string();
             let Some(mut opened) = opened.filter(|_| self.open().is_none()) else {
-                return Ok(LocalBackup { file: file.clone(), location, head: None, _scratch: None });
+                return Ok(LocalBackup {
+                    file: file.clone(),
+                    location,
+                    head: None,
+                    _scratch: None,
+                });
             };
             let scratch = tempfile::tempdir().map_err(unusable)?;
             let file = scratch.path().join("backup");
@@ -83,9 +93,15 @@ impl Source {
 /// Returns the backup with a name, or the latest one.
 ///
 /// Invariant: only the authenticated content tells the time of a backup. A name can only cause a failure.
-async fn select(store: &BackupStore, wanted: &str, key: &RecoveryKey) -> Result<(BackupName, ClusterHead), Failure> {
+async fn select(
+    store: &BackupStore,
+    wanted: &str,
+    key: &RecoveryKey,
+) -> Result<(BackupName, ClusterHead), Failure> {
     let name_of = |head: &ClusterHead| BackupName::new(head.cluster, head.begun);
-    let about = |name: &BackupName, error: &ArchiveError| format!("{}: {error}", store.location(name.as_str()));
+    let about = |name: &BackupName, error: &ArchiveError| {
+        format!("{}: {error}", store.location(name.as_str()))
+    };
     let (mut authentic, mut unusable) = (Vec::new(), Vec::new());
     let mut backups = store.list().await.map_err(failed)?;
     backups.retain(|(name, _)| wanted == "latest" || wanted == name.as_str());
@@ -103,10 +119,14 @@ async fn select(store: &BackupStore, wanted: &str, key: &RecoveryKey) -> Result<
         print_error(&format!("Warning: {location} was renamed; it was begun at {}", head.begun));
     }
     // A copy may be incomplete, so the original is preferred.
-    let latest = authentic.into_iter().max_by_key(|(name, head, bytes)| (head.begun, *name == name_of(head), *bytes));
+    let latest = authentic
+        .into_iter()
+        .max_by_key(|(name, head, bytes)| (head.begun, *name == name_of(head), *bytes));
     let Some((name, head, _)) = latest else {
         let missing = || format!("{} has no backup {wanted}; --list shows all", store.location(""));
-        return Err(failed(unusable.last().map_or_else(missing, |(name, error)| about(name, error))));
+        return Err(failed(
+            unusable.last().map_or_else(missing, |(name, error)| about(name, error)),
+        ));
     };
     for (later, error) in unusable.iter().filter(|(other, _)| *other > name_of(&head)) {
         let problem = about(later, error);
@@ -115,7 +135,12 @@ async fn select(store: &BackupStore, wanted: &str, key: &RecoveryKey) -> Result<
                 print_error(&format!("Warning: ignoring {problem}"));
             }
             // This may be the latest backup, so the operator decides.
-            _ => return Err(failed(format!("{problem}; the latest readable backup is {}", name.as_str()))),
+            _ => {
+                return Err(failed(format!(
+                    "{problem}; the latest readable backup is {}",
+                    name.as_str()
+                )));
+            }
         }
     }
     Ok((name, head))

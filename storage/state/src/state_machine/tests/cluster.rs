@@ -59,8 +59,11 @@ impl World {
     }
 
     fn start_backup(&mut self, id: u64, interval_ms: Option<u64>) -> Result<(), Rejection> {
-        let scheduled =
-            interval_ms.map(|interval_ms| Scheduled { interval_ms, location: "file".into(), time: Default::default() });
+        let scheduled = interval_ms.map(|interval_ms| Scheduled {
+            interval_ms,
+            location: "file".into(),
+            time: Default::default(),
+        });
         self.decide(StartBackup { id, node: 1, key_fingerprint: "key".into(), scheduled })
     }
 
