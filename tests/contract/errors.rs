@@ -157,6 +157,10 @@ async fn of_organizations() -> Vec<(u16, String)> {
         met(answer(add).await),
         met(bob.session.get(&path).await),
         met(leave),
+        met(alice
+            .session
+            .post("/roles", json!({ "name": "Admin", "permissions": ["content:read"] }))
+            .await),
         met(alice.session.post(&invites, json!({ "email": alice.email })).await),
         met(answer(node.server(Method::POST, "/permissions").json(&known)).await),
     ];

@@ -11,12 +11,11 @@ use janua_base::ids::SessionId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
-    Client, ClientId, Denial, Family, FamilyKey, LiveFamily, Source, SpentId, Verdict, scopes,
+    Client, ClientId, Denial, EndRejectedFamily, Epochs, Family, FamilyKey, GroupLimits,
+    LiveFamily, RevokeFamily, Source, SpentId, Verdict, scopes,
 };
-use janua_state::capability::sessions::Expire;
-use janua_state::command::Rejection;
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde::Deserialize;
+use serde_json::{Value, json};
 
 use crate::claims::Claims;
 use crate::token::ACCESS_TOKEN;
@@ -30,8 +29,8 @@ pub struct PresentedAccessToken<'a> {
     pub proof: Option<DpopProof<'a>>,
 }
 
-/// The claims of an access token that the provider itself reads. All but `jti` are the result of an introspection.
-#[derive(Serialize, Deserialize)]
+/// The claims of an access token that the provider itself reads.
+#[derive(Deserialize)]
 pub(crate) struct AccessToken {
     pub iss: String,
     pub sub: String,
@@ -41,14 +40,12 @@ pub(crate) struct AccessToken {
     pub scope: String,
     pub iat: u64,
     pub exp: u64,
-    #[serde(skip_serializing)]
     pub jti: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub cnf: Option<Confirmation>,
 }
 
 /// The key to which a token is bound (RFC 9449 §6.1).
-#[derive(Serialize, Deserialize)]
+#[derive(Deserialize)]
 pub(crate) struct Confirmation {
     jkt: String,
 }
@@ -106,7 +103,7 @@ impl Provider {
 
     /// Reads a family and the records on which it depends, if it is alive and may receive tokens.
     ///
-    /// Invariant: the expiry of a session is committed before it is reported.
+    /// Invariant: the end of a family is committed before it is reported.
     pub(crate) async fn live_family(
         &self,
         key: FamilyKey,
@@ -114,46 +111,68 @@ impl Provider {
         loop {
             let found = self.check(|view| {
                 let family = view.get::<Family>(key)?.ok_or(Denial::Unknown)?;
-                let live = family.live(view)?;
-                if live.ends > self.now() {
-                    live.require_accepted(view, self.now())?;
-                }
+                let live = family.live(view, self.now())?;
                 Ok((family, live))
             });
-            let Verdict::Accepted((family, live)) = found.await? else { return Ok(None) };
+            let (family, live) = match found.await? {
+                Verdict::Accepted(found) => found,
+                Verdict::Denied(Denial::Unknown) => return Ok(None),
+                Verdict::Denied(_) => {
+                    let end = EndRejectedFamily { key };
+                    if Box::pin(self.tenant.propose(&Context::system(), end)).await? {
+                        return Ok(None);
+                    }
+                    // A concurrent request has extended the session, or changed the rule.
+                    continue;
+                }
+            };
             if matches!(live.client.source, Source::Document(_))
                 && !self.tenant.settings().await?.openid_provider.client_metadata_documents
             {
+                Box::pin(self.tenant.propose(&Context::system(), RevokeFamily { key })).await?;
                 return Ok(None);
             }
-            if live.ends > self.now() {
-                return Ok(Some((family, live)));
-            }
-            let (context, (user, session)) = (Context::system(), family.session_key());
-            match Box::pin(self.tenant.propose(&context, Expire { user, session })).await {
-                // A concurrent request has extended the session.
-                Err(RequestError::Rejected(Rejection::Stale, _)) => {}
-                expired => return expired.map(|()| None),
-            }
+            return Ok(Some((family, live)));
         }
     }
 
-    /// True if an access token has neither expired nor ended.
-    pub(crate) async fn is_active(&self, token: &AccessToken) -> Result<bool, RequestError> {
-        let now = self.now();
-        if token.expires() <= now {
-            return Ok(false);
+    /// Describes an access token that has neither expired nor ended, without the scopes that its client has lost.
+    pub(crate) async fn describe(&self, token: AccessToken) -> Result<Option<Value>, RequestError> {
+        if token.expires() <= self.now() {
+            return Ok(None);
         }
-        if let Some(key) = token.family() {
-            return Ok(self.live_family(key).await?.is_some());
+        let mut claims = Claims::default();
+        let mut scopes = if let Some(key) = token.family() {
+            let Some((_, live)) = self.live_family(key).await? else { return Ok(None) };
+            claims.add_restriction(live.restriction);
+            live.scopes()
+        } else {
+            let checked = self.check(|view| {
+                if view.get::<SpentId>(token.revocation())?.is_some() {
+                    return Err(Denial::Ended.into());
+                }
+                let client = Client::enabled(view, ClientId::of(&token.client_id), self.now())?;
+                let (client, epochs) = client.zip(token.owner()).ok_or(Denial::Ended)?;
+                client.own_kept_scopes(view, &token.aud, Epochs::from_bytes(epochs))
+            });
+            let Verdict::Accepted(scopes) = checked.await? else { return Ok(None) };
+            scopes
+        };
+        scopes.retain(|name| token.scope.split(' ').any(|granted| granted == name));
+        if scopes.is_empty() && !token.scope.is_empty() {
+            return Ok(None);
         }
-        let checked = self.check(|view| {
-            let client = Client::enabled(view, ClientId::of(&token.client_id), now)?;
-            let client = client.filter(|client| token.owner() == Some(client.epoch.to_be_bytes()));
-            client.ok_or(Denial::Ended)?.own_access(view, None, Some(token.aud.as_str()))?;
-            Ok(view.get::<SpentId>(token.revocation())?.is_none())
-        });
-        Ok(checked.await? == Verdict::Accepted(true))
+        claims
+            .set("iss", token.iss)
+            .set("sub", token.sub)
+            .set("aud", token.aud)
+            .set("client_id", token.client_id)
+            .set("iat", token.iat)
+            .set("exp", token.exp)
+            .set("cnf", token.cnf.map(|key| json!({ "jkt": key.jkt })));
+        let mut description = claims.finish();
+        description["scope"] = scopes.join(" ").into();
+        Ok(Some(description))
     }
 
     /// Returns the claims about the user of an access token (OpenID Connect Core §5.3).
@@ -181,16 +200,17 @@ impl Provider {
         let has_openid = granted.iter().any(|name| name == scopes::OPENID);
         let Some(key) = token.family().filter(|_| has_openid && token.expires() > self.now())
         else {
-            if !self.is_active(&token).await? {
-                return Err(ended());
-            }
+            self.describe(token).await?.ok_or_else(ended)?;
             let description = "Send the access token of a user with the scope openid";
             return Err(OAuthError::new(ErrorCode::InsufficientScope, description));
         };
         let (_, live) = self.live_family(key).await?.ok_or_else(ended)?;
         let claims = self.check(|view| {
             let user = live.claims(view, &granted, self.now())?;
-            let mut claims = Claims::of_subject(view, &user, &granted)?;
+            let mut claims = Claims::of_subject(view, &user)?;
+            if granted.iter().any(|name| name == scopes::GROUPS) {
+                claims.add_groups(live.groups(view, GroupLimits::NONE, self.now())?);
+            }
             claims.add_profile(&user, &granted, live.client.settings.username);
             Ok(claims.finish())
         });

@@ -2,7 +2,8 @@
 
 use janua_actors::tokens::OrganizationClaims;
 use janua_base::error::StorageError;
-use janua_openid_state::{UserClaims, Username, scopes};
+use janua_base::ids::OrganizationId;
+use janua_openid_state::{Groups, UserClaims, Username, scopes};
 use janua_state::view::View;
 use serde_json::{Map, Value};
 
@@ -15,7 +16,14 @@ pub const ACR_MFA: &str = "urn:janua:acr:mfa";
 /// The names of all claims of ID tokens.
 pub const CLAIMS: &str = "iss sub aud exp iat auth_time acr amr sid at_hash nonce name given_name \
     family_name picture updated_at preferred_username nickname email email_verified phone_number \
-    phone_number_verified org roles permissions groups";
+    phone_number_verified org roles permissions restricted groups groups_overage";
+
+/// Maximum length of the claims of a token, in bytes. The token then has at most 12 KiB, and fits into a request head.
+const MAX_TOKEN_CLAIMS_BYTES: usize = 8704;
+
+/// The claims that a longer token loses, in this order. `/userinfo` has them. The limits of the others ensure that they fit.
+const OPTIONAL_CLAIMS: [&str; 7] =
+    ["permissions", "groups", "roles", "picture", "name", "given_name", "family_name"];
 
 /// A set of claims.
 ///
@@ -36,17 +44,45 @@ impl Claims {
         self.0.into()
     }
 
-    /// `sub`, and the claims of the scopes `organization` and `groups`.
-    pub fn of_subject(
-        view: &View<'_>,
-        user: &UserClaims,
-        granted: &[String],
-    ) -> Result<Self, StorageError> {
-        let mut claims = Self::default();
-        claims.set("sub", user.profile.id.to_string()).set("groups", user.groups.clone());
-        if granted.iter().any(|name| name == scopes::ORGANIZATION)
-            && let Some((id, grants)) = &user.organization
+    /// Returns the claims for a token.
+    ///
+    /// Invariant: Janua accepts every token that it issues, so no token exceeds the limit.
+    pub fn finish_token(mut self) -> Value {
+        for name in OPTIONAL_CLAIMS {
+            if self.excess_bytes() == 0 {
+                break;
+            }
+            if name == "groups" {
+                self.cut_groups();
+            } else {
+                self.0.remove(name);
+            }
+        }
+        self.finish()
+    }
+
+    fn excess_bytes(&self) -> usize {
+        let bytes = serde_json::to_vec(&self.0).map_or(0, |json| json.len());
+        bytes.saturating_sub(MAX_TOKEN_CLAIMS_BYTES)
+    }
+
+    fn cut_groups(&mut self) {
+        let mut excess = self.excess_bytes() + r#","groups_overage":true"#.len();
+        let groups = self.0.get_mut("groups").and_then(Value::as_array_mut);
+        let Some(groups) = groups.filter(|groups| !groups.is_empty()) else { return };
+        while excess > 0
+            && let Some(last) = groups.pop()
         {
+            excess = excess.saturating_sub(last.to_string().len());
+        }
+        self.set("groups_overage", true);
+    }
+
+    /// `sub`, the restriction of the login, and the claims of the scope `organization`.
+    pub fn of_subject(view: &View<'_>, user: &UserClaims) -> Result<Self, StorageError> {
+        let mut claims = Self::default();
+        claims.set("sub", user.profile.id.to_string()).add_restriction(user.restriction);
+        if let Some((id, grants)) = &user.organization {
             let OrganizationClaims { org, roles, permissions, .. } =
                 OrganizationClaims::of(view, *id, grants)?;
             claims.set("org", org).set("roles", roles).set("permissions", permissions);
@@ -54,11 +90,16 @@ impl Claims {
         Ok(claims)
     }
 
-    /// Returns the claims for an access token. That of a restricted login has `org` also without its scope.
-    pub fn for_access_token(&self, user: &UserClaims) -> Self {
-        let mut claims = self.clone();
-        claims.set("org", user.organization.as_ref().map(|(id, _)| id.to_string()));
-        claims
+    /// Marks a restricted login, whatever its scopes.
+    pub fn add_restriction(&mut self, restriction: Option<OrganizationId>) {
+        if let Some(organization) = restriction {
+            self.set("restricted", true).set("org", organization.to_string());
+        }
+    }
+
+    /// Adds the claims of the scope `groups`.
+    pub fn add_groups(&mut self, Groups { values, has_overage }: Groups) {
+        self.set("groups", values).set("groups_overage", has_overage.then_some(true));
     }
 
     /// Adds the claims about the login.

@@ -122,6 +122,10 @@ impl From<Denial> for OAuthError {
             Denial::Scope => {
                 (ErrorCode::InvalidScope, "Request scopes that the client may use in this grant")
             }
+            Denial::ScopeTooLong => (
+                ErrorCode::InvalidScope,
+                "Request fewer scopes; a token has at most 4096 bytes of them",
+            ),
             Denial::Target => (
                 ErrorCode::InvalidTarget,
                 "Send one resource that the client may use in this grant",

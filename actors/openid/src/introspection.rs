@@ -3,9 +3,10 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_openid_state::{Client, Family, RevokeFamily, Verdict, same_identifier};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::Provider;
+use crate::claims::Claims;
 
 impl Provider {
     /// Describes a token that is active and that the client may see.
@@ -16,23 +17,27 @@ impl Provider {
     ) -> Result<Option<Value>, RequestError> {
         if let Some(token) = self.parse_refresh_token(token) {
             let found = self.live_family((token.user, (client.id, token.session))).await?;
-            let current = found.filter(|(family, _)| family.token == token.secrets.hashes());
+            let current = found.filter(|(family, live)| {
+                family.token == token.secrets.hashes() && live.allows_refresh()
+            });
             return Ok(current.map(|(family, live)| {
-                json!({
-                    "client_id": client.client_id(),
-                    "sub": token.user.to_string(),
-                    "scope": live.scopes().join(" "),
-                    "iss": self.issuer(),
-                    "iat": family.issued.unix_seconds(),
-                    "exp": live.ends.unix_seconds(),
-                })
+                let mut claims = Claims::default();
+                claims
+                    .set("client_id", client.client_id())
+                    .set("sub", token.user.to_string())
+                    .set("scope", live.scopes().join(" "))
+                    .set("iss", self.issuer())
+                    .set("iat", family.issued.unix_seconds())
+                    .set("exp", live.ends.unix_seconds())
+                    .add_restriction(live.restriction);
+                claims.finish()
             }));
         }
         let Some(token) = self.verify(token).await? else { return Ok(None) };
         let resources = &client.settings.introspects;
         let is_visible = token.client_id == client.client_id()
             || resources.iter().any(|identifier| same_identifier(identifier, &token.aud));
-        Ok((is_visible && self.is_active(&token).await?).then(|| json!(token)))
+        if is_visible { self.describe(token).await } else { Ok(None) }
     }
 
     /// Revokes a token of the client, with its family if it has one. Other tokens are ignored.

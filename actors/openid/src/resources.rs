@@ -5,8 +5,8 @@ use std::ops::ControlFlow;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_openid_state::{
-    CreateResourceServer, DeleteResourceServer, ResourceServer, ResourceServerId, Scope,
-    UpdateResourceServer, same_identifier, scopes,
+    CreateResourceServer, DeleteResourceServer, ResourceServer, ResourceServerId, RightsHistory,
+    Scope, UpdateResourceServer, same_identifier, scopes,
 };
 use janua_state::command::Rejection;
 use janua_state::pagination::{Page, PageRequest};
@@ -68,6 +68,7 @@ impl Provider {
             scopes,
             access_ttl,
             allows_self_registered,
+            history: RightsHistory::default(),
             created: self.now(),
         };
         self.tenant.propose(context, CreateResourceServer(server)).await

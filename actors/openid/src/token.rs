@@ -14,8 +14,8 @@ use janua_base::refresh_token::{RefreshToken, TokenSecrets};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
-    Client, Denial, Family, GrantType, Issuance, Lifetimes, NewFamily, RedeemCode, RedeemDevice,
-    Refresh, Verdict, scopes,
+    Client, Denial, Epochs, Family, FamilyKey, GrantType, GroupLimits, Groups, Issuance, Lifetimes,
+    NewFamily, RedeemCode, RedeemDevice, Refresh, Verdict, scopes,
 };
 use janua_state::capability::tenants::Algorithm;
 use janua_state::command::Command;
@@ -63,7 +63,7 @@ pub struct Tokens {
 /// The part of an access token that depends on the grant.
 struct AccessTokenContent {
     claims: Claims,
-    /// The beginning of the `jti`: the id of the family, or the epoch of the client.
+    /// The beginning of the `jti`: the id of the family, or the epochs of client credentials.
     owner: Vec<u8>,
     scope: String,
     audience: Option<String>,
@@ -191,7 +191,7 @@ impl Provider {
         claims.set("org", client.settings.organization.map(|id| id.to_string()));
         let content = AccessTokenContent {
             claims,
-            owner: client.epoch.to_be_bytes().into(),
+            owner: Epochs::of(client, Some(&server)).to_bytes().into(),
             scope: scopes.join(" "),
             audience: Some(server.identifier),
             resource_ttl: server.access_ttl,
@@ -206,10 +206,14 @@ impl Provider {
         issuance: Issuance,
     ) -> Result<Tokens, RequestError> {
         let Issuance { family, claims: user, scopes, audience, resource_ttl, nonce, .. } = issuance;
-        let mut claims = self.read(|view| Claims::of_subject(view, &user, &scopes)).await?;
+        let mut claims = self.read(|view| Claims::of_subject(view, &user)).await?;
+        if scopes.iter().any(|name| name == scopes::GROUPS) {
+            let key = (user.profile.id, (request.client.id, family));
+            claims.add_groups(self.groups_of_token(key, user.issued).await?);
+        }
         claims.add_login(&user);
         let content = AccessTokenContent {
-            claims: claims.for_access_token(&user),
+            claims: claims.clone(),
             owner: family.as_bytes().into(),
             scope: scopes.join(" "),
             audience,
@@ -227,10 +231,24 @@ impl Provider {
                 .set("exp", issued + tokens.expires_in)
                 .set("at_hash", jwt::digest(&tokens.access_token, 16))
                 .set("nonce", nonce);
-            let token = self.sign(settings.id_token_algorithm, ID_TOKEN, &claims.finish()).await?;
+            let token =
+                self.sign(settings.id_token_algorithm, ID_TOKEN, &claims.finish_token()).await?;
             tokens.id_token = Some(token);
         }
         Ok(tokens)
+    }
+
+    /// Reads the groups for the tokens of a command. A family that has ended since then has none.
+    async fn groups_of_token(
+        &self,
+        key: FamilyKey,
+        now: Timestamp,
+    ) -> Result<Groups, RequestError> {
+        let groups = self.check(|view| {
+            let family = view.get::<Family>(key)?.ok_or(Denial::Ended)?;
+            family.live(view, now)?.groups(view, GroupLimits::TOKEN, now)
+        });
+        Ok(groups.await?.into_result().unwrap_or_default())
     }
 
     async fn access_token(
@@ -254,7 +272,8 @@ impl Provider {
             .set("exp", expires.unix_seconds())
             .set("jti", URL_SAFE_NO_PAD.encode(id))
             .set("cnf", request.dpop_key.as_ref().map(|key| json!({ "jkt": key })));
-        let access_token = self.sign(Algorithm::RS256, ACCESS_TOKEN, &claims.finish()).await?;
+        let access_token =
+            self.sign(Algorithm::RS256, ACCESS_TOKEN, &claims.finish_token()).await?;
         self.shared.verified_tokens.add(TokenDigest::of(&access_token), expires, issued);
         Ok(Tokens { access_token, expires_in, scope, id_token: None, refresh_token: None })
     }

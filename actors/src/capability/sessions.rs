@@ -116,6 +116,7 @@ impl TenantRef {
             origin,
             token: TokenSecrets::first(&seed).hashes(),
             connection: None,
+            auth_time: None,
             browser: context.hosted_login.as_ref().map(|login| self.browser_login(login, &seed)),
             access: self.access_grant(settings.tokens.access_ttl),
             ttl_ms: settings.tokens.session_ttl * 1000,

@@ -162,6 +162,12 @@ catalogue! {
     /// The permission is defined already.
     PermissionAlreadyExists(PermissionAlreadyExists) = row(S::CONFLICT, "permission_already_exists",
         "The permission is defined already; choose another id");
+    /// The name is that of a system role.
+    RoleNameReserved(RoleNameReserved) = row(S::CONFLICT, "role_name_reserved",
+        "The names owner, admin, member and viewer belong to system roles; choose another one")
+        .form(Some("name"),
+            "A system role has this name. Choose another one.",
+            "Un rol del sistema tiene este nombre. Elige otro.");
     /// Backups are encrypted to another recovery key, or to none.
     RecoveryKeyConflict(RecoveryKeyConflict) = row(S::CONFLICT, "recovery_key_conflict",
         "Backups are encrypted to another recovery key, or no key is set yet");

@@ -5,6 +5,7 @@ use sha2::{Digest, Sha256};
 
 use crate::ids::ConnectionId;
 use crate::secret::SecretHash;
+use crate::timestamp::Timestamp;
 
 /// An account at a provider, as the provider describes it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +30,8 @@ pub struct Account {
     pub groups: Vec<String>,
     /// True if the user may have groups that the provider has not sent.
     pub has_more_groups: bool,
+    /// Time of the login at the provider, if it reports one.
+    pub auth_time: Option<Timestamp>,
 }
 
 impl Account {

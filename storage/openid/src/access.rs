@@ -3,11 +3,14 @@
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_state::capability::organizations::Organization;
-use janua_state::command::{ApplyError, Rejection, Reply};
+use janua_state::command::{ApplyError, Reply};
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
 use crate::{Client, GrantType, ResourceServer, ResourceServerId, same_identifier};
+
+/// Maximum length of the claim `scope`, in bytes.
+const MAX_SCOPE_BYTES: usize = 4096;
 
 /// The scopes that belong to no resource server.
 pub mod scopes {
@@ -53,6 +56,8 @@ pub enum Denial {
     DpopKey,
     /// No scope remains, or a scope is outside the family.
     Scope,
+    /// The scopes do not fit into a token.
+    ScopeTooLong,
     /// The client may not use the resource, or it is not that of the authorization.
     Target,
     /// The user has not decided about the device yet.
@@ -126,15 +131,14 @@ impl<T: Reply> Reply for Verdict<T> {
     }
 }
 
-/// Separates the rejection of a rule of the core from a storage error.
-pub(crate) fn rejection_of<T>(
-    result: Result<T, ApplyError>,
-) -> Result<Option<Rejection>, StorageError> {
-    match result {
-        Ok(_) => Ok(None),
-        Err(ApplyError::Rejected(why) | ApplyError::FailedAttempt(why)) => Ok(Some(why)),
-        Err(ApplyError::Storage(error)) => Err(error),
-    }
+/// Rejects an empty list of scopes, and one that does not fit into a token.
+fn require_usable(scopes: Vec<String>) -> Result<Vec<String>, Denial> {
+    if scopes.is_empty() { Err(Denial::Scope) } else { require_size(scopes) }
+}
+
+fn require_size(scopes: Vec<String>) -> Result<Vec<String>, Denial> {
+    let bytes: usize = scopes.iter().map(|name| name.len() + 1).sum();
+    if bytes > MAX_SCOPE_BYTES + 1 { Err(Denial::ScopeTooLong) } else { Ok(scopes) }
 }
 
 /// Keeps the allowed scopes that a `scope` parameter names.
@@ -188,9 +192,7 @@ impl Client {
             (None, Some(all)) if !all.is_empty() => all,
             (None, _) => vec![scopes::OPENID.into()],
         };
-        if scopes.is_empty() {
-            return Err(Denial::Scope.into());
-        }
+        let scopes = require_usable(scopes)?;
         Ok(Access { scopes, resource: server.map(|server| server.id) })
     }
 
@@ -209,9 +211,11 @@ impl Client {
             (None, [only]) => self.target(view, &only.identifier)?,
             (None, _) => return Err(Denial::Target.into()),
         };
-        let Some(scope) = scope else { return Ok((server, allowed)) };
-        let scopes = select(allowed, scope);
-        if scopes.is_empty() { Err(Denial::Scope.into()) } else { Ok((server, scopes)) }
+        let scopes = match scope {
+            Some(scope) => require_usable(select(allowed, scope))?,
+            None => require_size(allowed)?,
+        };
+        Ok((server, scopes))
     }
 
     /// The client's resources, without the servers and scopes that were deleted since.

@@ -2,15 +2,17 @@
 
 use std::net::IpAddr;
 
+use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, SessionId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::organizations::access::{self, SessionRequest};
 use janua_state::capability::sessions::{Method, Session};
 use janua_state::command::{ApplyError, Rejection};
 use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
-use crate::{Access, Client, ClientId, Grant, GrantId, Source, scopes};
+use crate::{Access, Client, ClientId, Epochs, Grant, GrantId, ResourceServer, Source, scopes};
 
 /// A client in a command. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,26 +55,42 @@ pub struct Approval {
 pub struct Authorization {
     pub user: UserId,
     pub client: ClientId,
-    /// The epoch of the client.
-    pub epoch: u32,
+    pub epochs: Epochs,
     pub grant: GrantId,
     /// The session of the browser, the `sid` of the tokens.
     pub browser: SessionId,
     pub access: Access,
+    /// The organization of the request.
+    pub organization: Option<OrganizationId>,
     /// The organization on whose membership the tokens depend, and the time at which the user has joined it.
     pub membership: Option<(OrganizationId, Timestamp)>,
     pub methods: Vec<Method>,
     pub connection: Option<(OrganizationId, ConnectionId)>,
+    /// `auth_time`
     pub authenticated: Timestamp,
     /// IP address of the browser. The rules of organizations apply to it, not to the client's server.
     pub address: Option<IpAddr>,
 }
 
 impl Authorization {
+    /// Reads the resource server, if the authorization has one and it still exists.
+    pub(crate) fn read_server(
+        &self,
+        view: &View<'_>,
+    ) -> Result<Option<ResourceServer>, StorageError> {
+        self.access.resource.map_or(Ok(None), |id| view.get::<ResourceServer>(id))
+    }
+
     /// Returns a session of the user with the login of this authorization.
     pub(crate) fn with_login(&self, session: Session) -> Session {
         let Self { connection, authenticated, .. } = *self;
-        Session { methods: self.methods.clone(), connection, authenticated, ..session }
+        Session {
+            methods: self.methods.clone(),
+            connection,
+            authenticated,
+            auth_time: authenticated,
+            ..session
+        }
     }
 }
 
@@ -114,17 +132,19 @@ impl Approval {
         let grant = Grant::extend(context, session.user, &client, &access, self.grant, max_grants)?;
         let needs_membership = settings.organization.is_some() || access.has(scopes::ORGANIZATION);
         let member = member.filter(|_| needs_membership);
+        let server = access.resource.map_or(Ok(None), |id| context.get::<ResourceServer>(id))?;
         Ok(Authorization {
             user: session.user,
             client: client.id,
-            epoch: client.epoch,
+            epochs: Epochs::of(&client, server.as_ref()),
             grant: grant.id,
             browser: session.id,
             access,
+            organization,
             membership: member.map(|member| (member.organization, member.joined)),
             methods: session.methods,
             connection: session.connection,
-            authenticated: session.authenticated,
+            authenticated: session.auth_time,
             address,
         })
     }

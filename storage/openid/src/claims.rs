@@ -3,10 +3,7 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::access::{self, SessionRequest};
-use janua_state::capability::organizations::{Admission, Member};
-use janua_state::capability::roles::{Grants, RoleId};
-use janua_state::capability::scim::Scope;
+use janua_state::capability::roles::Grants;
 use janua_state::capability::sessions::Method;
 use janua_state::capability::users::{Profile, User};
 use janua_state::record::{Bound, Record};
@@ -14,11 +11,7 @@ use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
-use crate::access::rejection_of;
 use crate::{Denial, Failure, LiveFamily, scopes};
-
-/// Maximum number of SCIM groups of one organization in the claim `groups`.
-const MAX_GROUPS: usize = 200;
 
 /// Time of the last change of an account. It is absent if there was none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,10 +39,10 @@ pub struct UserClaims {
     pub profile: Profile,
     /// `updated_at`, with the scope `profile`.
     pub updated: Option<Timestamp>,
-    /// `org` with the sources of `roles` and `permissions`, with the scope `organization` or a restricted login.
+    /// `org` with the sources of `roles` and `permissions`, with the scope `organization`.
     pub organization: Option<(OrganizationId, Grants)>,
-    /// `groups`, with that scope.
-    pub groups: Option<Vec<String>>,
+    /// `org` of a login that is `restricted`.
+    pub restriction: Option<OrganizationId>,
     /// `sid`
     pub browser: SessionId,
     /// `amr`
@@ -61,10 +54,9 @@ pub struct UserClaims {
 }
 
 impl LiveFamily {
-    /// Reads the claims of some scopes.
+    /// Reads the claims of some scopes, except `groups`.
     ///
     /// Invariant: a token grants what the server would grant. It names no organization that would reject the session.
-    /// A restricted login receives no token instead: a client would take it for an ordinary one.
     pub fn claims(
         &self,
         view: &View<'_>,
@@ -73,14 +65,17 @@ impl LiveFamily {
     ) -> Result<UserClaims, Failure> {
         let has = |scope: &str| granted.iter().any(|name| name == scope);
         let authorization = &self.authorization;
-        let mut profile = view.get::<User>(authorization.user)?.ok_or(Denial::Ended)?.profile;
+        let user = view.get::<User>(authorization.user)?.ok_or(Denial::Ended)?;
+        let mut profile = user.profile;
+        // The reader of the mailbox may have clicked the link of a stranger's account.
+        profile.email_verified &= user.owner_verified;
         // Outcomes record the claims, and no scope contains the metadata.
         profile.metadata.clear();
         let mut claims = UserClaims {
             profile,
             updated: None,
             organization: None,
-            groups: None,
+            restriction: self.restriction,
             browser: authorization.browser,
             methods: authorization.methods.clone(),
             authenticated: authorization.authenticated,
@@ -90,91 +85,11 @@ impl LiveFamily {
             let update = view.get::<ProfileUpdate>(authorization.user)?;
             claims.updated = Some(update.map_or(claims.profile.created, |update| update.0));
         }
-        let restriction = access::restriction(view, authorization.user, authorization.connection)?;
-        let names_organization = has(scopes::ORGANIZATION) || restriction.is_some();
-        if !names_organization && !has(scopes::GROUPS) {
-            return Ok(claims);
-        }
-        let members = self.accepted_memberships(view, now)?;
-        let selected = authorization.membership.map(|(organization, _)| organization);
-        if names_organization
-            && let Some(member) = members.iter().find(|one| Some(one.organization) == selected)
+        if has(scopes::ORGANIZATION)
+            && let Some(member) = self.accepted_member(view, now)?
         {
-            claims.organization = Some((member.organization, view.grants(member)?));
-        }
-        if restriction.is_some()
-            && (claims.organization.is_none() || self.client.settings.organization != restriction)
-        {
-            return Err(Denial::Ended.into());
-        }
-        if has(scopes::GROUPS) {
-            claims.groups = Some(self.groups(view, &members)?);
+            claims.organization = Some((member.organization, view.grants(&member)?));
         }
         Ok(claims)
     }
-
-    /// Fails for a restricted login while a rule of its organization rejects it.
-    pub fn require_accepted(&self, view: &View<'_>, now: Timestamp) -> Result<(), Failure> {
-        if self.authorization.connection.is_some() {
-            self.claims(view, &[], now)?;
-        }
-        Ok(())
-    }
-
-    /// The memberships in which the session could act now. A hidden one counts only if the user has selected it.
-    fn accepted_memberships(
-        &self,
-        view: &View<'_>,
-        now: Timestamp,
-    ) -> Result<Vec<Member>, StorageError> {
-        let session = self.authorization.with_login(self.session.clone());
-        let request =
-            SessionRequest { session: &session, address: self.authorization.address, now };
-        let selected = self.authorization.membership.map(|(organization, _)| organization);
-        let mut accepted = Vec::new();
-        for (organization, member) in view.rules_of(session.user)? {
-            if (member.admission != Admission::Hidden || selected == Some(organization.id))
-                && rejection_of(access::authorize(view, organization.id, request, None))?.is_none()
-            {
-                accepted.push(member);
-            }
-        }
-        Ok(accepted)
-    }
-
-    /// Decision: only the client of an organization receives plain names. Anybody can create an organization, and name
-    /// a role `admin` in it.
-    fn groups(&self, view: &View<'_>, members: &[Member]) -> Result<Vec<String>, StorageError> {
-        let mut groups = Vec::new();
-        for member in members {
-            let id = member.organization;
-            match self.client.settings.organization {
-                Some(only) if only == id => groups.extend(group_names(view, member)?),
-                Some(_) => {}
-                None => {
-                    let names = group_names(view, member)?.into_iter();
-                    groups.extend(names.map(|name| format!("{id}:{name}")));
-                }
-            }
-        }
-        Ok(groups)
-    }
-}
-
-/// The names of a member's roles and SCIM groups.
-fn group_names(view: &View<'_>, member: &Member) -> Result<Vec<String>, StorageError> {
-    let mut names = Vec::new();
-    for role in member.roles() {
-        names.extend(match role {
-            RoleId::System(_) => Some(role.name()),
-            RoleId::Custom(_) => view.role(member.organization, role)?.map(|role| role.name),
-        });
-    }
-    let groups = view.scim_groups_of(Scope::Organization(member.organization), member.user)?;
-    for group in groups.take(MAX_GROUPS) {
-        names.push(group?.name);
-    }
-    names.sort_unstable();
-    names.dedup();
-    Ok(names)
 }

@@ -11,13 +11,13 @@ use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
-use crate::{ClientId, ResourceServerId};
+use crate::{ClientId, ResourceServerId, RightsHistory};
 
 /// Declares an append-only enum whose variants have names in the API.
 macro_rules! named_enum {
     ($(#[$doc:meta])* $name:ident { $($variant:ident = $text:literal,)* }) => {
         $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
         pub enum $name {
             $(#[doc = $text] $variant,)*
         }
@@ -184,8 +184,7 @@ pub struct Client {
     pub secret: Option<SecretHash>,
     /// The secret before the last rotation, and the end of its validity.
     pub previous_secret: Option<(SecretHash, Timestamp)>,
-    /// Number of times that the client was disabled. Tokens of an earlier epoch are invalid.
-    pub epoch: u32,
+    pub history: RightsHistory,
     /// Number of changes of the settings.
     pub revision: u32,
     pub created: Timestamp,
@@ -239,7 +238,7 @@ impl Client {
             settings,
             secret: None,
             previous_secret: None,
-            epoch: 0,
+            history: RightsHistory::default(),
             revision: 0,
             created,
             expires: None,

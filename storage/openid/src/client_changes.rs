@@ -111,10 +111,9 @@ impl Command for UpdateClient {
         if client.settings.organization != self.settings.organization {
             require_organization(context, &self.settings)?;
         }
-        let is_being_disabled = client.settings.is_enabled && !self.settings.is_enabled;
+        let rights = client.rights();
         client.settings = self.settings;
         client.revision += 1;
-        client.epoch += u32::from(is_being_disabled);
         if client.is_self_registered() {
             client.settings.restrict();
         }
@@ -123,8 +122,9 @@ impl Command for UpdateClient {
         } else {
             (client.secret, client.previous_secret) = (None, None);
         }
+        let has_lost_right = client.history.record(&rights, &client.rights());
         client.save(context, CLIENT_UPDATED)?;
-        if is_being_disabled {
+        if has_lost_right {
             ClientRemoval::start(context, client.id)?;
         }
         Ok(client)

@@ -1,4 +1,4 @@
-//! Removal of the records of a deleted or disabled client, in steps of limited size.
+//! Removal of the records of a client that was deleted or has lost a right, in steps of limited size.
 //!
 //! Invariant: the tokens of the client are invalid before the first step, because each check reads the client.
 
@@ -34,7 +34,7 @@ impl Record for ClientRemoval {
     }
 
     fn remove(mut self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        let epoch = context.get::<Client>(self.client)?.map(|client| client.epoch);
+        let client = context.get::<Client>(self.client)?;
         let users =
             context.view().next::<ClientUser>(self.client, self.after.as_deref(), USERS_AT_ONCE)?;
         let mut has_more = users.len() == USERS_AT_ONCE;
@@ -43,9 +43,10 @@ impl Record for ClientRemoval {
                 has_more = true;
                 break;
             }
-            // The client may have been enabled again, and have new families.
-            Family::end_all(context, user, self.client, |family| Some(family.epoch) != epoch)?;
-            if epoch.is_none() {
+            if let Some(client) = &client {
+                Family::end_without_rights(context, user, client)?;
+            } else {
+                Family::end_all(context, user, self.client)?;
                 Grant::forget(context, user, self.client)?;
             }
             self.after = Some(key);

@@ -127,7 +127,11 @@ impl RedeemCode {
             return Err(Denial::DpopKey.into());
         }
         let is_offline = authorization.access.has(scopes::OFFLINE_ACCESS);
-        let mut issuance = self.family.start(context, authorization.clone(), is_offline)?;
+        let started = self.family.start(context, authorization.clone(), is_offline);
+        if let Err(Failure::Denied(Denial::Ended)) = started {
+            context.delete::<Code>(self.code);
+        }
+        let mut issuance = started?;
         issuance.nonce = code.binding.nonce.take();
         (code.family, code.expires) = (Some(issuance.family), context.now.after(USED_CODE_TTL));
         code.authorization.address = None;

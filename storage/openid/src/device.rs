@@ -180,7 +180,7 @@ impl Command for RedeemDevice {
         let approved =
             DeviceAuthorization::approved(&context.view(), device_code, client, context.now);
         let issued = approved.and_then(|authorization| family.start(context, authorization, true));
-        if issued.is_ok() {
+        if let Ok(_) | Err(Failure::Denied(Denial::Ended)) = issued {
             context.delete::<DeviceAuthorization>(device_code);
         }
         Ok(Verdict::of(issued)?)

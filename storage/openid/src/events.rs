@@ -1,5 +1,6 @@
 //! Types of the events of the OpenID provider.
 
+use janua_state::event_type::details::SESSION_ID;
 use janua_state::event_type::{DetailType, EventType};
 
 const CLIENT_ID: DetailType =
@@ -41,6 +42,10 @@ pub(crate) const GRANT_CREATED: EventType =
 pub(crate) const GRANT_UPDATED: EventType =
     of_grant("grant.updated", "Further scopes or resources granted");
 pub(crate) const GRANT_REVOKED: EventType = of_grant("grant.revoked", "Grant revoked");
+pub(crate) const TOKENS_REVOKED: EventType =
+    EventType::new("session.tokens_revoked", "Tokens of a client ended by a rule or a lost right")
+        .about("sessionId")
+        .with(&[SESSION_ID, CLIENT_ID]);
 
 pub(crate) const ALL: &[EventType] = &[
     CLIENT_CREATED,
@@ -53,4 +58,5 @@ pub(crate) const ALL: &[EventType] = &[
     GRANT_CREATED,
     GRANT_UPDATED,
     GRANT_REVOKED,
+    TOKENS_REVOKED,
 ];

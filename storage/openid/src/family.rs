@@ -6,10 +6,11 @@
 use std::time::Duration;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::refresh_token::TokenHashes;
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::{Member, Organization, Timeouts, access};
+use janua_state::capability::organizations::access::{self, SessionRequest};
+use janua_state::capability::organizations::{Member, Organization, Timeouts};
 use janua_state::capability::sessions::{EndReason, Session};
 use janua_state::command::{ApplyError, Command, Reply};
 use janua_state::record::{Bound, Record};
@@ -19,9 +20,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::require_same_resource;
 use crate::events::CLIENT_AUTHORIZED;
+use crate::family_end::expire_session;
 use crate::logout::SessionClients;
 use crate::refresh::Rotation;
-use crate::{Authorization, Client, ClientId, Denial, Failure, Grant, ResourceServer, UserClaims};
+use crate::{
+    Authorization, Client, ClientId, Denial, Failure, Grant, GrantType, ResourceServer, UserClaims,
+};
 
 /// The user, the client and the id of a family. A family with a session of its own has the id of that session.
 pub type FamilyKey = (UserId, (ClientId, SessionId));
@@ -76,53 +80,89 @@ pub struct LiveFamily {
     /// The time at which the session ends without further activity.
     pub ends: Timestamp,
     pub resource: Option<ResourceServer>,
+    /// The only organization in which the login can act, if it is restricted.
+    pub restriction: Option<OrganizationId>,
 }
 
 impl Authorization {
-    /// Reads the records on which the tokens depend, and fails if one of them has ended. The caller checks the time.
-    fn check(self, view: &View<'_>, session: SessionId) -> Result<LiveFamily, Failure> {
+    /// Reads the records on which the tokens depend, and fails if one of them has ended.
+    fn check(
+        self,
+        view: &View<'_>,
+        session: SessionId,
+        now: Timestamp,
+    ) -> Result<LiveFamily, Failure> {
         let session = view.get::<Session>((self.user, session))?.ok_or(Denial::Ended)?;
         let grant = view.get::<Grant>((self.user, self.client))?;
         let grant = grant.filter(|grant| grant.id == self.grant).ok_or(Denial::Ended)?;
-        let client = grant.read_client(view)?.filter(|client| client.epoch == self.epoch);
-        let client = client.ok_or(Denial::Ended)?;
-        let only = client.settings.organization;
-        if only.is_some() && only != self.membership.map(|(organization, _)| organization) {
+        let client = grant.read_client(view)?.ok_or(Denial::Ended)?;
+        let resource = self.read_server(view)?;
+        let ends = Timeouts::of(view, self.user)?.end(&session);
+        if ends <= now || !client.has_kept_rights(&self, resource.as_ref()) {
             return Err(Denial::Ended.into());
         }
+        let only = client.settings.organization;
         // The organization of the login may have stopped managing the user since the approval.
-        if access::restriction(view, self.user, self.connection)?.is_some_and(|id| Some(id) != only)
-        {
+        let restriction = access::restriction(view, self.user, self.connection)?;
+        if restriction.is_some() && restriction != only {
             return Err(Denial::Ended.into());
         }
         if let Some((id, joined)) = self.membership {
             view.get::<Organization>(id)?.ok_or(Denial::Ended)?;
-            let member = view.get::<Member>((id, self.user))?.ok_or(Denial::Ended)?;
-            if member.joined != joined || (member.is_suspended && only.is_some()) {
-                return Err(Denial::Ended.into());
-            }
+            let member = view.get::<Member>((id, self.user))?;
+            member.filter(|member| member.joined == joined).ok_or(Denial::Ended)?;
         }
-        let resource = match self.access.resource {
-            Some(id) => {
-                let server = view.get::<ResourceServer>(id)?;
-                Some(server.filter(|it| client.scopes_at(it).is_some()).ok_or(Denial::Ended)?)
-            }
-            None => None,
-        };
-        let ends = Timeouts::of(view, self.user)?.end(&session);
-        Ok(LiveFamily { authorization: self, client, grant, session, ends, resource })
+        let live =
+            LiveFamily { authorization: self, client, grant, session, ends, resource, restriction };
+        // The client of an organization admits its users without reading a claim.
+        if only.is_some() {
+            live.accepted_member(view, now)?.ok_or(Denial::Ended)?;
+        }
+        Ok(live)
     }
 }
 
 impl LiveFamily {
+    /// The membership on which the tokens depend, if the rules of its organization accept the login now.
+    pub(crate) fn accepted_member(
+        &self,
+        view: &View<'_>,
+        now: Timestamp,
+    ) -> Result<Option<Member>, StorageError> {
+        let Some((organization, _)) = self.authorization.membership else { return Ok(None) };
+        let session = self.authorization.with_login(self.session.clone());
+        let request =
+            SessionRequest { session: &session, address: self.authorization.address, now };
+        match access::authorize(view, organization, request, None) {
+            Err(ApplyError::Storage(error)) => Err(error),
+            authorized => Ok(authorized.ok()),
+        }
+    }
+
+    /// True if the client may still use the refresh token.
+    pub fn allows_refresh(&self) -> bool {
+        self.client.has_kept_grant_type(GrantType::RefreshToken, self.authorization.epochs)
+    }
+
     /// Checks that the session may receive further tokens.
     pub(crate) fn require_renewable(&self, view: &View<'_>, now: Timestamp) -> Result<(), Failure> {
         Ok(self.authorization.with_login(self.session.clone()).require_renewable(view, now)?)
     }
 
+    /// The scopes that the client has been allowed since the authorization.
+    pub(crate) fn kept_scopes(&self) -> Vec<String> {
+        let mut kept = self.client.allowed_scopes(None);
+        if let Some(server) = &self.resource {
+            kept.extend(
+                self.client.kept_scopes(server, self.authorization.epochs).unwrap_or_default(),
+            );
+        }
+        kept
+    }
+
     /// The scopes of the family that the client may still use.
     pub fn scopes(&self) -> Vec<String> {
-        let mut allowed = self.client.allowed_scopes(self.resource.as_ref());
+        let mut allowed = self.kept_scopes();
         allowed.retain(|name| self.authorization.access.has(name));
         allowed
     }
@@ -192,7 +232,7 @@ pub struct NewFamily {
 }
 
 impl NewFamily {
-    /// Starts the family. A denied request changes nothing.
+    /// Starts the family. A denied request only ends a session whose time is over.
     pub(crate) fn start(
         self,
         context: &mut ApplyContext<'_, '_>,
@@ -200,7 +240,11 @@ impl NewFamily {
         is_offline: bool,
     ) -> Result<Box<Issuance>, Failure> {
         let (browser, now) = (authorization.browser, context.now);
-        let mut live = authorization.clone().check(&context.view(), browser)?;
+        let checked = authorization.clone().check(&context.view(), browser, now);
+        if checked.is_err() {
+            expire_session(context, (authorization.user, browser))?;
+        }
+        let mut live = checked?;
         live.require_renewable(&context.view(), now)?;
         require_same_resource(live.resource.as_ref(), self.resource.as_deref())?;
         let issuance = live.issue(context, self.id, live.scopes())?;
@@ -212,7 +256,7 @@ impl NewFamily {
             let name = live.client.settings.name.clone();
             login.start_offline(context, self.id, client_id, name, expires, self.max)?.expires
         } else {
-            Family::make_room(context, &authorization, self.max)?;
+            Family::make_room(context, &live, self.max)?;
             live.session.expires
         };
         let family = Family {
@@ -244,9 +288,9 @@ impl Family {
         (self.authorization.user, session)
     }
 
-    /// Reads the records on which the family depends. It is alive until [`LiveFamily::ends`].
-    pub fn live(&self, view: &View<'_>) -> Result<LiveFamily, Failure> {
-        self.authorization.clone().check(view, self.session_key().1)
+    /// Reads the records on which the family depends, and fails if it has ended.
+    pub fn live(&self, view: &View<'_>, now: Timestamp) -> Result<LiveFamily, Failure> {
+        self.authorization.clone().check(view, self.session_key().1, now)
     }
 
     /// Ends the family, and its session if it has one of its own.
@@ -262,26 +306,29 @@ impl Family {
         }
     }
 
-    /// Ends the selected families of a user and a client.
+    /// Ends the families of a user and a client.
     pub(crate) fn end_all(
         context: &mut ApplyContext<'_, '_>,
         user: UserId,
         client: ClientId,
-        is_selected: impl Fn(&Authorization) -> bool,
     ) -> Result<(), StorageError> {
-        let mut families = context.list::<Self>((user, client))?;
-        families.retain(|family| is_selected(&family.authorization));
+        let families = context.list::<Self>((user, client))?;
         families.iter().try_for_each(|family| family.end(context, EndReason::Revoked))
     }
 
     /// Ends the family of a grant that was least recently refreshed, if there are `max` without a session of their own.
+    /// A restricted login displaces only the families of its connection.
     fn make_room(
         context: &mut ApplyContext<'_, '_>,
-        new: &Authorization,
+        live: &LiveFamily,
         max: u32,
     ) -> Result<(), StorageError> {
+        let new = &live.authorization;
         let mut families = context.list::<Self>((new.user, new.client))?;
         families.retain(|family| !family.is_offline);
+        if live.restriction.is_some() {
+            families.retain(|family| family.authorization.connection == new.connection);
+        }
         match families.iter().min_by_key(|family| family.issued) {
             Some(oldest) if families.len() >= max as usize => {
                 oldest.end(context, EndReason::Displaced)

@@ -181,7 +181,7 @@ impl Grant {
     }
 
     fn revoke(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
-        Family::end_all(context, self.user, self.client, |_| true)?;
+        Family::end_all(context, self.user, self.client)?;
         self.record_revocation(context)?;
         Self::forget(context, self.user, self.client)
     }

@@ -13,12 +13,15 @@ mod code;
 mod device;
 mod events;
 mod family;
+mod family_end;
 mod grant;
+mod groups;
 mod keys;
 mod logout;
 mod pushed;
 mod refresh;
 mod resource;
+mod rights;
 mod single_use;
 #[cfg(test)]
 mod tests;
@@ -40,7 +43,9 @@ pub use self::device::{
 pub use self::family::{
     Family, FamilyKey, Issuance, Lifetimes, LiveFamily, NewFamily, RevokeFamily,
 };
+pub use self::family_end::EndRejectedFamily;
 pub use self::grant::{Grant, GrantInfo, RevokeGrant};
+pub use self::groups::{GroupLimits, Groups};
 pub use self::keys::{AddKeys, IssuerKeys};
 pub use self::logout::{Logout, LogoutDelivery, ReportLogout};
 pub use self::pushed::{OpenPushed, PUSHED_TTL, Push, PushedRequest};
@@ -49,6 +54,7 @@ pub use self::resource::{
     CreateResourceServer, DeleteResourceServer, ResourceServer, Scope, UpdateResourceServer,
     same_identifier,
 };
+pub use self::rights::{Epochs, RightsHistory};
 pub use self::single_use::{Spend, SpentId};
 
 static SERVER_PERMISSIONS: [Permission; 2] =
@@ -74,6 +80,7 @@ pub static CAPABILITY: Capability = Capability {
         CommandType::of::<RedeemDevice>(),
         CommandType::of::<Refresh>(),
         CommandType::of::<RevokeFamily>(),
+        CommandType::of::<EndRejectedFamily>(),
         CommandType::of::<RevokeGrant>(),
         CommandType::of::<Spend>(),
         CommandType::of::<ReportLogout>(),
@@ -95,6 +102,7 @@ pub static CAPABILITY: Capability = Capability {
         RecordType::of::<Family>(),
         RecordType::of::<SpentId>(),
         RecordType::of::<logout::SessionClients>(),
+        RecordType::of::<logout::IdleCheck>(),
         RecordType::of::<Logout>(),
         RecordType::of::<claims::ProfileUpdate>(),
     ],

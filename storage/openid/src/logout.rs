@@ -5,12 +5,14 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{SessionId, UserId};
 use janua_base::timestamp::Timestamp;
+use janua_state::capability::organizations::Timeouts;
 use janua_state::capability::sessions::{EndReason, Session};
 use janua_state::command::{ApplyError, Command};
 use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
+use crate::family_end::expire_session;
 use crate::{Client, ClientId, Family, Grant, LiveFamily};
 
 /// Number of clients of a session above which those without a grant are removed.
@@ -31,6 +33,7 @@ impl SessionClients {
         context: &mut ApplyContext<'_, '_>,
         live: &LiveFamily,
     ) -> Result<(), StorageError> {
+        IdleCheck::schedule(context, live)?;
         let key @ (user, _) = (live.session.user, live.session.id);
         let Self(mut clients) = context.get::<Self>(key)?.unwrap_or_default();
         if clients.contains(&live.client.id) {
@@ -42,6 +45,52 @@ impl SessionClients {
         }
         clients.push(live.client.id);
         context.put::<Self>(key, &Self(clients))
+    }
+}
+
+/// The time at which the idle timeout of a browser's session may elapse. Its clients are then notified without a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct IdleCheck {
+    session: (UserId, SessionId),
+    due: Timestamp,
+}
+
+impl Record for IdleCheck {
+    const KIND: u8 = 218;
+    const BOUND: Bound = Bound::Per("Session");
+    type Key<'a> = (UserId, SessionId);
+
+    fn expires(&self) -> Option<Timestamp> {
+        Some(self.due)
+    }
+
+    /// The record remains if the session was active.
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+        context.delete::<Self>(self.session);
+        if !expire_session(context, self.session)?
+            && let Some(session) = context.get::<Session>(self.session)?
+        {
+            let due = Timeouts::of(&context.view(), session.user)?.end(&session);
+            context.put::<Self>(self.session, &Self { due, ..self })?;
+        }
+        Ok(())
+    }
+}
+
+impl IdleCheck {
+    /// Schedules the check if the session has an idle timeout, and the client receives logout tokens.
+    pub(crate) fn schedule(
+        context: &mut ApplyContext<'_, '_>,
+        live: &LiveFamily,
+    ) -> Result<(), StorageError> {
+        let (session, due) = ((live.session.user, live.session.id), live.ends);
+        if due < live.session.expires
+            && live.client.settings.backchannel_logout_uri.is_some()
+            && context.get::<Self>(session)?.is_none_or(|check| due < check.due)
+        {
+            context.put::<Self>(session, &Self { session, due })?;
+        }
+        Ok(())
     }
 }
 
@@ -67,6 +116,31 @@ impl Record for Logout {
 impl Logout {
     /// The queues of a tenant. That of self-registered clients is `true`.
     pub const QUEUES: [bool; 2] = [false, true];
+
+    /// Records the notifications of some clients. It follows the event that announces the end.
+    pub(crate) fn enqueue(
+        context: &mut ApplyContext<'_, '_>,
+        (user, session): (UserId, SessionId),
+        clients: &[Client],
+    ) -> Result<(), StorageError> {
+        let mut queues = [Vec::new(), Vec::new()];
+        for client in clients.iter().filter(|it| it.settings.backchannel_logout_uri.is_some()) {
+            let delivery =
+                LogoutDelivery { client: client.id, failures: 0, failing_since: context.now };
+            queues[usize::from(client.is_self_registered())].push(delivery);
+        }
+        for (queue, deliveries) in Self::QUEUES.into_iter().zip(queues) {
+            if !deliveries.is_empty() {
+                let sequence = context.last_sequence()?;
+                context.put::<Self>(
+                    (queue, sequence),
+                    &Self { sequence, user, session, deliveries },
+                )?;
+                context.records_changed::<Self>(None);
+            }
+        }
+        Ok(())
+    }
 }
 
 /// The pending notification of one client.
@@ -124,25 +198,13 @@ pub(crate) fn end_session(
     }
     let Some(SessionClients(clients)) = context.get::<SessionClients>(key)? else { return Ok(()) };
     context.delete::<SessionClients>(key);
-    if reason == EndReason::Expired {
+    context.delete::<IdleCheck>(key);
+    if !session.ends_early(reason, context.now) {
         return Ok(());
     }
-    let mut queues = [Vec::new(), Vec::new()];
+    let mut found = Vec::new();
     for client in clients {
-        if let Some(found) = Client::of_user(&context.view(), user, client)?
-            && found.settings.backchannel_logout_uri.is_some()
-        {
-            let delivery = LogoutDelivery { client, failures: 0, failing_since: context.now };
-            queues[usize::from(found.is_self_registered())].push(delivery);
-        }
+        found.extend(Client::of_user(&context.view(), user, client)?);
     }
-    for (queue, deliveries) in Logout::QUEUES.into_iter().zip(queues) {
-        if !deliveries.is_empty() {
-            let sequence = context.last_sequence()?;
-            let logout = Logout { sequence, user, session: id, deliveries };
-            context.put::<Logout>((queue, sequence), &logout)?;
-            context.records_changed::<Logout>(None);
-        }
-    }
-    Ok(())
+    Logout::enqueue(context, key, &found)
 }

@@ -2,6 +2,7 @@
 
 use janua_base::refresh_token::PresentedToken;
 use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use janua_state::capability::sessions::{EndReason, PREDECESSOR_GRACE, REUSE_DETECTED};
 use janua_state::command::{ApplyError, Command};
 use janua_state::event::PendingEvent;
@@ -10,6 +11,7 @@ use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
 use crate::access::{require_same_resource, select};
+use crate::logout::IdleCheck;
 use crate::{ClientId, Denial, Failure, Family, Issuance, Lifetimes, LiveFamily, Verdict};
 
 /// The rotation that has created the current refresh token.
@@ -50,6 +52,13 @@ impl Command for Refresh {
 }
 
 impl Family {
+    /// Reads the records on which the family depends, if it may receive further tokens.
+    fn renewable(&self, view: &View<'_>, now: Timestamp) -> Result<LiveFamily, Failure> {
+        let live = self.live(view, now)?;
+        live.require_renewable(view, now)?;
+        if live.allows_refresh() { Ok(live) } else { Err(Denial::Ended.into()) }
+    }
+
     /// Finds the family that has issued a refresh token to a client. The token may be an earlier one.
     pub fn of_token(
         view: &View<'_>,
@@ -65,11 +74,13 @@ impl Refresh {
     fn rotate(self, context: &mut ApplyContext<'_, '_>) -> Result<Box<Issuance>, Failure> {
         let (view, now) = (context.view(), context.now);
         let mut family = Family::of_token(&view, self.client, &self.presented)?;
-        let mut live = family.live(&view)?;
-        live.require_renewable(&view, now)?;
-        if family.dpop_key.is_some() && family.dpop_key != self.dpop_key {
-            return Err(Denial::DpopKey.into());
-        }
+        let mut live = match family.renewable(&view, now) {
+            Err(denied @ Failure::Denied(_)) => {
+                family.end_rejected(context)?;
+                return Err(denied);
+            }
+            live => live?,
+        };
         let repeated = family.rotation.as_ref().filter(|rotation| {
             rotation.predecessor == self.presented.hashes.secret
                 && now.distance(family.issued) <= PREDECESSOR_GRACE
@@ -79,6 +90,10 @@ impl Refresh {
             context.record(detected.with("sessionId", live.session.id.to_string().as_str()));
             family.end(context, EndReason::ReuseDetected)?;
             return Err(Denial::Reused.into());
+        }
+        // Invariant: the key follows the check for reuse, and no refresh changes it. A thief then cannot hide a reuse.
+        if family.dpop_key.is_some() && family.dpop_key != self.dpop_key {
+            return Err(Denial::DpopKey.into());
         }
         require_same_resource(live.resource.as_ref(), self.resource.as_deref())?;
         let mut issuance = live.issue(context, family.id, self.scopes(&live)?)?;
@@ -91,13 +106,13 @@ impl Refresh {
             live.session.expires = now.after(self.lifetimes.offline);
             live.session.renew(context, None)?;
         } else if !live.client.is_self_registered() {
+            IdleCheck::schedule(context, &live)?;
             // A stranger's server must not keep an unattended browser signed in.
             live.session.renew(context, self.lifetimes.sliding_ttl_ms)?;
         }
         live.grant.record_use(context)?;
         let predecessor = std::mem::replace(&mut family.token.secret, self.successor);
         family.rotation = Some(Rotation { predecessor, salt: self.salt });
-        family.dpop_key = self.dpop_key.filter(|_| live.client.is_public());
         (family.issued, family.expires) = (now, live.session.expires);
         context.put::<Family>(family.key(), &family)?;
         Ok(issuance)
@@ -106,7 +121,7 @@ impl Refresh {
     /// The scopes of the new access token.
     fn scopes(&self, live: &LiveFamily) -> Result<Vec<String>, Denial> {
         let scopes = match &self.scope {
-            Some(scope) => select(live.client.allowed_scopes(live.resource.as_ref()), scope),
+            Some(scope) => select(live.kept_scopes(), scope),
             None => live.scopes(),
         };
         let is_within = scopes.iter().all(|name| live.authorization.access.has(name));

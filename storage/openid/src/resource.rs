@@ -11,8 +11,8 @@ use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
-use crate::ResourceServerId;
 use crate::events::{SERVER_CREATED, SERVER_DELETED, SERVER_UPDATED};
+use crate::{ResourceServerId, RightsHistory};
 
 /// A scope of a resource server.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +34,7 @@ pub struct ResourceServer {
     pub access_ttl: Option<u32>,
     /// True if self-registered clients may use it, with all its scopes.
     pub allows_self_registered: bool,
+    pub history: RightsHistory,
     pub created: Timestamp,
 }
 
@@ -138,11 +139,13 @@ impl Command for UpdateResourceServer {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceServer, ApplyError> {
         let mut server = context.get::<ResourceServer>(self.id)?.ok_or(Rejection::NotFound)?;
+        let rights = server.rights();
         server.name = self.name.unwrap_or(server.name);
         server.scopes = self.scopes.unwrap_or(server.scopes);
         server.access_ttl = self.access_ttl.unwrap_or(server.access_ttl);
         server.allows_self_registered =
             self.allows_self_registered.unwrap_or(server.allows_self_registered);
+        server.history.record(&rights, &server.rights());
         context.put::<ResourceServer>(server.id, &server)?;
         server.record(context, SERVER_UPDATED);
         Ok(server)

@@ -36,6 +36,7 @@ const BOOKKEEPING: &[u8] = &[
     Family::KIND,
     SpentId::KIND,
     Logout::KIND,
+    logout::IdleCheck::KIND,
 ];
 
 type Issued = Result<Box<Issuance>, Denial>;
@@ -167,7 +168,7 @@ impl Scene {
 
     fn is_alive(&self, number: u8) -> bool {
         let family = self.get::<Family>((user(1), (APP, session(number))));
-        family.is_some_and(|it| it.live(&self.view()).is_ok_and(|live| live.ends > self.now))
+        family.is_some_and(|it| it.live(&self.view(), self.now).is_ok())
     }
 
     fn change_client(&mut self, change: impl FnOnce(&mut ClientSettings)) -> Client {
@@ -332,6 +333,7 @@ fn a_resource_server_limits_the_scopes_and_the_life_of_its_tokens() {
             scopes: vec![scope("read"), scope("write"), scope("admin")],
             access_ttl: None,
             allows_self_registered: false,
+            history: RightsHistory::default(),
             created: START,
         })
     };

@@ -245,6 +245,8 @@ pub enum Rejection {
     UnknownPermission(Permission),
     /// The permission is defined already.
     PermissionAlreadyExists,
+    /// The name is that of a system role.
+    RoleNameReserved,
     /// The permission is in the catalogue, and cannot be changed.
     PredefinedPermission,
     /// The organization does not accept email addresses of the domain.
@@ -312,6 +314,7 @@ impl Rejection {
                 | Self::MissingPermission(_)
                 | Self::UnknownPermission(_)
                 | Self::PermissionAlreadyExists
+                | Self::RoleNameReserved
                 | Self::DomainNotAllowed
                 | Self::RoleNotFound
                 | Self::InvitedAddressDiffers

@@ -1,8 +1,10 @@
 //! The OpenID provider as its clients and the tenant's servers use it.
 
 mod credentials;
+mod groups;
 mod management;
 mod metadata;
+mod rights;
 mod strangers;
 mod tokens;
 

@@ -77,8 +77,16 @@ impl Scene {
 #[tokio::test]
 async fn the_tokens_of_a_restricted_login_name_the_organization_or_are_denied() {
     let Scene { node, acme, restricted: (client, tokens), .. } = Scene::new().await;
-    assert_eq!(tokens.claim_of("access_token", "org"), acme.id);
-    assert!(tokens.claim_of("access_token", "roles").is_null() && tokens.claim("org").is_null());
+    let refresh = [("grant_type", "refresh_token"), ("refresh_token", tokens.get("refresh_token"))];
+    let tokens = Tokens::of(client.post("token", &refresh).await);
+    for token in ["access_token", "id_token"] {
+        let claims = ["org", "restricted", "roles"].map(|name| tokens.claim_of(token, name));
+        assert_eq!(claims, [json!(acme.id), json!(true), Value::Null]);
+    }
+    for token in ["access_token", "refresh_token"] {
+        let described = client.post("introspect", &[("token", tokens.get(token))]).await.body;
+        assert!(described["restricted"] == true && described["org"] == acme.id, "{described}");
+    }
 
     let refresh = [("grant_type", "refresh_token"), ("refresh_token", tokens.get("refresh_token"))];
     configure(&node, &acme, json!({ "allowedIpRanges": ["10.0.0.0/8"] })).await;
@@ -91,9 +99,8 @@ async fn the_tokens_of_a_restricted_login_name_the_organization_or_are_denied() 
     };
     assert_eq!(introspect().await, [false, false]);
     configure(&node, &acme, json!({ "allowedIpRanges": [] })).await;
-    assert_eq!(introspect().await, [true, true]);
-    let refreshed = Tokens::of(client.post("token", &refresh).await);
-    assert_eq!(refreshed.claim_of("access_token", "org"), acme.id);
+    assert_eq!(introspect().await, [false, false]);
+    assert_eq!(client.post("token", &refresh).await.body["error"], "invalid_grant");
 }
 
 #[tokio::test]

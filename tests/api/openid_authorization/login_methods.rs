@@ -143,3 +143,23 @@ async fn an_old_login_at_the_provider_meets_no_demand_for_a_new_one() {
         }
     }
 }
+
+#[tokio::test]
+async fn max_age_applies_to_the_time_that_the_provider_reports() {
+    let issuer = Issuer::start().await;
+    let node = issuer.known_as("acme", Node::prepare()).start().await;
+    let notes = Application::create(&node, json!({})).await;
+    let yesterday = janua_tests::oauth_client::now() - 86_400;
+    let mut tab = Tab::new(&node).await;
+    let request = tab.0.request(reqwest::Method::GET, &notes.address(&[("prompt", "login")]));
+    tab.0.receive(request).await;
+    // The visitor removes the demand from the address of the login page.
+    tab.open(&tab.destination().replace("reauthenticate=1", "")).await;
+    tab.submit("/ui/provider", &[]).await;
+    let claims = json!({ "sub": "a", "email": "a@example.com", "email_verified": true, "auth_time": yesterday });
+    tab.open(issuer.approve(&tab.destination().parse().unwrap(), &claims).as_str()).await;
+    tab.expect_form("/ui/provider");
+    assert_eq!(notes.tokens(&mut tab, &[]).await.claim("auth_time"), yesterday);
+    tab.open(&notes.address(&[("prompt", "none"), ("max_age", "3600")])).await;
+    tab.expect_error("login_required");
+}

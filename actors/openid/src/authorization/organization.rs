@@ -37,7 +37,9 @@ pub(super) fn select(
         // Invariant: an owner cannot keep a guest from a client that has no use for the organization.
         let is_used = request.access.has(scopes::ORGANIZATION);
         if !is_used && !view.manages(default.id, &user.profile.email)? {
-            return Ok(Selection::Done(None));
+            let has_groups = request.access.has(scopes::GROUPS)
+                && access::authorize(view, default.id, session, None).is_ok();
+            return Ok(Selection::Done(has_groups.then(|| Box::new(default.clone()))));
         }
         return apply_rules(view, default.clone(), user, session, false);
     }

@@ -9,6 +9,7 @@ use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::Client;
+use janua_services::upstream::LoginDemand;
 use janua_state::capability::organizations::Organization;
 use janua_state::capability::organizations::access::SessionRequest;
 use janua_state::capability::sessions::Session;
@@ -155,11 +156,13 @@ fn needs_login(
             Ok(true)
         };
     }
-    let is_too_old = required.max_age.is_some_and(|max| now.since(session.authenticated) >= max);
+    let is_too_old = required.max_age.is_some_and(|max| now.since(session.auth_time) >= max);
+    // The browser may have reached the upstream provider without the demand for a new login.
+    let is_repeated = is_new && !LoginDemand(request.started).is_ignored(Some(session.auth_time));
     let lacks_second_factor = required.wants_second_factor
         && caller.active.user.profile.mfa_enabled
         && !has_second_factor(session);
-    Ok((is_too_old && !is_new) || lacks_second_factor)
+    Ok((is_too_old && !is_repeated) || lacks_second_factor)
 }
 
 fn has_second_factor(session: &Session) -> bool {

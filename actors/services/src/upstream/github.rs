@@ -92,6 +92,7 @@ pub async fn account(
         avatar: picture(user.avatar_url.as_deref()),
         groups: Vec::new(),
         has_more_groups: false,
+        auth_time: None,
     })
 }
 

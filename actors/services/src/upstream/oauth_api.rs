@@ -109,6 +109,7 @@ fn person(provider: &Provider, api: &OAuthApi, user: &Value) -> Result<Account, 
         avatar: picture(text(fields.picture).as_deref()),
         groups: Vec::new(),
         has_more_groups: false,
+        auth_time: None,
     })
 }
 

@@ -248,5 +248,6 @@ fn account(provider: String, issuer: String, subject: String) -> Account {
         avatar: None,
         groups: Vec::new(),
         has_more_groups: false,
+        auth_time: None,
     }
 }

@@ -50,10 +50,12 @@ fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/roles", READ, Limit::Api, list).describes("List the roles of the organization"),
         post("/roles", WRITE, Limit::Api, create)
-            .describes("Create a role; nobody can grant a permission that they do not hold"),
+            .describes("Create a role; nobody can grant a permission that they do not hold")
+            .errors(&[Code::RoleNameReserved]),
         get("/roles/{roleId}", READ, Limit::Api, show).describes("Get a role"),
         patch("/roles/{roleId}", WRITE, Limit::Api, update)
-            .describes("Change a role; the change applies to its members at once"),
+            .describes("Change a role; the change applies to its members at once")
+            .errors(&[Code::RoleNameReserved]),
         delete("/roles/{roleId}", WRITE, Limit::Api, remove)
             .describes("Delete a role; its members lose it at once"),
         post("/roles/{roleId}/members", WRITE, Limit::Api, assign)

@@ -35,7 +35,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .errors(&[Code::ResourceNotFound]),
         super::organization_page(post(PATH, Access::Session, Limit::Api, submit_form::<RoleForm>))
             .describes("Hosted page: create, change or delete a role")
-            .errors(&[Code::ResourceNotFound]),
+            .errors(&[Code::ResourceNotFound, Code::RoleNameReserved]),
     ]
 }
 

@@ -113,3 +113,15 @@ fn a_deleted_account_leaves_only_its_logout() {
     ];
     assert_eq!((left, scene.count::<Logout>()), ([0; 5], 1));
 }
+
+#[test]
+fn only_an_owner_verified_address_counts_as_verified() {
+    let mut scene = Scene::new();
+    for (number, is_owner) in [(2, false), (3, true)] {
+        let mut account = scene.user(1);
+        (account.profile.email_verified, account.owner_verified) = (true, is_owner);
+        scene.change(|context| Ok(context.put::<users::User>(user(1), &account)?));
+        let claims = scene.authorize(number, approval(1, "email")).claims;
+        assert_eq!(claims.profile.email_verified, is_owner);
+    }
+}

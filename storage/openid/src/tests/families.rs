@@ -1,8 +1,12 @@
 //! Codes, refresh tokens, and the end of families.
 
-use janua_state::capability::organizations::{Member, Organization, RemoveMember};
+use janua_state::authorization::Principal;
+use janua_state::capability::organizations::{
+    Changes, Member, RemoveMember, SettingsChanges, Update,
+};
 use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::capability::sessions::{LogOut, PREDECESSOR_GRACE};
+use janua_state::capability::single_sign_on::AddDomain;
 use janua_state::testing::{HOUR, new_organization, org};
 
 use super::*;
@@ -148,31 +152,113 @@ fn a_login_of_an_organization_that_no_longer_manages_the_user_serves_only_its_cl
     let mut family = scene.list::<Family>(()).remove(0);
     family.authorization.connection = Some((org(1), janua_base::ids::ConnectionId::new(1, 1)));
     scene.change(|context| Ok(context.put::<Family>(family.key(), &family)?));
-    assert_eq!(scene.issue(refresh(3, 3, 4)), Err(Denial::Ended));
     assert!(!scene.is_alive(3));
     scene.change_client(|client| client.organization = Some(org(1)));
-    assert!(scene.is_alive(3));
+    assert_eq!(scene.issue(refresh(3, 3, 4)).unwrap().claims.restriction, Some(org(1)));
+    scene.change_client(|client| client.organization = None);
+    assert_eq!(scene.issue(refresh(3, 4, 5)), Err(Denial::Ended));
 }
 
 #[test]
 fn claims_name_only_an_organization_that_accepts_the_session() {
     let mut scene = in_organization();
-    let claims = scene.authorize(3, within("organization groups")).claims;
-    assert_eq!(claims.groups, Some(vec![format!("{}:member", org(1))]));
-    assert!(claims.organization.is_some());
+    let groups = |scene: &Scene| {
+        let live = scene.list::<Family>(())[0].live(&scene.view(), scene.now).unwrap();
+        live.groups(&scene.view(), GroupLimits::TOKEN, scene.now).unwrap().values
+    };
+    assert!(scene.authorize(3, within("organization groups")).claims.organization.is_some());
+    assert_eq!(groups(&scene), [format!("{}:member", org(1))]);
     scene.change_client(|client| client.organization = Some(org(1)));
-    assert_eq!(scene.issue(refresh(3, 3, 4)).unwrap().claims.groups, Some(vec!["member".into()]));
+    assert_eq!(groups(&scene), ["member"]);
+    scene.change_client(|client| client.organization = None);
 
-    let mut organization = scene.get::<Organization>(org(1)).unwrap();
-    organization.settings.mfa_required = true;
-    scene.change(|context| Ok(context.put::<Organization>(org(1), &organization)?));
-    let claims = scene.issue(refresh(3, 4, 5)).unwrap().claims;
-    assert_eq!((claims.organization, claims.groups), (None, Some(Vec::new())));
-    let rejected = scene.propose_as(acting(1), issue_code(6, approval(1, "openid")));
+    scene.configure(|settings| settings.mfa_required = Some(true));
+    let claims = scene.issue(refresh(3, 3, 4)).unwrap().claims;
+    assert_eq!((claims.organization, groups(&scene)), (None, Vec::new()));
+    let rejected = scene.propose_as(acting(1), issue_code(6, within("openid")));
     assert_eq!(rejected, Err(Rejection::MfaRequired));
+}
 
-    let key = (org(1), user(1));
-    let suspended = Member { is_suspended: true, ..scene.get::<Member>(key).unwrap() };
-    scene.change(|context| Ok(context.put::<Member>(key, &suspended)?));
-    assert!(!scene.is_alive(3));
+impl Scene {
+    fn configure(&mut self, change: impl FnOnce(&mut SettingsChanges)) {
+        let mut changes = Changes::default();
+        change(&mut changes.settings);
+        self.act(Principal::Operator, Update { changes }).expect("settings");
+    }
+}
+
+#[test]
+fn a_rule_of_an_organization_ends_the_tokens_of_its_client_for_good() {
+    let rules: [fn(&mut Scene, bool); 3] = [
+        |scene, is_on| scene.configure(|settings| settings.mfa_required = Some(is_on)),
+        |scene, is_on| scene.configure(|settings| settings.sso_required = Some(is_on)),
+        |scene, is_suspended| {
+            let key = (org(1), user(1));
+            let member = Member { is_suspended, ..scene.get::<Member>(key).unwrap() };
+            scene.change(|context| Ok(context.put::<Member>(key, &member)?));
+        },
+    ];
+    for set_rule in rules {
+        let mut scene = in_organization();
+        scene.change_client(|client| client.organization = Some(org(1)));
+        scene.authorize(3, within("openid offline_access"));
+        scene.authorize(4, within("openid"));
+        scene.propose_as(acting(1), issue_code(5, within("openid"))).unwrap();
+        let end = EndRejectedFamily { key: (user(1), (APP, session(4))) };
+        assert_eq!(scene.propose(end.clone()), Ok(false));
+        set_rule(&mut scene, true);
+        assert_eq!(scene.issue(refresh(3, 3, 6)), Err(Denial::Ended));
+        assert_eq!(scene.propose(end), Ok(true));
+        assert_eq!(scene.issue(redeem(5)), Err(Denial::Ended));
+        set_rule(&mut scene, false);
+        assert_eq!(scene.issue(redeem(5)), Err(Denial::Unknown));
+        assert_eq!((scene.count::<Family>(), scene.count::<Logout>()), (0, 1));
+        assert!(scene.has_event("session.revoked") && scene.has_event("session.tokens_revoked"));
+    }
+}
+
+#[test]
+fn the_dpop_key_of_a_thief_hides_no_reuse() {
+    for first_key in [None, Some("thief".to_owned())] {
+        let mut scene = Scene::new();
+        scene.change_client(|client| client.auth_method = AuthMethod::None);
+        scene.propose_as(acting(1), issue_code(2, approval(1, "openid"))).unwrap();
+        let family = NewFamily { dpop_key: first_key.clone(), ..new_family(2) };
+        scene.issue(RedeemCode { family, ..redeem(2) }).unwrap();
+        scene.issue(Refresh { dpop_key: Some("thief".into()), ..refresh(2, 2, 3) }).unwrap();
+        assert_eq!(scene.list::<Family>(())[0].dpop_key, first_key);
+        scene.pass(PREDECESSOR_GRACE * 2);
+        assert_eq!(scene.issue(refresh(2, 2, 4)), Err(Denial::Reused));
+        assert!(!scene.is_alive(2));
+    }
+}
+
+#[test]
+fn an_idle_timeout_ends_the_session_and_notifies_its_clients() {
+    let ends: [fn(&mut Scene); 3] = [
+        |scene| assert_eq!(scene.issue(refresh(3, 4, 5)), Err(Denial::Ended)),
+        |scene| _ = scene.remove_expired(),
+        |scene| {
+            scene.configure(|settings| settings.session_timeout = Some(None));
+            let key = (user(1), (APP, session(3)));
+            assert_eq!(scene.propose(EndRejectedFamily { key }), Ok(true));
+        },
+    ];
+    for end in ends {
+        let mut scene = in_organization();
+        let domain =
+            AddDomain { domain: "example.com".into(), txt_value: String::new(), is_verified: true };
+        scene.act(Principal::Operator, domain).unwrap();
+        scene.configure(|settings| settings.session_timeout = Some(Some(600)));
+        scene.authorize(3, approval(1, "openid"));
+        scene.pass(Duration::from_secs(500));
+        scene.issue(refresh(3, 3, 4)).unwrap();
+        scene.pass(Duration::from_secs(500));
+        scene.remove_expired();
+        assert!(scene.is_alive(3));
+        scene.pass(HOUR);
+        end(&mut scene);
+        assert_eq!((scene.user(1).sessions, scene.count::<Logout>()), (0, 1));
+        assert!(scene.has_event("session.revoked"));
+    }
 }

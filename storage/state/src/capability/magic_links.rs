@@ -141,7 +141,12 @@ impl Command for Redeem {
         };
         token.consume(context, self.token)?;
         email_verification::claim(context, &mut user, self.notice)?;
-        let login = CompletedLogin { method: Method::MagicLink, is_new_user, provider: None };
+        let login = CompletedLogin {
+            method: Method::MagicLink,
+            is_new_user,
+            provider: None,
+            auth_time: None,
+        };
         let outcome = self.next.run(context, &mut user, login)?;
         user.save(context)?;
         Ok(outcome)

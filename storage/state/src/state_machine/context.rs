@@ -222,7 +222,8 @@ impl<'c, 't> ApplyContext<'c, 't> {
     /// Sequence of the tenant's last event, with those of this command.
     pub fn last_sequence(&self) -> Result<u64, StorageError> {
         let head = self.get::<audit::Head>(())?.unwrap_or_default();
-        Ok(head.sequence + self.events.len() as u64)
+        let pending = self.events.iter().filter(|(tenant, _)| *tenant == self.tenant);
+        Ok(head.sequence + pending.count() as u64)
     }
 
     pub(super) fn take_events(&mut self) -> Vec<(TenantNumber, PendingEvent)> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::capability::sessions::{EndReason, EndedSession, LogOut};
+use crate::capability::sessions::{EndReason, EndedSession};
 use crate::event::{ACTOR, EventType};
 
 /// Records whose changes need no event, by their kind.
@@ -54,7 +54,7 @@ pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
     let before = &world.records;
     let mut changed = BTreeSet::new();
     let mut events = 0;
-    // A logout may find that its session has expired, and then does the work of `sessions.expire`.
+    // A command may find that its session has expired, and then does the work of `sessions.expire`.
     let mut is_expiry = false;
     for (key, value) in
         changes.writes.iter().filter(|(key, value)| before.get(*key) != value.as_ref())
@@ -65,7 +65,7 @@ pub(super) fn check_events(command: &str, world: &World, changes: &Changes) {
                 events += 1;
                 check_details(&record::decode(value).expect("an event"));
             }
-            (Some((_, EndedSession::KIND)), Some(value)) if command == LogOut::NAME => {
+            (Some((_, EndedSession::KIND)), Some(value)) => {
                 let marker: EndedSession = record::decode(value).expect("a marker");
                 is_expiry = marker.reason == EndReason::Expired;
             }

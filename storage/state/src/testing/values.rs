@@ -58,6 +58,7 @@ pub fn new_session(number: u8) -> NewSession {
         origin: Origin::default(),
         token: TokenHashes { family: token(number), secret: token(number) },
         connection: None,
+        auth_time: None,
         browser: None,
         access: AccessGrant { token_id: [0; 16], ttl_ms: 3_600_000 },
         ttl_ms: WEEK_MS,

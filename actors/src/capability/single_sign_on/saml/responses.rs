@@ -207,6 +207,7 @@ fn verified(connection: &Connection, assertion: Assertion) -> VerifiedLogin {
         avatar: None,
         groups: mapped.filter(|group| profile.groups.contains(group)).cloned().collect(),
         has_more_groups: profile.has_more_groups,
+        auth_time: assertion.authenticated_at,
     };
     VerifiedLogin {
         assertion: AssertionId { id, expires },

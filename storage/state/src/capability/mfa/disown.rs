@@ -59,7 +59,8 @@ impl Command for Disown {
         disable(context, &mut user)?;
         unlock(context, first.user)?;
         subject_index::revoke_tokens(context, &user)?;
-        let new = NewSession { connection: first.connection, ..self.new };
+        let new =
+            NewSession { connection: first.connection, auth_time: first.auth_time, ..self.new };
         let started = start_session(context, &mut user, vec![first.method], new)?;
         user.save(context)?;
         Ok(started)

@@ -117,6 +117,8 @@ pub struct FirstFactor {
     pub user_agent: Option<String>,
     /// The connection of an organization, if the first factor was a single sign-on.
     pub connection: Option<ConnectionId>,
+    /// Time of the login at an upstream provider, if it has reported one.
+    pub auth_time: Option<Timestamp>,
 }
 
 impl TokenPayload for FirstFactor {
@@ -224,6 +226,7 @@ pub(crate) fn log_in(
         fingerprint: new.session.fingerprint,
         user_agent: new.session.origin.user_agent,
         connection,
+        auth_time: new.session.auth_time,
     };
     let expires = OneTimeToken::issue(context, new.temp_token, &payload, new.temp_ttl_ms)?;
     let methods = available_factors(context, user)?;

@@ -123,7 +123,8 @@ impl Command for VerifySecondFactor {
         };
         token.consume(context, self.temp_token)?;
         let methods = vec![first.method, second];
-        let new = NewSession { connection: first.connection, ..self.new };
+        let new =
+            NewSession { connection: first.connection, auth_time: first.auth_time, ..self.new };
         let started = start_session(context, &mut user, methods, new)?;
         user.save(context)?;
         Ok(started)

@@ -115,7 +115,7 @@ pub fn authorize(
 }
 
 /// True if a session meets the rules of one of its user's organizations.
-pub(crate) fn meets_rules(
+pub fn meets_rules(
     view: &View<'_>,
     organization: &Organization,
     member: &Member,

@@ -129,6 +129,7 @@ impl Command for Update {
         let mut organization = changes.merge_into(before.clone());
         if organization.settings.session_timeout != before.settings.session_timeout {
             organization.settings.session_timeout_changed = Some(context.now);
+            organization.settings.idle_cutoff = before.settings.idle_cutoff_at(context.now);
         }
         organization.set_server_fields(context, before.server_fields())?;
         if organization.slug != before.slug {

@@ -242,6 +242,8 @@ pub struct Settings<Text = String> {
     pub session_timeout: Option<u32>,
     /// Time of the last change of `session_timeout`.
     pub session_timeout_changed: Option<Timestamp>,
+    /// An earlier timeout has elapsed for the sessions without activity after this time.
+    pub idle_cutoff: Option<Timestamp>,
     /// The address ranges (CIDR) from which members may act. Every address is allowed if there are none.
     pub allowed_ip_ranges: Vec<Text>,
 }

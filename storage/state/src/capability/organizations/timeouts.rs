@@ -1,11 +1,13 @@
 //! The setting `sessionTimeout`. It ends the session of a managed member. The session of a guest continues, and loses
 //! access to the organization.
+//!
+//! Invariant: an elapsed timeout stays elapsed after a change of the setting, also if no request has noticed it.
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 
-use super::{Member, Organization};
+use super::{Member, Organization, Settings};
 use crate::capability::sessions::Session;
 use crate::command::Rejection;
 use crate::view::View;
@@ -16,11 +18,39 @@ const MAX_RESOLUTION: u64 = 5 * 60 * 1000;
 /// Time until the leader has recorded an activity, in milliseconds.
 const RECORDING_DELAY: u64 = 2_000;
 
+fn resolution_of(duration_ms: u64) -> u64 {
+    MAX_RESOLUTION.min(duration_ms / 10)
+}
+
+/// The time from the recorded activity until a timeout elapses, in milliseconds.
+fn with_tolerance(duration_ms: u64) -> u64 {
+    duration_ms.saturating_add(resolution_of(duration_ms) + RECORDING_DELAY)
+}
+
+impl<Text> Settings<Text> {
+    fn timeout_ms(&self) -> Option<u64> {
+        self.session_timeout.map(|seconds| u64::from(seconds) * 1000)
+    }
+
+    /// The `idle_cutoff` after a change of the timeout at `now`.
+    pub(super) fn idle_cutoff_at(&self, now: Timestamp) -> Option<Timestamp> {
+        let Some(duration_ms) = self.timeout_ms() else { return self.idle_cutoff };
+        let mut cutoff = now.0.saturating_sub(with_tolerance(duration_ms));
+        if self.session_timeout_changed.is_some_and(|changed| changed.0 > cutoff) {
+            cutoff = cutoff.saturating_sub(MAX_RESOLUTION);
+        }
+        self.idle_cutoff.max(Some(Timestamp(cutoff)))
+    }
+}
+
 /// The timeout of one organization for one member.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Timeout {
     organization: OrganizationId,
+    /// The maximum after the removal of the setting.
     duration_ms: u64,
+    /// The `idle_cutoff`, if the user was a member then.
+    cutoff: Option<Timestamp>,
     /// Time since which the timeout applies to the member. Earlier activity was recorded with a lower resolution.
     since: Timestamp,
     is_managed: bool,
@@ -38,24 +68,30 @@ impl Timeout {
 
     fn of_guest<Text>(organization: &Organization<Text>, member: &Member) -> Option<Self> {
         let changed = organization.settings.session_timeout_changed;
+        let cutoff = organization.settings.idle_cutoff.filter(|cutoff| member.joined <= *cutoff);
+        let duration_ms = organization.settings.timeout_ms().or(cutoff.map(|_| u64::MAX))?;
         Some(Self {
             organization: organization.id,
-            duration_ms: u64::from(organization.settings.session_timeout?) * 1000,
+            duration_ms,
+            cutoff,
             since: changed.map_or(member.joined, |changed| changed.max(member.joined)),
             is_managed: false,
         })
     }
 
     fn resolution(&self) -> u64 {
-        MAX_RESOLUTION.min(self.duration_ms / 10)
+        resolution_of(self.duration_ms)
     }
 
     /// The time at which the timeout elapses without further activity. The recorded activity may be older than the last
     /// one, so the timeout elapses somewhat late, and never early.
     fn deadline(&self, session: &Session) -> Timestamp {
+        if let Some(cutoff) = self.cutoff.filter(|cutoff| session.last_active <= *cutoff) {
+            return cutoff;
+        }
         let recorded = session.last_active.0;
         let latest = self.since.0.clamp(recorded, recorded.saturating_add(MAX_RESOLUTION));
-        Timestamp(latest.saturating_add(self.duration_ms + self.resolution() + RECORDING_DELAY))
+        Timestamp(latest.saturating_add(with_tolerance(self.duration_ms)))
     }
 
     fn has_elapsed(&self, session: &Session, now: Timestamp) -> bool {

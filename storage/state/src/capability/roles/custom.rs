@@ -4,7 +4,9 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{CREATED, CustomRoleId, DELETED, RoleId, UPDATED, require_grantable, require_known};
+use super::{
+    CREATED, CustomRoleId, DELETED, RoleId, SystemRole, UPDATED, require_grantable, require_known,
+};
 use crate::capability::organizations::{self, Member, RoleHolder, SetRole};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
@@ -149,6 +151,9 @@ impl Role {
         organization: OrganizationId,
     ) -> Result<(), ApplyError> {
         require_grantable(context, organization, [], &self.permissions)?;
+        if SystemRole::reserves(&self.name) {
+            return Err(Rejection::RoleNameReserved.into());
+        }
         Ok(context.put::<Self>((organization, self.id), self)?)
     }
 }

@@ -72,6 +72,15 @@ impl SystemRole {
         }
     }
 
+    /// True if an application could take a name for that of a system role: it differs only in case and outer spaces.
+    pub fn reserves(name: &str) -> bool {
+        let name = name.trim_matches(|one: char| one.is_whitespace() || one == '\u{feff}');
+        // Some languages convert the Turkish forms of the letter to ASCII.
+        let fold =
+            |one: char| if matches!(one, 'ı' | 'İ') { 'i' } else { one.to_ascii_lowercase() };
+        Self::ALL.iter().any(|role| name.chars().map(fold).eq(role.name().chars()))
+    }
+
     /// Display name of the role.
     pub const fn title(self) -> &'static str {
         match self {

@@ -364,11 +364,22 @@ impl View<'_> {
         scope: Scope,
         user: UserId,
     ) -> Result<impl Iterator<Item = Result<ScimGroup, StorageError>>, StorageError> {
-        let mut ids = self.list::<UserGroup>((scope, user))?;
+        self.first_scim_groups_of(scope, user, usize::MAX)
+    }
+
+    /// The first `max` of those groups.
+    pub fn first_scim_groups_of(
+        &self,
+        scope: Scope,
+        user: UserId,
+        max: usize,
+    ) -> Result<impl Iterator<Item = Result<ScimGroup, StorageError>>, StorageError> {
+        let mut ids = self.first::<UserGroup>((scope, user), max)?;
         if !ids.is_empty() && self.get::<FormerGroups>((scope, user))?.is_some() {
             ids.clear();
         }
-        let groups = ids.into_iter().map(move |UserGroup(id)| self.get::<ScimGroup>((scope, id)));
+        let groups =
+            ids.into_iter().map(move |(_, UserGroup(id))| self.get::<ScimGroup>((scope, id)));
         Ok(groups.filter_map(Result::transpose))
     }
 }

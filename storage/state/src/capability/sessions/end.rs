@@ -39,7 +39,7 @@ pub enum EndReason {
     ReuseDetected,
     /// The user has started newer sessions than the limit allows.
     Displaced,
-    /// It has expired.
+    /// It has expired, or its idle timeout has elapsed.
     Expired,
     /// The user set a new password by a mailed token.
     PasswordReset,
@@ -229,6 +229,13 @@ impl Command for Expire {
     }
 }
 
+impl Session {
+    /// True if an end precedes the expiry, as that by an idle timeout does. Such an end is announced.
+    pub fn ends_early(&self, reason: EndReason, now: Timestamp) -> bool {
+        reason != EndReason::Expired || now < self.expires
+    }
+}
+
 /// Ends a session of `user`, with those that belong to it. The caller saves the user.
 pub(super) fn end(
     context: &mut ApplyContext<'_, '_>,
@@ -246,11 +253,12 @@ pub(super) fn end(
     context.put::<EndedSession>(session.id, &marker)?;
     context.session_ended(session.id);
     user.sessions = user.sessions.saturating_sub(1);
-    if reason != EndReason::Expired {
+    if session.ends_early(reason, context.now) {
+        let name = if reason == EndReason::Expired { "idle_timeout" } else { reason.as_str() };
         context.record(
             PendingEvent::new(REVOKED, session.user)
                 .with("sessionId", session.id.to_string().as_str())
-                .with("reason", reason.as_str()),
+                .with("reason", name),
         );
     }
     context.end_session(session, reason)?;
@@ -311,9 +319,9 @@ pub(crate) fn end_restricted(
 
 /// Ends the oldest sessions of `user` until `new` is within the limit. The browser's session of `new` remains.
 ///
-/// Invariant: restricted sessions end first, so that the provider of an organization cannot sign a guest out elsewhere.
-/// Offline sessions end next, and displace only each other, so that an OAuth client cannot either. Without another
-/// one, an offline session exceeds the limit by one.
+/// Invariant: restricted sessions end first, and displace only each other, so that the provider of an organization cannot
+/// sign a guest out elsewhere. Offline sessions end next, and displace only each other, so that an OAuth client cannot
+/// either. Without another one of its kind, such a session exceeds the limit.
 pub(super) fn make_room(
     context: &mut ApplyContext<'_, '_>,
     user: &mut User,
@@ -335,6 +343,9 @@ pub(super) fn make_room(
         let is_of_other_client =
             new.client_id().is_some() && session.client_id() != new.client_id();
         let restriction = access::restriction(&view, id, session.connection)?;
+        if new_restriction.is_some() && restriction.is_none() {
+            continue;
+        }
         let by_restriction = (restriction.is_none(), restriction != new_restriction);
         sessions.push(((is_of_other_client, by_restriction, is_ordinary), session));
     }

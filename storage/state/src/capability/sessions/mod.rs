@@ -153,6 +153,8 @@ pub struct Session {
     pub created: Timestamp,
     /// Time of the login. A browser may log in again, and an application inherits the login of its browser.
     pub authenticated: Timestamp,
+    /// `auth_time`: the same time, or the earlier one that an upstream provider has reported.
+    pub auth_time: Timestamp,
     /// Time of the last use, with a resolution of some minutes.
     pub last_active: Timestamp,
     /// Time of expiry.
@@ -309,7 +311,7 @@ impl Claims {
             organization: member.map(|member| member.organization),
             grants: grants.unwrap_or_default(),
             methods: session.methods.clone(),
-            authenticated: session.authenticated,
+            authenticated: session.auth_time,
             issued: now,
             expires: Timestamp(now.0.saturating_add(grant.ttl_ms)).min(session.expires),
             token_id: grant.token_id,

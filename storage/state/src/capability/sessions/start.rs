@@ -29,6 +29,8 @@ pub struct NewSession {
     pub access: AccessGrant,
     /// The connection of an organization, if the login is a single sign-on.
     pub connection: Option<ConnectionId>,
+    /// Time of the login at an upstream provider, if it has reported one.
+    pub auth_time: Option<Timestamp>,
     /// Set for a login on a hosted page.
     pub browser: Option<BrowserLogin>,
     /// Lifetime in milliseconds.
@@ -89,6 +91,7 @@ pub(crate) fn start(
         holder: Holder::Client,
         created: context.now,
         authenticated: context.now,
+        auth_time: new.auth_time.map_or(context.now, |reported| reported.min(context.now)),
         last_active: context.now,
         expires,
         token: new.token,

@@ -32,13 +32,15 @@ pub struct SessionTransfer {
     methods: Vec<Method>,
     connection: Option<(OrganizationId, ConnectionId)>,
     authenticated: Timestamp,
+    auth_time: Timestamp,
     timed_out: Vec<OrganizationId>,
 }
 
 impl From<Session> for SessionTransfer {
     fn from(session: Session) -> Self {
-        let Session { id, user, methods, connection, authenticated, timed_out, .. } = session;
-        Self { user, session: id, methods, connection, authenticated, timed_out }
+        let Session { id, user, methods, connection, authenticated, auth_time, timed_out, .. } =
+            session;
+        Self { user, session: id, methods, connection, authenticated, auth_time, timed_out }
     }
 }
 
@@ -97,6 +99,7 @@ impl SessionTransfer {
             methods: self.methods,
             connection: self.connection,
             authenticated: self.authenticated,
+            auth_time: self.auth_time,
             timed_out: self.timed_out,
             ..parent.clone()
         };

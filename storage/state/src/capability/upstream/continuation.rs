@@ -4,6 +4,7 @@
 use janua_base::ids::UserId;
 use janua_base::pkce::{Challenge, Proof};
 use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Identity, LinkedIdentity};
@@ -42,6 +43,8 @@ pub struct CompletedLogin {
     pub is_new_user: bool,
     /// The provider, if there was one.
     pub provider: Option<String>,
+    /// Time of the login at an upstream provider, if it has reported one.
+    pub auth_time: Option<Timestamp>,
 }
 
 /// Result of a redirect. All commands that complete one reply with it, because the same request may lead to each.
@@ -125,7 +128,8 @@ fn log_in(
     login: CompletedLogin,
     mut new: NewLogin,
 ) -> Result<FlowOutcome, ApplyError> {
-    let CompletedLogin { method, is_new_user, provider } = login;
+    let CompletedLogin { method, is_new_user, provider, auth_time } = login;
+    new.session.auth_time = auth_time;
     new.session.connection = provider.as_deref().and_then(|provider| provider.parse().ok());
     let login = mfa::log_in(context, user, method, new)?;
     if let Some(provider) = provider {

@@ -62,9 +62,9 @@ impl Command for CompleteProviderLogin {
             user = connection.update_profile(context, user, &account)?;
             connection.admit(context, &user, &account)?;
         }
-        let provider = Some(account.provider.clone());
+        let (provider, auth_time) = (Some(account.provider.clone()), account.auth_time);
         Identity::save(context, &user.profile, account)?;
-        let login = CompletedLogin { method: Method::Federated, is_new_user, provider };
+        let login = CompletedLogin { method: Method::Federated, is_new_user, provider, auth_time };
         let outcome = next.run(context, &mut user, login)?;
         user.save(context)?;
         Ok(outcome)

@@ -41,6 +41,7 @@ pub(super) fn account() -> Account {
         avatar: None,
         groups: Vec::new(),
         has_more_groups: false,
+        auth_time: None,
     }
 }
 
@@ -210,6 +211,7 @@ impl World {
             fingerprint: [0; 16],
             user_agent: None,
             connection: None,
+            auth_time: None,
         };
         self.issue(secret(number, FIRST_FACTOR), &first_factor);
     }

@@ -97,3 +97,19 @@ fn a_last_owner_whom_the_rules_lock_out_can_leave_or_delete_the_account() {
         }
     }
 }
+
+#[test]
+fn a_longer_timeout_restores_no_access() {
+    for later in [Some(7200), None] {
+        let mut world = World::with_organization(&[MEMBER]);
+        configure(&mut world, |settings| settings.session_timeout = Some(Some(600)));
+        world.pass(Duration::from_secs(600));
+        world.be_active(1);
+        world.pass(Duration::from_secs(120));
+        configure(&mut world, |settings| settings.session_timeout = Some(later));
+        world.be_active(2);
+        world.pass(HOUR);
+        assert_eq!(world.enter_organization(acting(1)), Ok(()));
+        assert_eq!(world.enter_organization(acting(2)), Err(Rejection::SessionTimedOut));
+    }
+}

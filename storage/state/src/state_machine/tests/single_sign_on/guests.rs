@@ -131,6 +131,29 @@ fn the_logins_of_a_provider_displace_no_other_session_of_a_guest() {
 }
 
 #[test]
+fn a_restricted_login_at_the_limit_displaces_only_restricted_sessions() {
+    let mut world = World::with_linked_guest();
+    for number in 2..=100 {
+        started(world.log_in(1, number, 100));
+    }
+    for number in [101, 102] {
+        world.enter(number, guest()).expect("a session");
+    }
+    let is_live = |number| world.get::<Session>((user(1), session(number))).is_some();
+    assert_eq!([1, 101, 102].map(is_live), [true, false, true]);
+}
+
+#[test]
+fn auth_time_is_that_of_the_provider_and_never_in_the_future() {
+    let mut world = World::with_linked_guest();
+    world.pass(HOUR);
+    for (number, reported, expected) in [(5, START, START), (6, START.after(DAY), world.now)] {
+        let account = Account { auth_time: Some(reported), ..guest() };
+        assert_eq!(world.enter(number, account).expect("a session").claims.authenticated, expected);
+    }
+}
+
+#[test]
 fn wrong_codes_after_the_login_of_a_provider_do_not_lock_the_second_factor_elsewhere() {
     let mut world = World::with_linked_guest();
     world.must_all([enroll(), enable(100)]);

@@ -1,0 +1,117 @@
+//! The end of families that a rule, a lost right or an idle timeout rejects.
+//!
+//! Invariant: such an end is committed before a response reports it. The family then stays ended, whatever changes later.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use janua_base::error::StorageError;
+use janua_base::ids::{SessionId, UserId};
+use janua_state::capability::sessions::{EndReason, Expire, Session};
+use janua_state::command::{ApplyError, Command};
+use janua_state::event::PendingEvent;
+use janua_state::state_machine::ApplyContext;
+use serde::{Deserialize, Serialize};
+
+use crate::events::TOKENS_REVOKED;
+use crate::{Client, Failure, Family, FamilyKey, Logout};
+
+/// Ends a family that a read has found rejected. The reply is false if the family is alive.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EndRejectedFamily {
+    pub key: FamilyKey,
+}
+
+impl Command for EndRejectedFamily {
+    const NAME: &'static str = "openid.end_rejected_family";
+    type Reply = bool;
+
+    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {
+        let Some(family) = context.get::<Family>(self.key)? else { return Ok(true) };
+        match family.live(&context.view(), context.now) {
+            Ok(_) => return Ok(false),
+            Err(Failure::Denied(_)) => family.end_rejected(context)?,
+            Err(Failure::Storage(error)) => return Err(error.into()),
+        }
+        Ok(true)
+    }
+}
+
+/// Ends a session whose time is over. Returns false if it continues.
+pub(crate) fn expire_session(
+    context: &mut ApplyContext<'_, '_>,
+    (user, session): (UserId, SessionId),
+) -> Result<bool, StorageError> {
+    match (Expire { user, session }).apply(context) {
+        Err(ApplyError::Storage(error)) => Err(error),
+        expired => Ok(expired.is_ok()),
+    }
+}
+
+impl Family {
+    /// Ends a rejected family, with those of an equal authorization in its browser.
+    pub(crate) fn end_rejected(
+        &self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
+        if expire_session(context, self.session_key())? || self.is_offline {
+            return self.end(context, EndReason::Revoked);
+        }
+        let (user, (id, _)) = self.key();
+        let Some(client) = Client::of_user(&context.view(), user, id)? else {
+            return self.end(context, EndReason::Revoked);
+        };
+        let is_equal =
+            |other: &Self| !other.is_offline && other.authorization == self.authorization;
+        let (rejected, kept): (Vec<_>, Vec<_>) =
+            context.list::<Self>((user, id))?.into_iter().partition(is_equal);
+        end_and_announce(context, &client, &rejected, &kept)
+    }
+
+    /// Ends the families of a user for which a client has lost a right. It may have newer ones.
+    pub(crate) fn end_without_rights(
+        context: &mut ApplyContext<'_, '_>,
+        user: UserId,
+        client: &Client,
+    ) -> Result<(), StorageError> {
+        let (mut rejected, mut kept, mut servers) = (Vec::new(), Vec::new(), BTreeMap::new());
+        for family in context.list::<Self>((user, client.id))? {
+            let authorization = &family.authorization;
+            let server = servers.entry(authorization.access.resource).or_insert(None);
+            if server.is_none() {
+                *server = authorization.read_server(&context.view())?;
+            }
+            if client.has_kept_rights(authorization, server.as_ref()) {
+                kept.push(family);
+            } else {
+                rejected.push(family);
+            }
+        }
+        end_and_announce(context, client, &rejected, &kept)
+    }
+}
+
+/// Ends families of one user and client. The client receives a logout token for each browser in which it keeps none.
+fn end_and_announce(
+    context: &mut ApplyContext<'_, '_>,
+    client: &Client,
+    rejected: &[Family],
+    kept: &[Family],
+) -> Result<(), StorageError> {
+    rejected.iter().try_for_each(|family| family.end(context, EndReason::Revoked))?;
+    let sessions: BTreeSet<_> = rejected.iter().map(Family::session_key).collect();
+    for key @ (user, session) in sessions {
+        // The end of a session has its own announcement.
+        if !context.contains::<Session>(key)? {
+            continue;
+        }
+        context.record(
+            PendingEvent::new(TOKENS_REVOKED, user)
+                .with("sessionId", session.to_string().as_str())
+                .with("clientId", client.client_id().as_str()),
+        );
+        if kept.iter().all(|family| family.authorization.browser != session) {
+            Logout::enqueue(context, key, std::slice::from_ref(client))?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,167 @@
+//! The rights of clients, and the epochs since which they exist.
+//!
+//! Invariant: a right that returns restores no token. Each change of a client or resource server starts an epoch. A token
+//! records the epochs of its authorization, and has only the rights that have existed since then.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use janua_base::ids::OrganizationId;
+use janua_state::capability::organizations::Organization;
+use janua_state::view::View;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Authorization, Client, Denial, Failure, GrantType, ResourceServer, ResourceServerId, scopes,
+};
+
+/// A setting of a client or resource server on which tokens depend. Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Right {
+    Enabled,
+    GrantType(GrantType),
+    Organization(Option<OrganizationId>),
+    Resource(ResourceServerId),
+    Scope(ResourceServerId, String),
+    SelfRegisteredClients,
+}
+
+/// The changes of the rights of one client or resource server.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RightsHistory {
+    epoch: u32,
+    /// The present rights that a change has added, each with the epoch of that change.
+    added: BTreeMap<Right, u32>,
+}
+
+impl RightsHistory {
+    /// Starts an epoch. Returns true if a right has ended.
+    pub(crate) fn record(&mut self, before: &BTreeSet<Right>, after: &BTreeSet<Right>) -> bool {
+        self.epoch += 1;
+        self.added.retain(|right, _| after.contains(right));
+        self.added.extend(after.difference(before).map(|right| (right.clone(), self.epoch)));
+        !before.is_subset(after)
+    }
+
+    /// True if a present right has existed since an epoch.
+    fn has_kept(&self, right: &Right, since: u32) -> bool {
+        self.added.get(right).is_none_or(|added| *added <= since)
+    }
+}
+
+/// The epochs of a client and its resource server at the time of an authorization.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Epochs {
+    client: u32,
+    server: u32,
+}
+
+impl Epochs {
+    /// The current epochs.
+    pub fn of(client: &Client, server: Option<&ResourceServer>) -> Self {
+        Self { client: client.history.epoch, server: server.map_or(0, |it| it.history.epoch) }
+    }
+
+    /// Encodes the epochs for the `jti` of a token.
+    pub fn to_bytes(self) -> [u8; 8] {
+        (u64::from(self.client) << 32 | u64::from(self.server)).to_be_bytes()
+    }
+
+    /// Decodes the result of [`Self::to_bytes`].
+    pub fn from_bytes(bytes: [u8; 8]) -> Self {
+        let both = u64::from_be_bytes(bytes);
+        Self { client: (both >> 32) as u32, server: both as u32 }
+    }
+}
+
+impl ResourceServer {
+    pub(crate) fn rights(&self) -> BTreeSet<Right> {
+        let scopes = self.scopes.iter().map(|scope| Right::Scope(self.id, scope.name.clone()));
+        scopes.chain(self.allows_self_registered.then_some(Right::SelfRegisteredClients)).collect()
+    }
+}
+
+impl Client {
+    pub(crate) fn rights(&self) -> BTreeSet<Right> {
+        let settings = &self.settings;
+        let mut rights = BTreeSet::from([Right::Organization(settings.organization)]);
+        rights.extend(settings.is_enabled.then_some(Right::Enabled));
+        rights.extend(settings.grant_types.iter().copied().map(Right::GrantType));
+        for resource in &settings.resources {
+            rights.insert(Right::Resource(resource.server));
+            let names = resource.scopes.iter().cloned();
+            rights.extend(names.map(|name| Right::Scope(resource.server, name)));
+        }
+        rights
+    }
+
+    fn has_stayed_enabled(&self, since: Epochs) -> bool {
+        self.settings.is_enabled && self.history.has_kept(&Right::Enabled, since.client)
+    }
+
+    /// True if the client has had a grant type since an authorization.
+    pub fn has_kept_grant_type(&self, grant_type: GrantType, since: Epochs) -> bool {
+        self.allows(grant_type)
+            && self.history.has_kept(&Right::GrantType(grant_type), since.client)
+    }
+
+    /// The scopes of a resource server that the client has had since an authorization; `None` if it has lost the server.
+    pub(crate) fn kept_scopes(
+        &self,
+        server: &ResourceServer,
+        since: Epochs,
+    ) -> Option<Vec<String>> {
+        let mut names = self.scopes_at(server)?;
+        if since == Epochs::of(self, Some(server)) {
+            return Some(names);
+        }
+        let scope = |name: &String| Right::Scope(server.id, name.clone());
+        names.retain(|name| server.history.has_kept(&scope(name), since.server));
+        if self.is_self_registered()
+            && server.allows_self_registered
+            && server.history.has_kept(&Right::SelfRegisteredClients, since.server)
+        {
+            return Some(names);
+        }
+        let listed = self.settings.resources.iter().find(|one| one.server == server.id)?;
+        names.retain(|name| {
+            listed.scopes.contains(name) && self.history.has_kept(&scope(name), since.client)
+        });
+        self.history.has_kept(&Right::Resource(server.id), since.client).then_some(names)
+    }
+
+    /// True if the client has kept the rights that a user's authorization needs. `server` is its resource server.
+    pub(crate) fn has_kept_rights(
+        &self,
+        authorization: &Authorization,
+        server: Option<&ResourceServer>,
+    ) -> bool {
+        let Authorization { epochs, access, membership, .. } = authorization;
+        let has_organization = self
+            .settings
+            .organization
+            .is_none_or(|own| membership.is_some_and(|(id, _)| id == own));
+        let has_refresh = !access.has(scopes::OFFLINE_ACCESS)
+            || self.has_kept_grant_type(GrantType::RefreshToken, *epochs);
+        let has_resource = access.resource.is_none()
+            || server.is_some_and(|server| self.kept_scopes(server, *epochs).is_some());
+        self.has_stayed_enabled(*epochs) && has_organization && has_refresh && has_resource
+    }
+
+    /// The scopes that a token of client credentials can still have. Fails if the token has ended.
+    pub fn own_kept_scopes(
+        &self,
+        view: &View<'_>,
+        audience: &str,
+        since: Epochs,
+    ) -> Result<Vec<String>, Failure> {
+        let organization = self.settings.organization;
+        if let Some(id) = organization {
+            view.get::<Organization>(id)?.ok_or(Denial::Ended)?;
+        }
+        let server = ResourceServer::find(view, audience)?.ok_or(Denial::Ended)?;
+        let has_rights = self.has_stayed_enabled(since)
+            && self.has_kept_grant_type(GrantType::ClientCredentials, since)
+            && self.history.has_kept(&Right::Organization(organization), since.client);
+        Ok(self.kept_scopes(&server, since).filter(|_| has_rights).ok_or(Denial::Ended)?)
+    }
+}

@@ -1,0 +1,36 @@
+//! A right that returns restores no token.
+
+use janua_tests::node::answer;
+
+use super::*;
+
+#[tokio::test]
+async fn tokens_stay_ended_after_a_right_returns() {
+    let node = Node::start().await;
+    let api = format!("/resource-servers/{}", create_api(&node).await);
+    let mut browser = node.signed_in(&node.register("alice").await).await;
+    let resources = |scope| json!({ "resources": [{ "identifier": API, "scopes": [scope] }] });
+    let mut rights = resources("read");
+    rights["grantTypes"] = json!(["authorization_code", "refresh_token", "client_credentials"]);
+    let client = OAuthClient::create(&node, rights.clone()).await;
+    let own = format!("/clients/{}", client.id);
+    for (path, loss, restored) in [
+        (&own, json!({ "resources": [] }), &rights),
+        (&own, resources("write"), &rights),
+        (&own, json!({ "grantTypes": ["authorization_code"] }), &rights),
+        (&api, json!({ "scopes": [] }), &json!({ "scopes": [{ "name": "read" }] })),
+    ] {
+        let code = client.code(&mut browser, &[("resource", API)]).await;
+        let of_user = answer(client.redemption(&code)).await;
+        let of_client = client.post("token", &[CLIENT_CREDENTIALS]).await;
+        node.manage(Method::PATCH, &own, json!({ "name": "Other" })).await.expect_ok(200);
+        assert!(client.is_active(of_client.member("access_token")).await);
+        assert!(client.is_active(of_user.member("access_token")).await);
+        for change in [&loss, restored] {
+            node.manage(Method::PATCH, path, change.clone()).await.expect_ok(200);
+        }
+        assert!(!client.is_active(of_client.member("access_token")).await, "{loss}");
+        assert_eq!(client.refresh(of_user.member("refresh_token")).await.status, 400, "{loss}");
+        assert!(!client.is_active(of_user.member("access_token")).await, "{loss}");
+    }
+}
