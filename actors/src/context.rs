@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use janua_base::ids::{OrganizationId, RequestId, SessionId, UserId};
-use janua_base::secret::Secret;
+use janua_base::secret::{Secret, SecretHash};
 use janua_state::authorization::{Authorization, Principal};
 use janua_state::event::Origin;
 
@@ -27,6 +27,10 @@ pub struct Context {
     pub operation: Option<Operation>,
     /// Set for a login on a hosted page.
     pub hosted_login: Option<HostedLogin>,
+    /// Hash of the device token that a login has presented. It is not verified.
+    pub device_token: Option<SecretHash>,
+    /// True for a revocation beyond its rate limit. Its command enters the log only if it has an effect.
+    pub exceeds_rate_limit: bool,
 }
 
 /// A login whose session stays in the browser.
@@ -101,6 +105,8 @@ impl Context {
             idempotency: None,
             operation: None,
             hosted_login: None,
+            device_token: None,
+            exceeds_rate_limit: false,
         }
     }
 

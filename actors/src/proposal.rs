@@ -10,6 +10,7 @@ use janua_base::secret::Secret;
 use janua_state::authorization::Principal;
 use janua_state::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
 use janua_state::idempotency::{self, IdempotencyKey, Retention};
+use janua_state::state_machine;
 use sha2::{Digest, Sha256};
 
 use crate::context::{ClientIdempotencyKey, Context};
@@ -197,6 +198,12 @@ impl TenantRef {
         proposal.idempotency_keys.clone_from(&first.idempotency_keys);
         if let Some(principal) = principal {
             proposal.authorization = principal.into();
+        }
+        if context.exceeds_rate_limit {
+            let records = self.0.shard.read().await?;
+            if let Some(outcome) = state_machine::outcome_without_effect(&records, &proposal)? {
+                return Ok(AcceptedCommand { reply: outcome.reply()?, secrets });
+            }
         }
         if let (Some(idempotency_key), Some(secrets)) = (first.idempotency_keys.first(), &secrets) {
             let (nonce, text) = (node.clock.random(), secrets.expose().as_bytes());

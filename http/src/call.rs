@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use http::header::USER_AGENT;
 use http::{HeaderMap, HeaderName, HeaderValue};
@@ -42,6 +43,8 @@ pub struct Call {
     /// The client's address.
     pub client: IpAddr,
     pub request_id: HeaderValue,
+    /// Time until the rate limit permits a request, if this one has exceeded `Limit::Revocation`.
+    pub(crate) limited_for: Option<Duration>,
     /// The body, for handlers that read it as a stream.
     pub(crate) chunks: Mutex<Option<Chunks>>,
     /// The `Idempotency-Key` of a `POST`, or the key that replaces it between nodes.
@@ -79,12 +82,19 @@ impl Call {
             idempotency: self.idempotency.clone(),
             operation: self.operation,
             hosted_login: None,
+            device_token: None,
+            exceeds_rate_limit: self.limited_for.is_some(),
         }
     }
 
     /// Returns the tenant of the request.
     pub fn tenant(&self) -> Result<&TenantRef, Error> {
         self.caller.tenant()
+    }
+
+    /// Rejects a request that has exceeded `Limit::Revocation`, for work that is no revocation.
+    pub fn require_within_limit(&self) -> Result<(), Error> {
+        self.limited_for.map_or(Ok(()), |wait| Err(Error::rate_limited(wait)))
     }
 
     /// Returns the organization of a request to an endpoint with `Access::Organization`.

@@ -1,10 +1,12 @@
 //! Request pipeline: `router::find → caller::resolve → limits::take → access::check → body::read →
 //! handler`. Every response then receives the common headers.
 
+mod context;
+
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,19 +14,18 @@ use futures::FutureExt;
 use http::header::CONNECTION;
 use http::{HeaderValue, Method, Request, Version};
 use hyper::body::Body;
-use janua_actors::error::VerifiedCredentials;
-use janua_actors::tenant::TenantRef;
 use janua_base::ids::TenantNumber;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+pub(crate) use self::context::RequestContext;
 use crate::app::{App, Listener};
 use crate::body::{RequestBody, Stream};
 use crate::call::Call;
 use crate::caller::{Caller, Credential};
 use crate::endpoint::{Endpoint, Limit};
 use crate::error::Error;
-use crate::forwarding::{self, LeaderForwarder, RetryReason};
+use crate::forwarding::{LeaderForwarder, RetryReason};
 use crate::identification::identify;
 use crate::limits::counted::nearest;
 use crate::limits::key::Network;
@@ -37,58 +38,6 @@ use crate::{
     access, client_address, cors, event_stream, head_checks, idempotency, loopback, observe,
     request_id, response_headers, session_stream,
 };
-
-/// State of one request, kept across forwarding attempts.
-#[derive(Default)]
-pub(crate) struct RequestContext<'a> {
-    /// HTTP version of the request; `None` for a forwarded request.
-    pub version: Option<Version>,
-    pub endpoint: Option<&'a Endpoint>,
-    /// Status of the rate limit after the request was counted. The inner `None` means that the
-    /// limit is off.
-    pub counted: Option<Option<RateLimitStatus>>,
-    /// Verified credentials, which other nodes need not verify again.
-    pub credentials: VerifiedCredentials,
-    /// True if the request has reached its handler, on this or another node.
-    pub admitted: bool,
-    /// True if the request has reached its handler in this attempt.
-    pub handled: bool,
-    /// True if this node has a replica of the shard to whose leader it forwards the request.
-    pub has_replica: bool,
-    pub tenant: Option<TenantRef>,
-    /// See [`Call::named`].
-    pub named: Arc<OnceLock<Option<TenantRef>>>,
-}
-
-impl RequestContext<'_> {
-    /// Restores the state that the sending node has included in a forwarded request.
-    pub fn of_forwarded(request: &forwarding::Request) -> Self {
-        Self {
-            counted: request.counted,
-            credentials: request.credentials,
-            admitted: request.admitted,
-            ..Self::default()
-        }
-    }
-
-    /// Adds the results of a node that does not lead the required shard.
-    pub fn merge_reply(&mut self, reply: &forwarding::NotLeaderReply) {
-        self.add_credentials(reply.not_leader.credentials);
-        self.counted = self.counted.or(reply.counted);
-        self.admitted |= reply.admitted;
-    }
-
-    /// True if the endpoint reads a body of lines as a stream.
-    pub fn takes_lines(&self) -> bool {
-        self.endpoint.is_some_and(|endpoint| endpoint.takes_lines)
-    }
-
-    /// Adds credentials that another step has verified.
-    pub fn add_credentials(&mut self, credentials: VerifiedCredentials) {
-        self.credentials.token = credentials.token.or(self.credentials.token);
-        self.credentials.operator |= credentials.operator;
-    }
-}
 
 /// Returns the response to a request from `peer` on a listener.
 pub async fn answer<B>(
@@ -173,7 +122,7 @@ pub(crate) async fn attempt<'a, B: Stream>(
     (context.tenant, context.named, context.handled) = Default::default();
     // Pinned here, because each wrapper would otherwise contain a copy of the large future.
     let answered = guard(app, deadline, pin!(handle(app, request, body, context))).await;
-    let mut response = match answered {
+    let mut response = match context.limit_failed_revocation(answered) {
         Ok(response) => response,
         Err(error) => match error.retry_reason() {
             Some(route) => return Err(route),
@@ -262,6 +211,7 @@ async fn handle<'a, B: Stream>(
         parameters,
         client,
         request_id: request.request_id.clone(),
+        limited_for: context.exceeded.as_ref().and_then(Error::retry_after),
         chunks: Mutex::default(),
         named: context.named.clone(),
     };
@@ -343,6 +293,10 @@ fn count(
     };
     let (limit_status, taken) = app.limits.take(endpoint.limit, &subject);
     context.counted = Some(limit_status);
+    if endpoint.limit == Limit::Revocation {
+        context.exceeded = taken.err();
+        return Ok(());
+    }
     taken
 }
 

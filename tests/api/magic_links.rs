@@ -44,7 +44,7 @@ async fn a_magic_link_is_single_use() {
     let token = node.mail_to(&alice.email).await.token();
     assert!(token.starts_with("ml_") && token != sent.text_of("linkId"));
     let answer = follow(&node, &token).await.expect_ok(200);
-    has_exactly(answer.data(), &["user", "session", "passwordRemoved"]);
+    has_exactly(answer.data(), &["user", "session", "deviceToken", "passwordRemoved"]);
     has_exactly(&answer.data()["user"], &["id", "email"]);
     has_exactly(&answer.data()["session"], &["accessToken", "refreshToken", "expiresAt"]);
     assert_eq!(answer.text_of("user.id"), alice.id);

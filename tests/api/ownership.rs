@@ -100,7 +100,7 @@ async fn a_user_whose_password_is_removed_is_notified_and_sets_a_new_one() {
         let again = post_form(&node, json!({ "token": link_to(&node, &alice.email).await }))
             .await
             .expect_ok(200);
-        has_exactly(again.data(), &["user", "session"]);
+        has_exactly(again.data(), &["user", "session", "deviceToken"]);
         alice.log_in().await;
     }
 }

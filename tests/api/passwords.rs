@@ -16,7 +16,7 @@ async fn registration_opens_an_account_and_a_session() {
         "metadata": { "source": "web_app" },
     });
     let answer = node.api.post("/auth/register", request).await.expect_ok(201);
-    has_exactly(answer.data(), &["user", "session"]);
+    has_exactly(answer.data(), &["user", "session", "deviceToken"]);
     let user = &answer.data()["user"];
     has_exactly(
         user,
@@ -117,7 +117,7 @@ async fn login_opens_a_session_on_a_device() {
         },
     });
     let answer = node.api.post("/auth/login", request.clone()).await.expect_ok(200);
-    has_exactly(answer.data(), &["user", "session", "requiresMfa"]);
+    has_exactly(answer.data(), &["user", "session", "deviceToken", "requiresMfa"]);
     assert_eq!(answer.data()["requiresMfa"], false);
     let user =
         ["id", "email", "firstName", "lastName", "emailVerified", "mfaEnabled", "lastActiveAt"];

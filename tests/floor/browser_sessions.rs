@@ -1,5 +1,7 @@
 //! One login per browser: the cookie, and the sessions that applications obtain with it.
 
+mod thieves;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use base64::Engine;
@@ -241,7 +243,7 @@ async fn each_logout_ends_the_browser_and_its_applications() {
 }
 
 #[tokio::test]
-async fn a_reused_token_and_a_new_password_spare_the_browser() {
+async fn a_reused_token_spares_the_browser_and_a_new_password_ends_its_cookie() {
     let machine = Machine::default();
     let server = server(&machine).await;
     let (mut browser, first, second) = with_two_applications(&server).await;
@@ -262,7 +264,7 @@ async fn a_reused_token_and_a_new_password_spare_the_browser() {
     let body = json!({ "currentPassword": PASSWORD, "newPassword": "Eight-loud-rivers-93!" });
     assert_eq!(server.send(change, &body).await.status, 200);
     assert_eq!((me(&server, &first).await, me(&server, &third).await), (200, 401));
-    assert_eq!(browser.status("/ui/account").await, 200);
+    assert_eq!(browser.status("/ui/account").await, 401);
 }
 
 #[tokio::test]

@@ -23,7 +23,7 @@ fn has_exactly(value: &Value, fields: &[&str]) {
 async fn the_life_of_an_account() {
     let server = TestServer::new().await;
     let registered = server.register("user@example.com").await;
-    has_exactly(&registered, &["user", "session"]);
+    has_exactly(&registered, &["user", "session", "deviceToken"]);
     let user =
         ["id", "email", "firstName", "lastName", "emailVerified", "createdAt", "lastActiveAt"];
     has_exactly(&registered["user"], &user);
@@ -32,7 +32,7 @@ async fn the_life_of_an_account() {
     assert!(created.len() == 20 && created.ends_with('Z'), "{created}");
 
     let logged_in = server.log_in("User@Example.com").await;
-    has_exactly(&logged_in, &["user", "session", "requiresMfa"]);
+    has_exactly(&logged_in, &["user", "session", "deviceToken", "requiresMfa"]);
     let user =
         ["id", "email", "firstName", "lastName", "emailVerified", "mfaEnabled", "lastActiveAt"];
     has_exactly(&logged_in["user"], &user);

@@ -72,6 +72,7 @@ const BEYOND: &[(&str, &str)] = &[
     (".data.ordering", "how later events wait can be chosen"),
     (".data.organizationId", "a user creates webhooks of an organization"),
     (".data.hasPassword", "a password may have been removed"),
+    (".data.deviceToken", "a known device has its own lockout counter"),
     (".data.passwordRemoved", "the address of the example was never verified before"),
     (".data.backlog", "health of a webhook"),
     (".data.lastSuccessAt", "health of a webhook"),

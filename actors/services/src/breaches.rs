@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn a_password_is_found_by_the_end_of_its_digest() {
-        let digits = digits(&Plaintext::new("password"));
+        let digits = digits(&Plaintext::new("password").expect("a password"));
         assert_eq!(*digits, "5BAA61E4C9B93F3F0682250B6CF8331B7EE68FD8");
         let suffix = &digits[PREFIX_LENGTH..];
         let known =

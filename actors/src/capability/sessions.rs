@@ -4,11 +4,13 @@ mod browser;
 
 use std::ops::ControlFlow;
 
+use janua_base::encryption;
 use janua_base::ids::{DeviceId, SessionId, UserId};
 use janua_base::refresh_token::{RefreshToken, TokenSecrets};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_services::geoip::GeoLocation;
+use janua_state::capability::device_tokens::DeviceTokenHashes;
 use janua_state::capability::sessions::{
     AccessGrant, Claims, LogOut, NewSession, Revoke, RevokeOthers, Session, StartedSession,
 };
@@ -17,8 +19,8 @@ use janua_state::command::Rejection;
 use janua_state::pagination::{Page, PageRequest};
 use sha2::{Digest, Sha256};
 
-pub use self::browser::SessionCookie;
 pub(crate) use self::browser::parse_cookie;
+pub use self::browser::{MAX_COOKIE_LIFETIME, SessionCookie};
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
 use crate::runtime::{Runtime, SessionCaller};
@@ -43,12 +45,22 @@ pub struct LoggedIn {
     pub profile: Profile,
     pub session: SessionId,
     pub device: DeviceId,
+    /// Token for later logins of the device; `None` for a restricted login, and for the code of a browser.
+    pub device_token: Option<Secret>,
     /// Tokens of the session.
     pub tokens: Tokens,
     /// After a login on a hosted page, the browser receives this cookie in place of the tokens.
     pub cookie: Option<SessionCookie>,
     /// True if the password was removed, because the address has been verified since it was set.
     pub password_removed: bool,
+}
+
+/// Result of a request that ends the other sessions of its user.
+#[derive(Debug, Clone)]
+pub struct RevokedSessions {
+    pub count: u32,
+    /// The new cookie, if the request has come with the former one.
+    pub cookie: Option<SessionCookie>,
 }
 
 impl TenantRef {
@@ -88,13 +100,15 @@ impl TenantRef {
         self.propose(&context.by(caller), Revoke { session }).await
     }
 
-    /// Ends all the caller's sessions but this one, and returns their number.
+    /// Ends all the caller's sessions but this one, and replaces the cookie of its browser.
     pub async fn revoke_other_sessions(
         &self,
         context: &Context,
         caller: &SessionCaller,
-    ) -> Result<u32, RequestError> {
-        self.propose(&context.by(caller), RevokeOthers).await
+    ) -> Result<RevokedSessions, RequestError> {
+        let (new, cookie) = self.new_cookie(caller).await?;
+        let count = self.propose(&context.by(caller), RevokeOthers { cookie: new }).await?;
+        Ok(RevokedSessions { count, cookie })
     }
 
     /// Creates a session for `apply`, and the seed of its first refresh token.
@@ -113,6 +127,10 @@ impl TenantRef {
             session: SessionId::new(ms, random),
             device: DeviceId::new(ms, device_random),
             fingerprint: fingerprint(device, origin.user_agent.as_deref()),
+            device_token: DeviceTokenHashes {
+                new: self.device_token(&seed).hash(),
+                presented: context.device_token,
+            },
             origin,
             token: TokenSecrets::first(&seed).hashes(),
             connection: None,
@@ -132,17 +150,28 @@ impl TenantRef {
         started: StartedSession,
         seed: Secret,
     ) -> Result<LoggedIn, RequestError> {
-        let StartedSession { profile, device, claims, password_removed } = started;
+        let StartedSession { profile, device, has_device_token, claims, password_removed } =
+            started;
         let Claims { user, session, expires, .. } = claims;
         let secrets = TokenSecrets::first(&seed);
         let refresh_token = RefreshToken { tenant: self.number(), user, session, secrets }.text();
         let access_token = self.access_token(&claims, context.idempotency.is_some()).await?;
         let tokens = Tokens { access_token, refresh_token, expires };
+        let device_token = has_device_token.then(|| self.device_token(&seed));
         let cookie = match context.hosted_login {
-            Some(_) => Some(self.session_cookie(user, session, &seed).await?),
+            Some(_) => {
+                let cookie = self.session_cookie(user, session, &seed).await?;
+                Some(SessionCookie { device_token: device_token.clone(), ..cookie })
+            }
             None => None,
         };
-        Ok(LoggedIn { profile, session, device, tokens, cookie, password_removed })
+        Ok(LoggedIn { profile, session, device, device_token, tokens, cookie, password_removed })
+    }
+
+    /// Derives the device token from the recorded secret of its login, so that a retried login receives the same one.
+    fn device_token(&self, seed: &Secret) -> Secret {
+        let random = encryption::mac(seed.expose().as_bytes(), b"janua device token");
+        Secret::new(Purpose::DeviceToken, self.number(), &random)
     }
 
     /// Parses a refresh token of this tenant.

@@ -39,7 +39,7 @@ enum HashingTask {
 #[derive(Serialize, Deserialize)]
 enum HashingReply {
     Hashed(String),
-    Compared { matches: bool, rehashed: Option<String> },
+    Compared(PasswordCheck),
     Busy { retry_after_ms: u64 },
     Failed(String),
 }
@@ -97,9 +97,7 @@ impl ReceivingNode {
         stored: Option<Password>,
     ) -> Result<Option<PasswordCheck>, RequestError> {
         match self.delegate(party, password, HashingTask::Comparison(stored)).await? {
-            Some(HashingReply::Compared { matches, rehashed }) => {
-                Ok(Some(PasswordCheck { matches, rehashed }))
-            }
+            Some(HashingReply::Compared(check)) => Ok(Some(check)),
             Some(reply) => Err(reply.error()),
             None => Ok(None),
         }
@@ -140,7 +138,7 @@ impl HashingReply {
                 RequestError::Overloaded { retry_after: Duration::from_millis(retry_after_ms) }
             }
             Self::Failed(reason) => RequestError::unavailable(reason),
-            Self::Hashed(_) | Self::Compared { .. } => {
+            Self::Hashed(_) | Self::Compared(_) => {
                 RequestError::unavailable("the result belongs to another kind of hashing job")
             }
         }
@@ -150,15 +148,11 @@ impl HashingReply {
 /// Runs a hashing job for another node.
 pub(super) async fn work(node: &Arc<LocalNode>, job: &[u8]) -> Option<Vec<u8>> {
     let mut job: Job = codec::decode(job).ok()?;
-    let password = Plaintext::new(&job.password);
+    let password = Plaintext::new(&job.password)?;
     let done = match std::mem::replace(&mut job.wanted, HashingTask::Hash) {
         HashingTask::Hash => node.hashing.hash(job.party, password).await.map(HashingReply::Hashed),
         HashingTask::Comparison(stored) => {
-            let compared = node.hashing.verify(job.party, password, stored).await;
-            compared.map(|PasswordCheck { matches, rehashed }| HashingReply::Compared {
-                matches,
-                rehashed,
-            })
+            node.hashing.verify(job.party, password, stored).await.map(HashingReply::Compared)
         }
     };
     codec::encode(&done.unwrap_or_else(|error| HashingReply::of(error.into()))).ok()

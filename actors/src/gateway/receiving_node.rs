@@ -15,7 +15,7 @@ tokio::task_local! {
 
 /// The node that received a request, and the deadline of its client.
 #[derive(Clone)]
-pub(super) struct ReceivingNode {
+pub(crate) struct ReceivingNode {
     pub(super) gateway: Gateway,
     pub(super) peer: u64,
     deadline: Instant,
@@ -29,6 +29,17 @@ impl ReceivingNode {
     /// Runs `work` with this node as the origin of its request.
     pub(super) async fn scope<T>(self, work: impl Future<Output = T>) -> T {
         ORIGIN.scope(self, work).await
+    }
+
+    /// Passes the origin of the current request to work that runs in another task.
+    pub(crate) fn inherit<F: Future>(work: F) -> impl Future<Output = F::Output> {
+        let origin = Self::current();
+        async move {
+            match origin {
+                Some(origin) => origin.scope(work).await,
+                None => work.await,
+            }
+        }
     }
 
     /// The node that received the current request, if it is another one.

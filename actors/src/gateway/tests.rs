@@ -349,7 +349,7 @@ async fn the_leader_hashes_while_the_receiving_node_is_unreachable() {
     runtime.connect(Pipes::default().node(901, &[], Arc::default())).await.expect("a gateway");
     let gateway = runtime.gateway().expect("a gateway").clone();
     let unreachable = ReceivingNode::new(gateway, 902, Duration::from_secs(10));
-    let (node, password) = (runtime.node(), || Plaintext::new("a password"));
+    let (node, password) = (runtime.node(), || Plaintext::new("a password").expect("a password"));
     let party = Party::of_tenant(janua_base::ids::TenantNumber::DEFAULT);
     unreachable.clone().scope(node.hash_password(party, password())).await.expect("a hash");
     assert!(

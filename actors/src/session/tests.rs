@@ -31,7 +31,7 @@ async fn register(runtime: &Runtime, name: &str) -> (SessionCaller, Tokens) {
     let tenant = runtime.tenant(TenantNumber::DEFAULT).await.expect("an answer").expect("a tenant");
     let registration = Registration {
         email: format!("{name}@example.com").parse().expect("an address"),
-        password: Plaintext::new("A-long-river-27!"),
+        password: Plaintext::new("A-long-river-27!").expect("a password"),
         first_name: None,
         last_name: None,
         metadata: "{}".into(),

@@ -22,7 +22,7 @@ const MAX_WAITING_PER_KEY: usize = 256;
 pub(crate) enum LimitKey {
     /// Requests with the same idempotency key.
     Duplicates([u8; 32]),
-    /// Login attempts for one address.
+    /// Attempts that share one lockout counter.
     LoginAttempts(String),
     /// Registrations of one address.
     Registrations(String),

@@ -204,6 +204,13 @@ pub struct LinkLogIn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
+    /// Token for the next login of this device, which then has its own lockout counter.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize::optional_secret"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
+    device_token: Option<Secret>,
     /// Present and true if a second factor is required. Continue with `POST /auth/login/mfa`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -254,6 +261,7 @@ impl From<LoginResult> for LinkLogIn {
                 password_removed: signed_in.password_removed.then_some(true),
                 user: Some(signed_in.profile.into()),
                 session: Some(signed_in.tokens.into()),
+                device_token: signed_in.device_token,
                 ..Self::default()
             },
             LoginResult::MfaRequired(required) => {

@@ -4,7 +4,7 @@ use garde::Validate;
 use janua_actors::capability::mfa::LoginResult;
 use janua_actors::capability::passkeys::PasskeyOwner;
 use janua_base::ids::{CredentialId, UserId};
-use janua_base::secret::Purpose;
+use janua_base::secret::{Purpose, Secret};
 use janua_http::call::Call;
 use janua_http::capability::Capability;
 use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
@@ -164,6 +164,7 @@ async fn log_in(
         LoginResult::LoggedIn(signed_in) => Ok(Data(PasskeyLogIn {
             user: PasskeyUser { id: signed_in.profile.id, email: signed_in.profile.email },
             session: signed_in.tokens.into(),
+            device_token: signed_in.device_token,
         })),
         // A passkey with user verification counts as both factors.
         LoginResult::MfaRequired(_) => Err(Error::internal()),
@@ -207,9 +208,17 @@ pub struct Registered {
 
 /// Result of a login with a passkey.
 #[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct PasskeyLogIn {
     user: PasskeyUser,
     session: SessionTokens,
+    /// Token for the next login of this device, which then has its own lockout counter.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize::optional_secret"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
+    device_token: Option<Secret>,
 }
 
 /// User of a login with a passkey.

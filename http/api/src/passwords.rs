@@ -3,9 +3,10 @@
 use garde::Validate;
 use janua_actors::capability::passwords::Credentials;
 use janua_actors::capability::users::{self, Registered};
-use janua_actors::context;
+use janua_actors::context::{self, Context};
 use janua_actors::mail::PostLoginRedirect;
 use janua_base::ids::UserId;
+use janua_base::secret::{Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -105,6 +106,11 @@ pub struct LogInRequest {
     #[serde(default, deserialize_with = "json::object")]
     #[garde(dive)]
     device_info: Option<DeviceInfo>,
+    /// The `deviceToken` of an earlier login on this device. With it, failed logins of others do not lock this one.
+    /// An invalid token is ignored.
+    #[garde(skip)]
+    #[schema(example = "dvt_1_…")]
+    device_token: Option<String>,
 }
 
 /// Device information from the client. The IP address is used only with a secret key, which an
@@ -149,7 +155,9 @@ async fn log_in(call: Call, Json(body): Json<LogInRequest>) -> Result<Data<LogIn
         password: body.password.value()?,
         device: body.device_info.unwrap_or_default().into(),
     };
-    let signed_in = call.tenant()?.log_in(&call.context(), credentials).await;
+    let device_token = body.device_token.as_deref().map(SecretHash::of);
+    let context = Context { device_token, ..call.context() };
+    let signed_in = call.tenant()?.log_in(&context, credentials).await;
     let signed_in = signed_in.map_err(|error| {
         Error::from(error).with_message_for(Code::InvalidCredentials, LOGIN_FAILED)
     })?;
@@ -164,6 +172,13 @@ pub struct Registration {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
+    /// Token for the next login of this device, which then has its own lockout counter.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize::optional_secret"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
+    device_token: Option<Secret>,
 }
 
 /// A newly registered user.
@@ -198,7 +213,7 @@ impl From<DeviceInfo> for context::DeviceInfo {
 impl From<Registered> for Registration {
     fn from(registered: Registered) -> Self {
         let session = registered.tokens.map(SessionTokens::from);
-        Self { user: registered.profile.into(), session }
+        Self { user: registered.profile.into(), session, device_token: registered.device_token }
     }
 }
 

@@ -51,7 +51,7 @@ fn endpoints() -> Vec<Endpoint> {
                 Code::SsoRequired,
             ])
             .errors(RESTRICTED_SESSION),
-        post("/auth/logout", Access::Public, Limit::Api, log_out)
+        post("/auth/logout", Access::Public, Limit::Revocation, log_out)
             .describes("End the session of a refresh token or of the access token")
             .tenant_from_body()
             .errors(&[
@@ -66,9 +66,9 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Receive an event when the current session ends (server-sent events)")
             .without_activity()
             .sends(StatusCode::OK, event_stream::MEDIA_TYPE, messages),
-        delete("/sessions", Access::Session, Limit::Api, revoke_others)
+        delete("/sessions", Access::Session, Limit::Revocation, revoke_others)
             .describes("Revoke all other sessions of the current user"),
-        delete("/sessions/{sessionId}", Access::Session, Limit::Api, revoke)
+        delete("/sessions/{sessionId}", Access::Session, Limit::Revocation, revoke)
             .describes("Revoke one session of the current user")
             .errors(&[Code::ResourceNotFound]),
     ]
@@ -151,7 +151,7 @@ fn messages(_: &mut Schemas) -> RefOr<Schema> {
 
 async fn revoke_others(call: Call, _: Empty) -> Result<Data<Revoked>, Error> {
     let caller = call.session()?;
-    let revoked_count = caller.tenant.revoke_other_sessions(&call.context(), caller).await?;
+    let revoked_count = caller.tenant.revoke_other_sessions(&call.context(), caller).await?.count;
     Ok(Data(Revoked { revoked_count }))
 }
 

@@ -3,7 +3,7 @@
 import { useLayoutEffect } from 'preact/hooks';
 
 import { Page } from './components/layout.js';
-import { DialogHost, ToastHost } from './components/overlays.js';
+import { DialogHost, showToast, ToastHost } from './components/overlays.js';
 import { OutageBanner, Shell } from './components/shell.js';
 import { Empty, Pending } from './components/states.js';
 import {
@@ -15,6 +15,7 @@ import {
   requiresRole,
   route,
   session,
+  signOut,
   t,
   tenantLink,
   useQuery,
@@ -32,10 +33,15 @@ export function App() {
   }, [me.data, tenant]);
 
   if (!me.data || !tenant) {
+    // A thief of the cookie may have exhausted the rate limit.
+    const leave = () => signOut().catch((error) => showToast(error.message, 'alert'));
     return html`
       <main class="centered">
         <h1 class="unseen">Janua</h1>
-        <div class="stack start"><${OutageBanner} /><${Pending} query=${me} /></div>
+        <div class="stack start">
+          <${OutageBanner} /><${Pending} query=${me} />
+          ${me.error?.status === 429 && html`<button onClick=${leave}>${t('Sign out')}</button><${ToastHost} />`}
+        </div>
       </main>`;
   }
   return html`<${TenantConsole} key=${tenant} /><${DialogHost} /><${ToastHost} />`;

@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::header::SET_COOKIE;
 use http::{HeaderMap, StatusCode};
-use janua_actors::capability::sessions::LoggedIn;
+use janua_actors::capability::sessions::{LoggedIn, MAX_COOKIE_LIFETIME};
 use janua_actors::context::{Context, HostedLogin};
 use janua_http::call::Call;
 use janua_http::caller::ConsoleCookie;
@@ -145,13 +145,18 @@ impl Page {
         Ok(Raw(response))
     }
 
-    /// Stores the cookie of a new session, and redirects to the console.
+    /// Stores the cookie of a new session and the device token, and redirects to the console.
     pub fn enter(&self, call: &Call, logged_in: LoggedIn) -> Result<Raw, Error> {
         let cookie = logged_in.cookie.ok_or_else(Error::internal)?;
         let (value, seconds) = (cookie.secret.expose(), cookie.lifetime.as_secs());
         let cookie = ConsoleCookie::Session.set(&call.app, value, seconds);
         let mut response = see_other(&self.console())?;
         response.headers_mut().append(SET_COOKIE, cookie.ok_or_else(Error::internal)?);
+        if let Some(token) = logged_in.device_token {
+            let seconds = MAX_COOKIE_LIFETIME.as_secs();
+            let cookie = ConsoleCookie::Device.set(&call.app, token.expose(), seconds);
+            response.headers_mut().append(SET_COOKIE, cookie.ok_or_else(Error::internal)?);
+        }
         Ok(Raw(response))
     }
 }
@@ -161,6 +166,7 @@ pub fn login_context(call: &Call) -> Context {
     let cookie = ConsoleCookie::Session.of(&call.app, &call.headers);
     Context {
         hosted_login: Some(HostedLogin { cookie, redirect: Box::default() }),
+        device_token: ConsoleCookie::Device.of(&call.app, &call.headers).map(|token| token.hash()),
         ..call.context()
     }
 }

@@ -13,6 +13,7 @@ mod sessions;
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
+use http::header::RETRY_AFTER;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
@@ -25,6 +26,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::cookies::Cookie;
+use super::form_errors;
 use super::frame::Frame;
 use super::hosted_flow::parameter;
 use super::page::Page;
@@ -45,10 +47,10 @@ pub fn redirects() -> [Endpoint; 2] {
 /// The endpoints of the account page.
 pub fn endpoints() -> Vec<Endpoint> {
     let mut endpoints = vec![
-        get(PATH, Access::Session, Limit::Api, show)
+        get(PATH, Access::Session, Limit::Revocation, show)
             .describes("Hosted page: the account and its sessions")
             .allows_restricted_session(),
-        post(PATH, Access::Session, Limit::Api, act)
+        post(PATH, Access::Session, Limit::Revocation, act)
             .describes("Hosted page: accept an invitation, or sign out here or elsewhere")
             .allows_restricted_session()
             .errors(&[
@@ -98,6 +100,13 @@ struct RestrictedAccount<'a> {
     organization: String,
 }
 
+#[derive(Template)]
+#[template(path = "sign_out.html")]
+struct SignOut<'a> {
+    page: &'a Frame,
+    lead: String,
+}
+
 /// Fields of the forms on the account page.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase", default)]
@@ -140,6 +149,9 @@ async fn render(page: &Page, call: &Call, status: StatusCode) -> Result<Raw, Err
         "ended-others" => Some(t.sessions_ended),
         _ => None,
     });
+    if let Err(error) = call.require_within_limit() {
+        return show_sign_out(page, done, &error);
+    }
     let account = Account {
         page: frame,
         lead: fill(t.account_lead, "email", &user.profile.email),
@@ -170,6 +182,19 @@ async fn methods(caller: &SessionCaller, t: &Texts) -> Result<[MethodRow; 4], Er
     ])
 }
 
+/// Shows only the buttons that sign out, because a thief of the cookie may have exhausted the rate limit.
+fn show_sign_out(page: &Page, done: Option<&str>, error: &Error) -> Result<Raw, Error> {
+    if let Some(done) = done {
+        return page.show(StatusCode::OK, &SignOut { page: &page.frame, lead: done.into() });
+    }
+    let lead = form_errors::text(error, &page.frame).unwrap_or_default();
+    let Raw(mut response) =
+        page.show(error.code().status(), &SignOut { page: &page.frame, lead })?;
+    let wait = error.retry_after().unwrap_or_default();
+    response.headers_mut().insert(RETRY_AFTER, wait.as_secs().max(1).into());
+    Ok(Raw(response))
+}
+
 /// Explains that the session has no access to the account.
 fn show_restricted(page: &Page, organization: OrganizationId) -> Result<Raw, Error> {
     let query = format!("organization={organization}");
@@ -181,14 +206,17 @@ async fn act(call: Call, Form(form): Form<AccountForm>) -> Result<Raw, Error> {
     let page = Page::posted(&call, PATH, &form.form_token).await?;
     let (caller, context) = (call.session()?, call.context());
     match form.action.as_str() {
-        "accept" => return invitations::accept(page, &call, &form).await,
+        "accept" => {
+            call.require_within_limit()?;
+            return invitations::accept(page, &call, &form).await;
+        }
         "end" => {
             let session = form.session.parse().map_err(|_| Error::not_found())?;
             ignore_missing(caller.tenant.revoke_session(&context, caller, session).await)?;
         }
         "end-others" => {
-            caller.tenant.revoke_other_sessions(&context, caller).await?;
-            return page.go_to_with(PATH, "done=ended-others").map(Raw);
+            let revoked = caller.tenant.revoke_other_sessions(&context, caller).await?;
+            return page.after_revocation(&call, revoked, "done=ended-others");
         }
         _ => {
             caller.tenant.log_out_caller(&context, caller).await?;

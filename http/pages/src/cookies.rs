@@ -15,6 +15,8 @@ pub enum Cookie<'a> {
     Form,
     /// Secret of the browser's session in a tenant.
     Session(&'a TenantId),
+    /// Device token from the last login in a tenant. It outlasts the session.
+    Device(&'a TenantId),
     /// Pending second factor of a login: the temporary token and the accepted methods.
     SecondFactor,
     /// Token of a setup link, while its page redirects the browser.
@@ -32,6 +34,8 @@ impl Cookie<'_> {
             Self::Form => "janua-form",
             Self::Session(tenant) if *tenant == TenantId::default_tenant() => "janua-session",
             Self::Session(tenant) => &format!("janua-session-{tenant}"),
+            Self::Device(tenant) if *tenant == TenantId::default_tenant() => "janua-device",
+            Self::Device(tenant) => &format!("janua-device-{tenant}"),
             Self::SecondFactor => "janua-second-factor",
             Self::Setup => "janua-setup",
             Self::Invitation => "janua-invitation",

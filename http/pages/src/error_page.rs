@@ -105,6 +105,11 @@ impl ErrorPage {
                 address: self.sign_in.replacen("/ui/sign-in", "/ui/identities", 1),
                 label: t.continue_.into(),
             },
+            // The account page offers a logout beyond the rate limit.
+            Code::RateLimitExceeded if self.needs_session => Anchor {
+                address: self.sign_in.replacen("/ui/sign-in", "/ui/account", 1),
+                label: t.continue_.into(),
+            },
             _ => Anchor { address: address.into(), label: t.start_again.into() },
         };
         let page = match self.unlisted_address(error) {

@@ -3,7 +3,7 @@
 use http::header::REFRESH;
 use http::{HeaderValue, StatusCode};
 use janua_actors::capability::mfa::{LoginResult, MfaChallenge};
-use janua_actors::capability::sessions::SessionCookie;
+use janua_actors::capability::sessions::{MAX_COOKIE_LIFETIME, RevokedSessions, SessionCookie};
 use janua_actors::redirect::ReturnUrl;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::{SessionId, UserId};
@@ -45,12 +45,30 @@ impl Page {
         Ok(self.keep_session(call, response, cookie))
     }
 
-    /// Stores the cookie of the browser's session.
+    /// Stores the cookie of the browser's session, and the device token of its login.
     pub fn keep_session(&self, call: &Call, mut response: Response, cookie: &SessionCookie) -> Raw {
         let (value, seconds) = (cookie.secret.expose(), cookie.lifetime.as_secs());
         Cookie::Session(self.owner.id()).set(&call.app, &mut response, value, seconds);
+        if let Some(token) = &cookie.device_token {
+            let seconds = MAX_COOKIE_LIFETIME.as_secs();
+            Cookie::Device(self.owner.id()).set(&call.app, &mut response, token.expose(), seconds);
+        }
         Cookie::SecondFactor.clear(&call.app, &mut response);
         Raw(response)
+    }
+
+    /// Redirects to the account page after a request that has ended the other sessions.
+    pub(crate) fn after_revocation(
+        &self,
+        call: &Call,
+        revoked: RevokedSessions,
+        parameter: &str,
+    ) -> Result<Raw, Error> {
+        let response = self.go_to_with("/ui/account", parameter)?;
+        Ok(match revoked.cookie {
+            Some(cookie) => self.keep_session(call, response, &cookie),
+            None => Raw(response),
+        })
     }
 
     /// Continues the flow with the session of the browser's cookie.

@@ -13,7 +13,7 @@ use janua_actors::mail::PostLoginRedirect;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::session::Usage;
 use janua_actors::tenant::TenantRef;
-use janua_base::secret::{Purpose, Secret};
+use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_http::app::App;
 use janua_http::call::Call;
 use janua_http::error::{Code, Error};
@@ -169,7 +169,9 @@ impl Page {
     pub fn login_context(&self, call: &Call) -> Context {
         let redirect = Box::new(self.redirect_after_registration());
         let hosted_login = Some(HostedLogin { cookie: self.session_cookie(call), redirect });
-        Context { hosted_login, ..call.context() }
+        let device_token = Cookie::Device(self.owner.id()).of(&call.app, &call.headers);
+        let device_token = device_token.as_deref().map(SecretHash::of);
+        Context { hosted_login, device_token, ..call.context() }
     }
 
     fn session_cookie(&self, call: &Call) -> Option<Secret> {

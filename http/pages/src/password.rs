@@ -4,6 +4,7 @@
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
+use janua_actors::capability::sessions::RevokedSessions;
 use janua_actors::runtime::SessionCaller;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
@@ -81,12 +82,9 @@ async fn set(call: Call, Form(form): Form<PasswordForm>) -> Result<Raw, Error> {
         return page.continue_flow(&call, caller).await;
     }
     match set_password(&call, caller, &form).await {
-        Ok(()) if has_password => {
-            let response = page.go_to_with("/ui/account", "done=password")?;
-            let cookie = caller.tenant.replace_browser_session(&call.context(), caller).await?;
-            Ok(page.keep_session(&call, response, &cookie))
-        }
-        Ok(()) => page.continue_flow(&call, caller).await,
+        Ok(revoked) if has_password => page.after_revocation(&call, revoked, "done=password"),
+        Ok(RevokedSessions { cookie: Some(cookie), .. }) => page.signed_in(&call, &cookie).await,
+        Ok(_) => page.continue_flow(&call, caller).await,
         Err(error) if needs_login(&error) => page.sign_in_again(),
         Err(error) => {
             let status = page.add_change_error(error)?;
@@ -99,12 +97,11 @@ async fn set_password(
     call: &Call,
     caller: &SessionCaller,
     form: &PasswordForm,
-) -> Result<(), Error> {
+) -> Result<RevokedSessions, Error> {
     let empty = Password::default();
     let current = current_password(caller, form.current_password.as_ref().unwrap_or(&empty))?;
     let new = form.password.checked("password")?;
-    caller.tenant.change_password(&call.context(), caller, current, new, true).await?;
-    Ok(())
+    Ok(caller.tenant.change_password(&call.context(), caller, current, new, true).await?)
 }
 
 fn render(

@@ -26,6 +26,8 @@ const POLL: HeaderName = HeaderName::from_static("x-janua-poll");
 pub enum ConsoleCookie {
     /// Secret of the session.
     Session,
+    /// Device token from the last login. It outlasts the session.
+    Device,
     /// Binds a form to the browser that received it.
     Form,
 }
@@ -37,6 +39,7 @@ impl ConsoleCookie {
     fn name(self, app: &App) -> String {
         let name = match self {
             Self::Session => Self::SESSION_NAME,
+            Self::Device => "janua-console-device",
             Self::Form => "janua-console-form",
         };
         cookies::name(name, app.settings.is_console_https())
@@ -51,7 +54,7 @@ impl ConsoleCookie {
     pub fn set(self, app: &App, value: &str, seconds: u64) -> Option<HeaderValue> {
         let (name, https) = (self.name(app), app.settings.is_console_https());
         let mut line = match self {
-            Self::Session => cookies::set_strict(&name, value, seconds, https),
+            Self::Session | Self::Device => cookies::set_strict(&name, value, seconds, https),
             Self::Form => cookies::set(&name, value, seconds, https),
         }?;
         line.set_sensitive(true);

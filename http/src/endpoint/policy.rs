@@ -97,6 +97,11 @@ pub enum Limit {
     Authentication,
     /// `api`: all other endpoints.
     Api,
+    /// `api`, for a logout or revocation. Beyond the limit, it is 429 only if it fails for another reason as well.
+    ///
+    /// Invariant: another holder of the credential cannot prevent it. Its writes are bounded by the things that it can
+    /// revoke. A handler calls `Call::require_within_limit` before any other work.
+    Revocation,
     /// A separate bucket for the clients of a protocol and for secret keys. Other callers count in `api`.
     Clients(&'static Bucket),
     /// No limit: documents and health checks.
@@ -109,6 +114,7 @@ impl Limit {
         match self {
             Self::Authentication => "auth",
             Self::Api => "api",
+            Self::Revocation => "revocation",
             Self::Clients(bucket) => bucket.name,
             Self::Free => "free",
         }

@@ -8,7 +8,6 @@ use utoipa::openapi::schema::{KnownFormat, SchemaFormat};
 use super::{Field, Rule, Violation, not_empty, string};
 use crate::validation::TOO_LONG;
 
-const MAX_PASSWORD_LENGTH: usize = 4096;
 const MAX_CODE_LENGTH: usize = 64;
 
 /// A password. The password policy is checked later and has its own status.
@@ -23,17 +22,14 @@ impl Rule for PasswordRule {
 
     fn parse(text: &String) -> Result<Plaintext, Violation> {
         not_empty(text)?;
-        if text.chars().count() > MAX_PASSWORD_LENGTH {
-            return Err(Violation::new(TOO_LONG));
-        }
-        Ok(Plaintext::new(text))
+        Plaintext::new(text).ok_or_else(|| Violation::new(TOO_LONG))
     }
 
     fn schema() -> impl Into<Schema> {
         string("SecurePassword123!")
             .format(Some(SchemaFormat::KnownFormat(KnownFormat::Password)))
             .min_length(Some(1))
-            .max_length(Some(MAX_PASSWORD_LENGTH))
+            .max_length(Some(Plaintext::MAX_LENGTH))
     }
 }
 
@@ -88,7 +84,7 @@ mod tests {
 
     #[test]
     fn a_violated_rule_has_its_kind_of_problem() {
-        let long = "x".repeat(MAX_PASSWORD_LENGTH + 1);
+        let long = "x".repeat(Plaintext::MAX_LENGTH + 1);
         for (text, problem) in [("", Problem::Missing), (long.as_str(), Problem::TooLong)] {
             let detail = Password::new(text).detail("password").expect("a bad password");
             assert_eq!(detail.problem, problem);

@@ -134,7 +134,7 @@ impl Limits {
         match limit {
             Limit::Free => (self.peek(subject), Ok(())),
             Limit::Authentication => self.take_authentication(subject),
-            Limit::Api => self.take_api("api", self.api.as_ref(), subject),
+            Limit::Api | Limit::Revocation => self.take_api("api", self.api.as_ref(), subject),
             Limit::Clients(bucket) => match (subject.api, self.clients.get(bucket.name)) {
                 (Key::Client(_) | Key::ClientAt(..) | Key::SecretKey(_), Some(meter)) => {
                     self.take_api(bucket.name, meter.as_ref(), subject)

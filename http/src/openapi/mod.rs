@@ -228,6 +228,9 @@ fn conditions(endpoint: &Endpoint) -> String {
     let bucket = match endpoint.limit {
         Limit::Authentication => "auth",
         Limit::Api => "api",
+        Limit::Revocation => {
+            return format!("{needed} Counts in the bucket `api`, which rejects no revocation.");
+        }
         Limit::Clients(bucket) => bucket.name,
         Limit::Free => return format!("{needed} Counts in no bucket."),
     };

@@ -46,6 +46,8 @@ pub enum Purpose {
     OperatorToken,
     /// Replaces a first factor until the second one is verified.
     TempToken,
+    /// Gives the logins of a browser or app their own lockout counter.
+    DeviceToken,
     /// Proves access to mails of an address.
     EmailToken,
     /// Permits its holder to set a new password.
@@ -86,6 +88,7 @@ impl Purpose {
             Self::SecretKey => "jsk",
             Self::OperatorToken => "jop",
             Self::TempToken => "tmp",
+            Self::DeviceToken => "dvt",
             Self::EmailToken => "evt",
             Self::ResetToken => "rst",
             Self::MagicLink => "ml",

@@ -140,12 +140,7 @@ impl Scene {
         let mut world = World::with_extension(&CAPABILITY, BOOKKEEPING);
         register(&mut world);
         let key = (user(1), session(1));
-        let browser = Browser {
-            cookie: token(1),
-            previous_cookie: None,
-            visited: START,
-            applications: vec![],
-        };
+        let browser = Browser::new(token(1), START);
         let holder = Holder::Browser(Box::new(browser));
         let kept = Session { holder, ..world.get::<Session>(key).expect("a session") };
         world.change(|context| Ok(context.put::<Session>(key, &kept)?));

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use janua_tests::administrators::COOKIE_NAME;
+use janua_tests::administrators::{COOKIE_NAME, app_on, cookie_of, path_of};
 use janua_tests::wait;
 
 use super::*;
@@ -134,4 +134,26 @@ async fn with_an_admin_listener_console_and_cookie_work_only_there() {
     for path in ["/admin/me", "/console/", "/console/sign-in"] {
         ada.get(path).await.expect_http(404);
     }
+}
+
+#[tokio::test]
+async fn a_stranger_cannot_lock_an_administrator_out_of_the_browser_of_the_setup() {
+    let (node, email) = (Node::start().await, "ada@example.com");
+    let body = json!({ "email": email, "grants": [{ "role": "operator" }] });
+    let invited = node.operator(Method::POST, ADMINISTRATORS, Some(body)).await.expect_ok(201);
+    let mut owner = Visitor::open(&node, path_of(&invited.text_of("link.url"))).await;
+    let fields = [("name", "Ada"), ("email", email), ("password", PASSWORD)];
+    owner.post_form("/console/setup", &fields).await;
+    let mut app = app_on(&owner);
+    owner.post_form("/console/setup-code", &[("code", &app.code().await)]).await;
+    let mut stranger = Visitor::open(&node, "/console/sign-in").await;
+    for _ in 0..6 {
+        stranger.post_form("/console/sign-in", &[("email", email), ("password", "wrong")]).await;
+    }
+    assert_eq!(stranger.page.status, 423);
+    let former = cookie_of(&owner);
+    owner.go_to("/console/sign-in").await;
+    owner.post_form("/console/sign-in", &fields[1..]).await;
+    owner.post_form("/console/sign-in-code", &[("code", &app.code().await)]).await;
+    assert_ne!(cookie_of(&owner), former);
 }

@@ -49,7 +49,7 @@ async fn a_newcomer_registers_by_an_invitation() {
     accept(weak).await.expect_error(422, "weak_password");
     let right = json!({ "token": token, "password": PASSWORD, "firstName": "New" });
     let accepted = accept(right.clone()).await.expect_ok(200);
-    has_exactly(accepted.data(), &["organization", "user", "session"]);
+    has_exactly(accepted.data(), &["organization", "user", "session", "deviceToken"]);
     assert_eq!(accepted.data()["organization"]["userRole"], "member");
     assert_eq!(accepted.data()["user"]["emailVerified"], true);
     accept(right).await.expect_error(401, "token_used");

@@ -77,7 +77,7 @@ async fn a_passkey_logs_in_with_its_address() {
     has_exactly(&allowed[0], &["id", "type"]);
     let signed = key.sign(&options).await;
     let answer = node.api.complete_passkey_login(signed).await.expect_ok(200);
-    has_exactly(answer.data(), &["user", "session"]);
+    has_exactly(answer.data(), &["user", "session", "deviceToken"]);
     has_exactly(&answer.data()["user"], &["id", "email"]);
     assert_eq!(answer.text_of("user.id"), alice.id);
     has_exactly(&answer.data()["session"], &["accessToken", "refreshToken", "expiresAt"]);

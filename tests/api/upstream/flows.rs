@@ -30,7 +30,7 @@ async fn the_known_providers_are_listed_and_the_configured_ones_enabled() {
 async fn a_page_posts_the_code_and_gets_the_documented_answer() {
     let (node, issuer) = scene().await;
     let answer = sign_in(&node, &issuer, &alice()).await.expect_ok(200);
-    has_exactly(answer.data(), &["user", "session", "isNewUser"]);
+    has_exactly(answer.data(), &["user", "session", "deviceToken", "isNewUser"]);
     has_exactly(&answer.data()["user"], &["id", "email", "firstName", "lastName"]);
     has_exactly(&answer.data()["session"], &["accessToken", "refreshToken", "expiresAt"]);
     assert_eq!(answer.data()["isNewUser"], true);
@@ -64,7 +64,7 @@ async fn a_browser_is_led_back_to_its_page_with_a_code_that_becomes_the_session(
     assert!(!landed.as_str().contains("rt_") && !landed.as_str().contains("eyJ"), "{landed}");
     let exchange = || node.api.post("/auth/oauth/exchange", json!({ "code": code }));
     let answer = exchange().await.expect_ok(200);
-    has_exactly(answer.data(), &["user", "session", "requiresMfa", "isNewUser"]);
+    has_exactly(answer.data(), &["user", "session", "deviceToken", "requiresMfa", "isNewUser"]);
     assert_eq!(answer.data()["isNewUser"], true);
     Session::of(&node.api, answer.data()).expect_active().await;
     exchange().await.expect_error(401, "token_used");

@@ -102,7 +102,12 @@ fn export() -> String {
     let policy = LockoutPolicy { attempts: 0, window: Duration::ZERO, duration: Duration::ZERO };
     for number in 0..EVENTS {
         let email = format!("user{number}@example.com");
-        let command = EncodedCommand::new(&RecordFailedLogin { email, user: None, policy });
+        let command = EncodedCommand::new(&RecordFailedLogin {
+            email,
+            user: None,
+            device_token: None,
+            policy,
+        });
         let agent = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
         let proposal = Proposal {
             tenant: TENANT,

@@ -76,6 +76,10 @@ impl Party {
         Self { priority: Priority::Background, ..self }
     }
 
+    pub(crate) fn tenant(self) -> TenantNumber {
+        self.tenant
+    }
+
     /// Returns whether the job has the lower priority.
     pub(crate) fn is_in_background(self) -> bool {
         self.priority == Priority::Background

@@ -22,10 +22,6 @@ use super::{HashingError, Memory};
 pub(super) const LETTERS: &[u8; 64] =
     b"./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/// Maximum numbers of rounds: about one second of one core.
-const MAX_SHA_ROUNDS: u32 = 500_000;
-const MAX_MD5_ROUNDS: u64 = 1 << 20;
-
 /// Maximum length of a salt of SHA-crypt; further characters do not count.
 const MAX_SALT_LENGTH: usize = 16;
 
@@ -55,15 +51,6 @@ impl LegacyHash {
             }
             "fbscrypt" => firebase(rest),
             _ => None,
-        }
-    }
-
-    /// True if verifying the hash takes at most about a second.
-    pub fn is_affordable(&self) -> bool {
-        match self {
-            Self::ShaCrypt { rounds, .. } => *rounds <= MAX_SHA_ROUNDS,
-            Self::Phpass { rounds, .. } => *rounds <= MAX_MD5_ROUNDS,
-            Self::WordPress(hash) | Self::Firebase { scrypt: hash, .. } => hash.is_affordable(),
         }
     }
 

@@ -1,6 +1,7 @@
 //! Password hashing on dedicated threads with low priority. Each party has its own queue, which is
 //! bounded by the time for which a client waits.
 
+mod duration;
 mod legacy;
 mod pool;
 mod stored;
@@ -8,9 +9,12 @@ mod stored;
 mod stored_tests;
 mod workers;
 
+use std::time::Duration;
+
 use argon2::password_hash::phc::{Output, PasswordHash, Salt};
 use argon2::{Algorithm, Argon2, Params, Version};
 use janua_base::password::Password;
+use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
@@ -47,11 +51,16 @@ pub struct Plaintext {
 }
 
 impl Plaintext {
-    /// Normalises the password that a client sent (NIST SP 800-63B-4 §3.1.1.2).
-    pub fn new(text: &str) -> Self {
-        let normalized: Zeroizing<String> = Zeroizing::new(text.nfc().collect());
+    /// Maximum number of characters, as sent and after normalization.
+    pub const MAX_LENGTH: usize = 4096;
+
+    /// Normalises the password that a client sent (NIST SP 800-63B-4 §3.1.1.2). Returns `None` if it is too long.
+    pub fn new(text: &str) -> Option<Self> {
+        let fits = |text: &str| text.chars().nth(Self::MAX_LENGTH).is_none();
+        let normalized: Zeroizing<String> =
+            fits(text).then(|| Zeroizing::new(text.nfc().collect()))?;
         let sent = (*normalized != text).then(|| Zeroizing::new(text.to_owned()));
-        Self { normalized, sent }
+        fits(&normalized).then_some(Self { normalized, sent })
     }
 
     /// The normalised text.
@@ -64,12 +73,12 @@ impl Plaintext {
         self.sent.as_ref().unwrap_or(&self.normalized)
     }
 
-    /// The texts that may have been hashed by a system without normalisation: composed, as sent and
+    /// The texts that may have been hashed by a system without normalisation: as sent, composed and
     /// decomposed. An ASCII password has only one.
     fn spellings(&self) -> Vec<Zeroizing<String>> {
-        let mut spellings = vec![self.normalized.clone()];
+        let mut spellings = Vec::new();
         let decomposed = Zeroizing::new(self.normalized.nfd().collect::<String>());
-        for other in self.sent.iter().chain([&decomposed]) {
+        for other in self.sent.iter().chain([&self.normalized, &decomposed]) {
             if !spellings.contains(other) {
                 spellings.push(other.clone());
             }
@@ -85,12 +94,14 @@ impl std::fmt::Debug for Plaintext {
 }
 
 /// Result of a password check.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PasswordCheck {
     /// True if the password matches.
     pub matches: bool,
     /// New hash of the password with the current parameters, if it was stored with others.
     pub rehashed: Option<String>,
+    /// Time to wait before a client receives a negative result.
+    pub delay: Duration,
 }
 
 /// The memory that Argon2 fills. It is reused because a new allocation costs a tenth of a hash.
@@ -174,22 +185,19 @@ impl Cost {
     ) -> Result<PasswordCheck, HashingError> {
         let Some(stored) = stored else {
             self.hash(password, salt, memory)?;
-            return Ok(PasswordCheck { matches: false, rehashed: None });
+            return Ok(PasswordCheck::default());
         };
         let hash = ParsedHash::parse(&stored.phc);
         let hash = hash.ok_or_else(|| HashingError::new("a stored hash has an unknown format"))?;
         if hash.is_current(&self.params()?) {
             let matches = hash.matches(password.expose().as_bytes(), memory)?;
-            return Ok(PasswordCheck { matches, rehashed: None });
+            return Ok(PasswordCheck { matches, ..PasswordCheck::default() });
         }
-        let mut matches = false;
-        for spelling in password.spellings() {
-            matches = matches || hash.matches(spelling.as_bytes(), memory)?;
-        }
+        let matches = hash.matches_any_spelling(password, memory)?;
         // The duration of a foreign hash must not affect the estimate for native ones.
         memory.fills += 2;
         let rehashed = matches.then(|| self.hash(password, salt, memory)).transpose()?;
-        Ok(PasswordCheck { matches, rehashed })
+        Ok(PasswordCheck { matches, rehashed, delay: Duration::ZERO })
     }
 }
 
@@ -222,7 +230,7 @@ mod tests {
     #[test]
     fn a_hash_is_what_the_argon2_crate_verifies() {
         let mut memory = Memory::default();
-        let password = Plaintext::new("Pa\u{308}ssword 1");
+        let password = Plaintext::new("Pa\u{308}ssword 1").expect("a password");
         let phc = QUICK.hash(&password, &[3; 16], &mut memory).expect("a hash");
         assert!(phc.starts_with("$argon2id$v=19$m=32,t=1,p=1$"), "{phc}");
         let parsed = PasswordHash::new(&phc).expect("a PHC string");
@@ -235,14 +243,14 @@ mod tests {
     fn a_hash_is_updated_only_by_the_correct_password() {
         let mut memory = Memory::default();
         let dearer = Cost { iterations: 2, ..QUICK };
-        let right = Plaintext::new("right");
+        let right = Plaintext::new("right").expect("a password");
         let old = stored(QUICK.hash(&right, &[3; 16], &mut memory).expect("a hash"));
         let verified = dearer.verify(&right, Some(&old), &[4; 16], &mut memory).expect("a check");
         assert!(verified.matches && verified.rehashed.is_some_and(|phc| phc.contains("t=2")));
-        let wrong = Plaintext::new("wrong");
+        let wrong = Plaintext::new("wrong").expect("a password");
         let refused = dearer.verify(&wrong, Some(&old), &[4; 16], &mut memory).expect("a check");
-        assert_eq!(refused, PasswordCheck { matches: false, rehashed: None });
+        assert_eq!(refused, PasswordCheck::default());
         let unknown = dearer.verify(&right, None, &[4; 16], &mut memory).expect("a check");
-        assert_eq!(unknown, PasswordCheck { matches: false, rehashed: None });
+        assert_eq!(unknown, PasswordCheck::default());
     }
 }

@@ -1,20 +1,19 @@
 //! Thread pools for passwords: one hashes, and one checks new passwords.
 
+use std::collections::HashMap;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use janua_base::ids::TenantNumber;
 use janua_base::password::Password;
+use parking_lot::Mutex;
 
+use super::duration::MAX_DURATION;
 use super::workers::Workers;
 use super::{Cost, HashingError, Memory, PasswordCheck, Plaintext};
 use crate::clock::SharedClock;
 use crate::fair::{Party, PoolError};
-
-/// Maximum delay that foreign hashes add to other negative results: the maximum cost of an imported
-/// hash.
-const SLOWEST: Duration = Duration::from_secs(1);
 
 /// Initial estimate for one pass over a MiB, before any measurement.
 const FIRST_GUESS_US: u64 = 750;
@@ -27,9 +26,9 @@ const CHECK_US: u64 = 1000;
 pub struct HashingPool {
     hashing: Arc<Workers>,
     checking: Arc<Workers>,
-    /// Duration of the slowest recent foreign hash. Only faster foreign hashes reduce it. If it
+    /// Duration of the slowest recent foreign hash of each tenant. Only faster foreign hashes reduce it. If it
     /// expired in between, the next negative result of such a hash would be distinguishable.
-    slowest_us: Arc<AtomicU64>,
+    slowest: Arc<Mutex<HashMap<TenantNumber, Duration>>>,
     clock: SharedClock,
     cost: Cost,
 }
@@ -41,7 +40,7 @@ impl HashingPool {
         Self {
             hashing: Workers::new("hashing", cores, initial_estimate(cost)),
             checking: Workers::new("checking", 1, CHECK_US),
-            slowest_us: Arc::default(),
+            slowest: Arc::default(),
             clock,
             cost,
         }
@@ -77,8 +76,8 @@ impl HashingPool {
     ///
     /// Decision: hashes of other systems and of older parameters take their own time. A negative
     /// result of such a hash takes at least as long as a native one. All other negative results
-    /// take at least as long as the slowest recent foreign hash. Otherwise the response time would
-    /// reveal which addresses have such a hash.
+    /// take at least as long as the tenant's slowest recent foreign hash. Otherwise the response time would
+    /// reveal which addresses have such a hash. The caller waits for the delay.
     pub async fn verify(
         &self,
         party: Party,
@@ -92,11 +91,12 @@ impl HashingPool {
             let verified = cost.verify(&password, stored.as_ref(), &salt, memory)?;
             Ok((verified, begun.elapsed()))
         };
-        let (verified, took) = self.run(party, work).await?;
+        let (mut verified, took) = self.run(party, work).await?;
         if !verified.matches {
             // The duration of a rejection must not tell if the account exists, or which hash it has.
-            let minimum_duration = self.minimum_duration(is_foreign.then_some(took));
-            tokio::time::sleep(minimum_duration.saturating_sub(took)).await;
+            let minimum_duration =
+                self.minimum_duration(party.tenant(), is_foreign.then_some(took));
+            verified.delay = minimum_duration.saturating_sub(took);
         }
         Ok(verified)
     }
@@ -120,12 +120,12 @@ impl HashingPool {
     }
 
     /// Minimum duration of a negative result; `foreign` is the duration of a foreign hash.
-    fn minimum_duration(&self, foreign: Option<Duration>) -> Duration {
-        let slowest = self.slowest_us.load(Ordering::Relaxed);
-        let Some(took) = foreign else { return Duration::from_micros(slowest) };
-        let took = u64::try_from(took.min(SLOWEST).as_micros()).unwrap_or(u64::MAX);
-        self.slowest_us.store(took.max(slowest - slowest / 64), Ordering::Relaxed);
-        Duration::from_micros(slowest.max(self.hashing.cost_us()))
+    fn minimum_duration(&self, tenant: TenantNumber, foreign: Option<Duration>) -> Duration {
+        let mut of_tenants = self.slowest.lock();
+        let slowest = of_tenants.get(&tenant).copied().unwrap_or_default();
+        let Some(took) = foreign else { return slowest };
+        of_tenants.insert(tenant, took.min(MAX_DURATION).max(slowest - slowest / 64));
+        slowest.max(Duration::from_micros(self.hashing.cost_us()))
     }
 }
 
@@ -139,10 +139,17 @@ mod tests {
     use std::sync::mpsc;
 
     use futures::future::join_all;
-    use janua_base::ids::TenantNumber;
 
     use super::*;
     use crate::clock::SystemClock;
+
+    #[test]
+    fn a_slow_hash_delays_only_the_failed_logins_of_its_tenant() {
+        let pool = HashingPool::new(Cost::default(), Arc::new(SystemClock::default()));
+        pool.minimum_duration(TenantNumber(1), Some(MAX_DURATION));
+        assert_eq!(pool.minimum_duration(TenantNumber(1), None), MAX_DURATION);
+        assert_eq!(pool.minimum_duration(TenantNumber(2), None), Duration::ZERO);
+    }
 
     #[tokio::test]
     async fn checks_of_new_passwords_do_not_delay_hashing() {
@@ -158,7 +165,7 @@ mod tests {
             })
         };
         let hash = async {
-            let hashed = pool.hash(party, Plaintext::new("password"));
+            let hashed = pool.hash(party, Plaintext::new("password").expect("a password"));
             let hashed = tokio::time::timeout(Duration::from_secs(30), hashed).await;
             drop(ends);
             hashed.expect("a free thread")

@@ -30,17 +30,6 @@ use zeroize::Zeroizing;
 use super::legacy::{LETTERS, LegacyHash};
 use super::{HashingError, Memory, fill};
 
-/// Maximum cost of verifying an imported hash: about one second of one core.
-mod limits {
-    pub const BCRYPT_COST: u32 = 14;
-    pub const PBKDF2_WORK: u64 = 2_000_000;
-    pub const ARGON2_MEMORY_KIB: u32 = 256 * 1024;
-    pub const ARGON2_WORK_KIB: u64 = 1024 * 1024;
-    pub const ARGON2_LANES: u32 = 16;
-    pub const SCRYPT_MEMORY: u64 = 128 * 1024 * 1024;
-    pub const SCRYPT_WORK: u64 = 256 * 1024 * 1024;
-}
-
 /// Salt and output stay within these.
 const MAX_PART_LENGTH: usize = 128;
 
@@ -57,7 +46,7 @@ pub enum UnsupportedHash {
     #[error("is not a password hash of a known form")]
     Unknown,
     /// Verifying it would take too long.
-    #[error("would cost too much to verify")]
+    #[error("would cost too much to verify: more than one second, or too much memory")]
     TooExpensive,
 }
 
@@ -135,25 +124,6 @@ impl ParsedHash {
         let costs = |params: &Params| (params.m_cost(), params.t_cost(), params.p_cost());
         matches!(self, Self::Argon2 { algorithm: Algorithm::Argon2id, version: Version::V0x13, params, .. }
             if costs(params) == costs(wanted))
-    }
-
-    pub fn is_affordable(&self) -> bool {
-        match self {
-            Self::Argon2 { params, .. } => {
-                let work = u64::from(params.m_cost()) * u64::from(params.t_cost());
-                params.m_cost() <= limits::ARGON2_MEMORY_KIB
-                    && work <= limits::ARGON2_WORK_KIB
-                    && params.p_cost() <= limits::ARGON2_LANES
-            }
-            Self::Bcrypt { text, .. } => {
-                cost_of(text).is_some_and(|cost| cost <= limits::BCRYPT_COST)
-            }
-            Self::Scrypt { work, memory, .. } => {
-                *memory <= limits::SCRYPT_MEMORY && *work <= limits::SCRYPT_WORK
-            }
-            Self::Pbkdf2 { work, .. } => *work <= limits::PBKDF2_WORK,
-            Self::Legacy(hash) => hash.is_affordable(),
-        }
     }
 
     /// True if `password` is the stored one.
@@ -237,7 +207,7 @@ fn without_padding(text: &str, counts: u8) -> Option<String> {
     Some(format!("{start}{}", char::from(letter)))
 }
 
-fn cost_of(bcrypt: &str) -> Option<u32> {
+pub(super) fn cost_of(bcrypt: &str) -> Option<u32> {
     let digits = bcrypt.get(4..6).filter(|digits| digits.bytes().all(|d| d.is_ascii_digit()))?;
     digits.parse().ok().filter(|_| bcrypt.get(6..7) == Some("$"))
 }

@@ -51,7 +51,7 @@ fn stored(text: &str) -> Password {
 
 fn shown(password: &str, text: &str) -> PasswordCheck {
     let mut memory = Memory::default();
-    let password = Plaintext::new(password);
+    let password = Plaintext::new(password).expect("a password");
     OURS.verify(&password, Some(&stored(text)), &[4; 16], &mut memory).expect("a check")
 }
 
@@ -60,12 +60,15 @@ fn every_foreign_hash_is_verified_and_rehashed() {
     for text in FOREIGN.into_iter().chain([SHA1]) {
         assert_eq!(check(text), Ok(()), "{text}");
         let wrong = shown("Seven-quiet-rivers-83!", text);
-        assert_eq!(wrong, PasswordCheck { matches: false, rehashed: None }, "{text}");
+        assert_eq!(wrong, PasswordCheck::default(), "{text}");
         let right = shown(RIGHT, text);
         assert!(right.matches, "{text}");
         let ours = right.rehashed.expect("it is brought to our form");
         assert!(ours.starts_with("$argon2id$v=19$m=32,t=1,p=1$"), "{ours}");
-        assert_eq!(shown(RIGHT, &ours), PasswordCheck { matches: true, rehashed: None });
+        assert_eq!(
+            shown(RIGHT, &ours),
+            PasswordCheck { matches: true, ..PasswordCheck::default() }
+        );
     }
 }
 
@@ -109,11 +112,35 @@ fn hashes_with_excessive_cost_are_rejected() {
         format!("$pbkdf2-sha256$4000000000${hash}${hash}"),
         format!("$pbkdf2$1000000${hash}${}", "A".repeat(168)),
         format!("$6$rounds=900000000$salt${}", "a".repeat(86)),
+        format!("$pbkdf2-sha512$2000000${hash}${hash}"),
         format!("$P$Zsaltsalt{}", "a".repeat(22)),
         format!("$argon2id$v=19$m=1048576,t=1,p=1${hash}${hash}"),
         format!("$argon2id$v=19$m=65536,t=1000,p=1${hash}${hash}"),
     ] {
         assert_eq!(check(&text), Err(UnsupportedHash::TooExpensive), "{text}");
+    }
+}
+
+#[test]
+fn a_password_is_bounded_after_normalization() {
+    assert!(Plaintext::new(&"\u{e9}".repeat(4096)).is_some());
+    assert!(Plaintext::new(&"\u{1d160}".repeat(1366)).is_none(), "each becomes three characters");
+    assert!(Plaintext::new(&"e\u{301}".repeat(2049)).is_none());
+}
+
+#[test]
+fn a_spelling_that_would_take_more_than_a_second_is_not_hashed() {
+    let (sha512, md5) = ("a".repeat(86), "a".repeat(22));
+    for text in [
+        format!("$6$salt${sha512}"),
+        format!("$6$rounds=500000$salt${sha512}"),
+        format!("$P$Isaltsalt{md5}"),
+    ] {
+        assert_eq!(check(&text), Ok(()), "{text}");
+        let begun = std::time::Instant::now();
+        // Each character has three bytes, and nine after its decomposition.
+        assert!(!shown(&"\u{d7a3}".repeat(4096), &text).matches);
+        assert!(begun.elapsed() < Duration::from_secs(1), "{text}");
     }
 }
 

@@ -53,7 +53,7 @@ impl Runtime {
         let PresentedCookie { user, session: id, hash } =
             parse_cookie(CONSOLE, cookie).ok_or(Rejection::InvalidToken)?;
         let found = node.get_anywhere::<Session>(CONSOLE, (user, id)).await?;
-        let found = found.filter(|found| found.as_browser().is_some_and(|it| it.cookie == hash));
+        let found = found.filter(|found| found.cookie() == Some(hash));
         let session = found.ok_or(Rejection::InvalidToken)?;
         let account = node.administrator_of(&session).await?;
         let (options, now) = (&node.console, node.clock.now());

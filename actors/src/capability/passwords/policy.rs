@@ -164,7 +164,7 @@ mod tests {
     fn check_password(password: &str) -> Result<(), RequestError> {
         let names = [&Some("John".to_owned()), &Some("Featherstone".to_owned())];
         Rules::of(&Settings::default().passwords, "wilhelmina@example.com", names)
-            .check(&Plaintext::new(password))
+            .check(&Plaintext::new(password).expect("a password"))
     }
 
     fn is_weak(password: &str) -> bool {
@@ -242,7 +242,9 @@ mod tests {
         };
         let mut memory = Memory::default();
         let hashes = move || {
-            Cost::default().hash(&Plaintext::new("password"), &[1; 16], &mut memory).unwrap();
+            Cost::default()
+                .hash(&Plaintext::new("password").expect("a password"), &[1; 16], &mut memory)
+                .unwrap();
         };
         let hash = quickest(Box::new(hashes));
         for text in SLOW {

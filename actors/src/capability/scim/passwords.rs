@@ -45,7 +45,7 @@ pub async fn hash(
         }
     };
     let rules = Rules::of(&tenant.settings().await?.passwords, &email, names.each_ref());
-    let password = Plaintext::new(&password);
+    let Some(password) = Plaintext::new(&password) else { return Ok(None) };
     // Invariant: the work is the same for the present password and for any other, so its duration reveals nothing.
     let hash = match tenant.hash_new_password(party, password.clone(), rules).await {
         Err(RequestError::Rejected(..)) => return Ok(None),

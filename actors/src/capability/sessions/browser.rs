@@ -9,7 +9,7 @@ use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::pkce::Challenge;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_state::capability::sessions::{
-    BrowserLogin, PresentedCookie, RecordVisit, ReplaceBrowserSession, Session, Transfer,
+    BrowserLogin, NewCookie, PresentedCookie, RecordVisit, Session, Transfer,
 };
 use janua_state::command::{ApplyError, Rejection};
 use zeroize::Zeroizing;
@@ -21,7 +21,7 @@ use crate::session::Usage;
 use crate::tenant::TenantRef;
 
 /// The longest lifetime that browsers accept for a cookie (RFC 6265bis §5.5).
-const MAX_COOKIE_LIFETIME: Duration = Duration::from_secs(400 * 24 * 3600);
+pub const MAX_COOKIE_LIFETIME: Duration = Duration::from_secs(400 * 24 * 3600);
 
 /// The cookie of a browser's session, after a login.
 #[derive(Debug, Clone)]
@@ -31,6 +31,8 @@ pub struct SessionCookie {
     /// Value of the cookie.
     pub secret: Secret,
     pub lifetime: Duration,
+    /// Value of a second cookie, if a login has issued a device token.
+    pub device_token: Option<Secret>,
 }
 
 impl TenantRef {
@@ -49,7 +51,7 @@ impl TenantRef {
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
         let found = view.get::<Session>((user, session))?;
-        let found = found.filter(|found| found.as_browser().is_some_and(|it| it.cookie == hash));
+        let found = found.filter(|found| found.cookie() == Some(hash));
         let found = found.ok_or(Rejection::InvalidToken)?;
         let is_due = match visit.is_due(&view, &found, self.0.node.clock.now()) {
             // The visitor must sign in again, with the connection.
@@ -59,6 +61,10 @@ impl TenantRef {
             is_due => is_due?,
         };
         let active = self.check(user, session, usage).await?;
+        // A login may have replaced the cookie between the two reads.
+        if active.session.cookie() != Some(hash) {
+            return Err(Rejection::InvalidToken.into());
+        }
         if is_due && usage == Usage::Activity {
             self.propose(&Context::system().in_session(user, session), visit).await?;
         }
@@ -80,21 +86,19 @@ impl TenantRef {
         Ok(code)
     }
 
-    /// Moves the login of a browser to a new session after a change of the password, and returns its cookie.
-    pub async fn replace_browser_session(
+    /// Creates the replacement for the cookie of the caller's browser. Returns the cookie only to that browser.
+    pub(crate) async fn new_cookie(
         &self,
-        context: &Context,
         caller: &SessionCaller,
-    ) -> Result<SessionCookie, RequestError> {
+    ) -> Result<(NewCookie, Option<SessionCookie>), RequestError> {
         let clock = &self.0.node.clock;
         let seed = Secret::new(Purpose::RefreshToken, self.number(), &clock.random());
         let (ms, random) = clock.id_bits();
         let session = SessionId::new(ms, random);
         let cookie = self.session_cookie(caller.user(), session, &seed).await?;
-        let replace =
-            ReplaceBrowserSession { session, cookie: SecretHash::of_bytes(&*cookie_secret(&seed)) };
-        self.propose(&context.for_step().by(caller), replace).await?;
-        Ok(cookie)
+        let hash = SecretHash::of_bytes(&*cookie_secret(&seed));
+        let presented = caller.active.session.cookie();
+        Ok((NewCookie { session, hash, presented }, presented.and(Some(cookie))))
     }
 
     /// Creates the part of a new session that binds it to the browser.
@@ -121,7 +125,13 @@ impl TenantRef {
         let parts: [&[u8]; 3] = [user.as_bytes(), session.as_bytes(), &*secret];
         let mut text = Zeroizing::new(cookie_prefix(self.number()));
         URL_SAFE_NO_PAD.encode_string(Zeroizing::new(parts.concat()), &mut text);
-        Ok(SessionCookie { user, session, secret: Secret::given(&text), lifetime })
+        Ok(SessionCookie {
+            user,
+            session,
+            secret: Secret::given(&text),
+            lifetime,
+            device_token: None,
+        })
     }
 }
 

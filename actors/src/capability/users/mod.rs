@@ -7,6 +7,7 @@ mod search;
 mod support;
 
 use janua_base::ids::UserId;
+use janua_base::secret::Secret;
 use janua_state::capability::email_verification::Register;
 use janua_state::capability::users::{
     self as storage, Changes, DeleteOwnAccount, Profile, RegisteredUser, Update,
@@ -62,6 +63,7 @@ pub struct Registered {
     pub profile: Profile,
     /// Tokens of the first session; `None` if registration starts none.
     pub tokens: Option<Tokens>,
+    pub device_token: Option<Secret>,
     /// Cookie of the session, after a registration on a hosted page.
     pub cookie: Option<SessionCookie>,
 }
@@ -114,11 +116,11 @@ impl TenantRef {
         let (registered, seed) = registered.await?.with_secrets()?;
         let RegisteredUser { profile, session, .. } = registered;
         let Some(session) = session else {
-            return Ok(Registered { profile, tokens: None, cookie: None });
+            return Ok(Registered { profile, tokens: None, device_token: None, cookie: None });
         };
-        let LoggedIn { profile, tokens, cookie, .. } =
+        let LoggedIn { profile, tokens, device_token, cookie, .. } =
             self.login_response(context, session, seed).await?;
-        Ok(Registered { profile, tokens: Some(tokens), cookie })
+        Ok(Registered { profile, tokens: Some(tokens), device_token, cookie })
     }
 
     pub(crate) async fn has_account(&self, email: &str) -> Result<bool, RequestError> {

@@ -18,12 +18,12 @@ const OWN: Access = Access::Administrator;
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/admin/me", OWN, Limit::Api, show).describes("Get the current administrator"),
-        delete("/admin/me/session", OWN, Limit::Api, log_out)
+        delete("/admin/me/session", OWN, Limit::Revocation, log_out)
             .describes("End the current session of the console")
             .with_recent_login(false),
         get("/admin/me/sessions", OWN, Limit::Api, sessions)
             .describes("List the sessions of the current administrator"),
-        delete("/admin/me/sessions/{sessionId}", OWN, Limit::Api, revoke_session)
+        delete("/admin/me/sessions/{sessionId}", OWN, Limit::Revocation, revoke_session)
             .describes("Revoke a session of the current administrator"),
         get("/admin/me/passkeys", OWN, Limit::Api, passkeys)
             .describes("List the passkeys of the current administrator"),

@@ -49,7 +49,7 @@ fn endpoints() -> Vec<Endpoint> {
         patch("/api-keys/{keyId}", WRITE, Limit::Api, update)
             .describes("Update an API key's name, scopes, expiry or rate limit")
             .errors(&[Code::ResourceNotFound]),
-        delete("/api-keys/{keyId}", WRITE, Limit::Api, revoke)
+        delete("/api-keys/{keyId}", WRITE, Limit::Revocation, revoke)
             .describes("Revoke an API key; its requests in progress fail")
             .errors(&[Code::ResourceNotFound]),
         post("/api-keys/{keyId}/rotate", WRITE, Limit::Api, rotate)

@@ -160,6 +160,13 @@ async fn disown(
 #[serde(rename_all = "camelCase")]
 pub struct CompletedLogIn {
     session: SessionTokens,
+    /// Token for the next login of this device, which then has its own lockout counter.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize::optional_secret"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
+    device_token: Option<Secret>,
     /// Present and true if the password was removed because it was set before the address was
     /// verified. `POST /users/me/change-password` sets a new one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -170,7 +177,11 @@ pub struct CompletedLogIn {
 impl From<LoggedIn> for CompletedLogIn {
     fn from(signed_in: LoggedIn) -> Self {
         let password_removed = signed_in.password_removed.then_some(true);
-        Self { session: signed_in.tokens.into(), password_removed }
+        Self {
+            session: signed_in.tokens.into(),
+            device_token: signed_in.device_token,
+            password_removed,
+        }
     }
 }
 
@@ -182,6 +193,13 @@ pub struct LogIn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<DeviceSession>,
+    /// Token for the next login of this device, which then has its own lockout counter.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize::optional_secret"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
+    device_token: Option<Secret>,
     /// True if a second factor is required. Continue with `POST /auth/login/mfa`.
     requires_mfa: bool,
     /// Single-use token that represents the first factor for five minutes.
@@ -259,6 +277,7 @@ impl LogIn {
         Self {
             user: profile.into(),
             session: None,
+            device_token: None,
             requires_mfa: false,
             temp_token: None,
             mfa_methods: None,
@@ -273,6 +292,7 @@ impl From<LoginResult> for LogIn {
             LoginResult::LoggedIn(signed_in) => Self {
                 password_removed: signed_in.password_removed.then_some(true),
                 session: Some(signed_in.clone().into()),
+                device_token: signed_in.device_token,
                 ..Self::without_session(signed_in.profile)
             },
             LoginResult::MfaRequired(MfaChallenge { profile, temp_token, methods, .. }) => Self {

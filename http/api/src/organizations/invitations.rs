@@ -42,7 +42,7 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
             .errors(&[Code::MemberAlreadyExists, Code::EmailDomainNotAllowed]),
         post("/organizations/{orgId}/invites/{inviteId}/resend", WRITE, Limit::Api, resend)
             .describes("Send an invitation again, with another link"),
-        delete("/organizations/{orgId}/invites/{inviteId}", WRITE, Limit::Api, revoke)
+        delete("/organizations/{orgId}/invites/{inviteId}", WRITE, Limit::Revocation, revoke)
             .describes("Revoke an invitation"),
         get("/users/me/invitations", Access::Session, Limit::Api, list_own).describes(
             "List the invitations of the current user; none until the address is verified",
@@ -300,6 +300,13 @@ pub struct JoinedOrganization {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
+    /// Token for the next login of this device, which then has its own lockout counter.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize::optional_secret"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
+    device_token: Option<Secret>,
 }
 
 impl From<storage::Invitation> for SentInvitation {
@@ -348,6 +355,7 @@ impl From<AcceptedInvitation> for JoinedOrganization {
         Self {
             organization: CreatedOrganization::new(organization, Some(role)),
             user: profile.into(),
+            device_token: session.as_ref().and_then(|session| session.device_token.clone()),
             session: session.map(|session| session.tokens.into()),
         }
     }

@@ -26,7 +26,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Create a link by which a customer verifies a domain and connects an identity provider",
             )
             .errors(&[Code::RateLimitExceeded]),
-        delete(PATH, WRITE, Limit::Api, revoke)
+        delete(PATH, WRITE, Limit::Revocation, revoke)
             .describes("Revoke all setup links of an organization"),
     ]
 }

@@ -23,6 +23,13 @@ pub struct FederatedLogIn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     session: Option<SessionTokens>,
+    /// Token for the next login of this device, which then has its own lockout counter.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "serialize::optional_secret"
+    )]
+    #[schema(value_type = Option<String>, nullable = false, example = "dvt_1_…")]
+    device_token: Option<Secret>,
     /// True if this login created the account.
     is_new_user: bool,
     /// Present and true if a second factor is required. Continue with `POST /auth/login/mfa`.
@@ -131,6 +138,7 @@ impl From<ProviderLogin> for FederatedLogIn {
         let of = |profile: Profile, is_new_user| Self {
             user: profile.into(),
             session: None,
+            device_token: None,
             is_new_user,
             requires_mfa: None,
             temp_token: None,
@@ -145,6 +153,7 @@ impl From<ProviderLogin> for FederatedLogIn {
             } => Self {
                 password_removed: signed_in.password_removed.then_some(true),
                 session: Some(signed_in.tokens.into()),
+                device_token: signed_in.device_token,
                 ..of(signed_in.profile, is_new_user)
             },
             ProviderLogin::LoggedIn {

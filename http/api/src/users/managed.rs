@@ -57,7 +57,7 @@ pub fn admin_endpoints() -> Vec<Endpoint> {
         ),
         get("/users/{userId}/sessions", READ, Limit::Api, sessions)
             .describes("List the sessions of a user"),
-        delete("/users/{userId}/sessions", SUPPORT, Limit::Api, end_sessions)
+        delete("/users/{userId}/sessions", SUPPORT, Limit::Revocation, end_sessions)
             .describes("Revoke all sessions of a user"),
     ]
 }

@@ -107,10 +107,10 @@ async fn change_password(
     let others = body.logout_other_sessions.unwrap_or(true);
     let context = call.context();
     let changing = caller.tenant.change_password(&context, caller, current, new, others);
-    let sessions_invalidated = changing
+    let revoked = changing
         .await
         .map_err(|error| Error::from(error).rename_field("password", "newPassword"))?;
-    Ok(DoneWith("Password changed successfully", PasswordChanged::of(sessions_invalidated)))
+    Ok(DoneWith("Password changed successfully", PasswordChanged::of(revoked.count)))
 }
 
 /// Changes to a profile: absent fields stay unchanged, `null` clears a field, `metadata` is

@@ -47,7 +47,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         delete("/users/{userId}/identities/{provider}", SUPPORT, Limit::Api, unlink)
             .describes("Unlink a provider account of a user, unless it is the last login method")
             .errors(&[Code::LastLoginMethod]),
-        delete("/users/{userId}/sessions/{sessionId}", SUPPORT, Limit::Api, revoke_session)
+        delete("/users/{userId}/sessions/{sessionId}", SUPPORT, Limit::Revocation, revoke_session)
             .describes("Revoke one session of a user"),
         post("/users/{userId}/mails", SUPPORT, Limit::Api, send_mail)
             .describes("Send a password reset, a verification or a magic link to a user"),

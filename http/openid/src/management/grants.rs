@@ -28,13 +28,13 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/users/me/grants", Access::Session, Limit::Api, list_of_user)
             .describes("List the clients that the current user has authorized"),
-        delete("/users/me/grants/{grantId}", Access::Session, Limit::Api, revoke)
+        delete("/users/me/grants/{grantId}", Access::Session, Limit::Revocation, revoke)
             .describes("Revoke a grant of the current user, with its tokens and its consent")
             .errors(not_found),
         get("/users/{userId}/grants", READ_USERS, Limit::Api, list_of_user)
             .describes("List the clients that a user has authorized")
             .errors(not_found),
-        delete("/users/{userId}/grants/{grantId}", WRITE_USERS, Limit::Api, revoke)
+        delete("/users/{userId}/grants/{grantId}", WRITE_USERS, Limit::Revocation, revoke)
             .describes("Revoke a grant of a user, with its tokens and its consent")
             .errors(not_found),
         get("/clients/{clientId}/grants", READ, Limit::Api, list_of_client)

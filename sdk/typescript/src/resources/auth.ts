@@ -58,7 +58,10 @@ export class Auth extends Resource {
     return this.request('POST /auth/register', { body: account }, options);
   }
 
-  /** Signs in. If the result has `requiresMfa`, `completeMfa` completes the login. */
+  /**
+   * Signs in. If the result has `requiresMfa`, `completeMfa` completes the login.
+   * With the `deviceToken` of this device's last login, failed logins of strangers do not lock the user out.
+   */
   login(credentials: Body<'POST /auth/login'>, options?: CallOptions) {
     return this.request('POST /auth/login', { body: credentials }, options);
   }

@@ -8,6 +8,7 @@ pub mod api_keys;
 pub mod audit;
 pub mod backups;
 pub mod cluster;
+pub mod device_tokens;
 pub mod email_verification;
 mod hooks;
 pub mod limits;
@@ -57,6 +58,7 @@ static CORE: &[&Capability] = &[
     &passkeys::CAPABILITY,
     &upstream::CAPABILITY,
     &sessions::CAPABILITY,
+    &device_tokens::CAPABILITY,
     &mfa::CAPABILITY,
     &phones::CAPABILITY,
     &organizations::CAPABILITY,

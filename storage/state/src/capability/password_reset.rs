@@ -5,6 +5,7 @@ use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, TokenType};
+use crate::capability::device_tokens;
 use crate::capability::email_verification;
 use crate::capability::limits::ActionLimit;
 use crate::capability::passwords;
@@ -121,6 +122,7 @@ impl Command for Complete {
         }
         email_verification::claim(context, &mut user, self.notice)?;
         passwords::unlock(context, &user)?;
+        device_tokens::end_all(context, reset.user);
         user.set_password(self.password, context.now);
         user.profile.pending_email = None;
         subject_index::revoke_tokens(context, &user)?;

@@ -6,12 +6,14 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
 use janua_base::password::Password;
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, Hooks, RecordType};
+use crate::capability::device_tokens;
 use crate::capability::mfa::{self, LoginOutcome, NewLogin};
-use crate::capability::sessions::{self, EndReason, LOGIN_FAILED, Method};
+use crate::capability::sessions::{self, EndReason, LOGIN_FAILED, Method, NewCookie};
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
@@ -79,7 +81,7 @@ pub struct Lockout {
 impl Record for Lockout {
     const KIND: u8 = 34;
     const BOUND: Bound = Bound::Expiry(&["authentication"]);
-    /// The normalized address, or the name of `in_session`.
+    /// The name of `View::login_counter` or of `in_session`.
     type Key<'a> = &'a str;
 
     fn expires(&self) -> Option<Timestamp> {
@@ -106,6 +108,8 @@ pub struct RecordFailedLogin {
     pub email: String,
     /// User of the address, if it has one.
     pub user: Option<UserId>,
+    /// Hash of the device token that the client has sent.
+    pub device_token: Option<SecretHash>,
     pub policy: LockoutPolicy,
 }
 
@@ -128,6 +132,7 @@ pub struct SetPassword {
     pub password: String,
     /// True if every other session ends.
     pub log_out_others: bool,
+    pub cookie: NewCookie,
 }
 
 impl std::fmt::Debug for LogIn {
@@ -222,13 +227,15 @@ impl Command for LogIn {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<LoginOutcome, ApplyError> {
         let mut user = context.get::<User>(self.user)?.ok_or(Rejection::InvalidCredentials)?;
-        let lockout = require_unlocked(context, &user.profile.email)?;
+        let token = self.new.session.device_token.presented;
+        let counter = context.view().login_counter(&user.profile.email, Some(self.user), token)?;
+        let lockout = require_unlocked(context, &counter)?;
         user.require_password(Some(self.verified))?;
         if user.status == Status::Suspended {
             return Err(Rejection::AccountSuspended.into());
         }
         if lockout.is_some() {
-            context.delete::<Lockout>(&user.profile.email);
+            context.delete::<Lockout>(&counter);
         }
         if let (Some(password), Some(phc)) = (&mut user.password, self.rehashed) {
             password.phc = phc;
@@ -244,7 +251,8 @@ impl Command for RecordFailedLogin {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        Err(count(context, &self.email, self.user, &self.email, &self.policy)?)
+        let counter = context.view().login_counter(&self.email, self.user, self.device_token)?;
+        Err(count(context, &counter, self.user, &self.email, &self.policy)?)
     }
 }
 
@@ -297,12 +305,14 @@ impl Command for SetPassword {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
         let mut user = confirmed_user(context, self.verified)?;
-        let (_, session) = context.user_session()?;
+        let current = context.session()?;
+        device_tokens::end_others(context, &current)?;
         unlock(context, &user)?;
         user.set_password(self.password, context.now);
         context.record(PendingEvent::new(CHANGED, user.profile.id));
+        let reason = EndReason::PasswordChanged;
+        let session = self.cookie.replace(context, &mut user, reason)?;
         let ended = if self.log_out_others {
-            let reason = EndReason::PasswordChanged;
             sessions::end_all(context, &mut user, Some(session), reason)?
         } else {
             0
@@ -335,7 +345,7 @@ pub(super) fn unlock(
     user: &User,
 ) -> Result<bool, StorageError> {
     let names = [user.profile.email.clone(), in_session(user.profile.id)];
-    let mut had_any = false;
+    let mut had_any = device_tokens::unlock(context, user.profile.id)?;
     for name in &names {
         had_any |= context.contains::<Lockout>(name)?;
         context.delete::<Lockout>(name);

@@ -13,6 +13,7 @@ pub use shard_time::ShardTime;
 pub use size::MAX_CHANGES;
 
 use janua_base::error::StorageError;
+use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 
@@ -64,6 +65,22 @@ pub fn apply(
     idempotency::record(&mut context, &idempotency_keys, secrets, &result)?;
     context.accept();
     Ok(Outcome::new(result.into_result()))
+}
+
+/// Returns the outcome of a proposal that would change no record, and therefore needs no log entry.
+pub fn outcome_without_effect(
+    records: &dyn Records,
+    proposal: &Proposal,
+) -> Result<Option<Outcome>, StorageError> {
+    let mut transaction = Transaction::new(records);
+    let outcome =
+        apply(&mut transaction, Proposal { idempotency_keys: Vec::new(), ..proposal.clone() })?;
+    for (key, value) in transaction.finish().writes {
+        if key != ShardTime::key() && records.get(&key)?.as_deref() != value.as_deref() {
+            return Ok(None);
+        }
+    }
+    Ok(Some(outcome))
 }
 
 fn run(

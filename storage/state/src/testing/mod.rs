@@ -213,7 +213,12 @@ impl World {
     }
 
     pub fn guess_wrong(&mut self, number: u8) -> Result<(), Rejection> {
-        self.propose(RecordFailedLogin { email: email(number), user: None, policy: POLICY })
+        self.propose(RecordFailedLogin {
+            email: email(number),
+            user: None,
+            device_token: None,
+            policy: POLICY,
+        })
     }
 
     /// The refresh token with this number, as its client presents it.

@@ -3,7 +3,9 @@
 use janua_base::ids::{MessageId, OrganizationId};
 
 use super::*;
+use crate::capability::device_tokens::DeviceTokenHashes;
 use crate::capability::organizations::{Organization, Settings};
+use crate::capability::sessions::{NewCookie, RevokeOthers};
 use crate::outbox::{OutgoingMessage, TokenMail};
 
 pub const TENANT: TenantNumber = TenantNumber(1);
@@ -55,6 +57,7 @@ pub fn new_session(number: u8) -> NewSession {
         session: session(number),
         device: DeviceId::new(1, number.into()),
         fingerprint: [9; 16],
+        device_token: DeviceTokenHashes { new: token(number), presented: None },
         origin: Origin::default(),
         token: TokenHashes { family: token(number), secret: token(number) },
         connection: None,
@@ -64,6 +67,16 @@ pub fn new_session(number: u8) -> NewSession {
         ttl_ms: WEEK_MS,
         max: 100,
     }
+}
+
+/// The replacement of a cookie. The session of the browser and its cookie receive the number 99.
+pub fn new_cookie(presented: Option<SecretHash>) -> NewCookie {
+    NewCookie { session: session(99), hash: secret(0, 99), presented }
+}
+
+/// A request without a cookie that ends the other sessions.
+pub fn revoke_others() -> RevokeOthers {
+    RevokeOthers { cookie: new_cookie(None) }
 }
 
 pub fn new_login(session: u8, temp_token: SecretHash) -> NewLogin {

@@ -23,7 +23,10 @@ class AsyncAuth(AsyncResource):
         return await self._call(models.Registration, "POST", "/auth/register", encode(params.RegisterRequest, fields))
 
     async def login(self, **fields: Unpack[params.LogInRequest]) -> models.LogIn:
-        """Authenticate with email and password."""
+        """Authenticate with email and password.
+
+        With the `device_token` of this device's last login, failed logins of strangers do not lock the user out.
+        """
         return await self._call(models.LogIn, "POST", "/auth/login", encode(params.LogInRequest, fields))
 
     async def complete_mfa(self, **fields: Unpack[params.SecondFactorRequest]) -> models.CompletedLogIn:

@@ -23,7 +23,10 @@ class Auth(Resource):
         return self._call(models.Registration, "POST", "/auth/register", encode(params.RegisterRequest, fields))
 
     def login(self, **fields: Unpack[params.LogInRequest]) -> models.LogIn:
-        """Authenticate with email and password."""
+        """Authenticate with email and password.
+
+        With the `device_token` of this device's last login, failed logins of strangers do not lock the user out.
+        """
         return self._call(models.LogIn, "POST", "/auth/login", encode(params.LogInRequest, fields))
 
     def complete_mfa(self, **fields: Unpack[params.SecondFactorRequest]) -> models.CompletedLogIn:

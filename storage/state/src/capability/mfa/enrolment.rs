@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::factors::{Factors, Totp};
 use super::verification::{Guesses, Proof, unlock};
 use super::{DISABLED, ENABLED};
+use crate::capability::device_tokens;
 use crate::capability::passwords::{LockoutPolicy, confirmed_user};
 use crate::capability::sessions::{self, EndReason, Method};
 use crate::capability::users::{self, User};
@@ -103,6 +104,7 @@ impl Command for Enable {
         let mut user = context.user()?;
         user.profile.mfa_enabled = true;
         user.save(context)?;
+        device_tokens::end_all(context, id);
         context.record(PendingEvent::new(ENABLED, id).with("method", "totp"));
         Ok(())
     }
@@ -163,6 +165,7 @@ pub(crate) fn disable(
     let generation = context.get::<Factors>(id)?.unwrap_or_default().generation;
     context.put::<Factors>(id, &Factors { generation, ..Factors::default() })?;
     user.profile.mfa_enabled = false;
+    device_tokens::end_all(context, id);
     context.record(PendingEvent::new(DISABLED, id).with("method", "totp"));
     Ok(())
 }
@@ -171,6 +174,7 @@ pub(crate) fn disable(
 /// no login. The caller saves the user.
 pub(crate) fn reset(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Result<(), ApplyError> {
     unlock(context, user.profile.id)?;
+    device_tokens::end_all(context, user.profile.id);
     sessions::end_all(context, user, None, EndReason::Revoked)?;
     subject_index::revoke_tokens(context, user)?;
     if user.profile.mfa_enabled {
@@ -190,6 +194,7 @@ impl Command for RenewBackupCodes {
         let factors = factors.ok_or(Rejection::NotFound)?;
         let factors = Factors { backup_codes: self.backup_codes, ..factors };
         context.put::<Factors>(id, &factors)?;
+        device_tokens::end_all(context, id);
         context.record(PendingEvent::new(users::UPDATED, id).with("fields", "backupCodes"));
         Ok(())
     }

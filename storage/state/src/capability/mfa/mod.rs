@@ -113,6 +113,8 @@ pub struct FirstFactor {
     pub password: Option<u32>,
     /// Fingerprint of the device, on which the session continues.
     pub fingerprint: [u8; 16],
+    /// Hash of the device token that the client has sent.
+    pub device_token: Option<SecretHash>,
     /// User agent of the device.
     pub user_agent: Option<String>,
     /// The connection of an organization, if the first factor was a single sign-on.
@@ -224,6 +226,7 @@ pub(crate) fn log_in(
         guesses: 0,
         password: user.password_generation(),
         fingerprint: new.session.fingerprint,
+        device_token: new.session.device_token.presented,
         user_agent: new.session.origin.user_agent,
         connection,
         auth_time: new.session.auth_time,

@@ -7,7 +7,7 @@
 //! reset the count. While codes are locked, a passkey works.
 
 use janua_base::error::StorageError;
-use janua_base::ids::{OrganizationId, UserId};
+use janua_base::ids::{DeviceId, OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -31,14 +31,14 @@ pub const GUESSES: u32 = 5;
 /// The wrong codes of a user.
 ///
 /// Decision: logins that are restricted to an organization have a count of their own. Otherwise the operator of its
-/// identity provider could lock the second factor of a guest everywhere.
+/// identity provider could lock the second factor of a guest everywhere. So do the logins with one device token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedCodes(Lockout);
 
 impl Record for FailedCodes {
     const KIND: u8 = 37;
     const BOUND: Bound = Bound::Expiry(&["authentication"]);
-    type Key<'a> = (UserId, Option<OrganizationId>);
+    type Key<'a> = (UserId, (Option<OrganizationId>, Option<DeviceId>));
 
     fn expires(&self) -> Option<Timestamp> {
         self.0.expires()
@@ -106,7 +106,8 @@ impl Command for VerifySecondFactor {
         }
         let purpose = CeremonyPurpose::SecondFactor(self.temp_token);
         let restriction = first.restriction(&context.view())?;
-        let guesses = Guesses { user: self.user, restriction, policy: &self.policy };
+        let device = context.view().device_of_token(self.user, first.device_token)?;
+        let guesses = Guesses { user: self.user, restriction, device, policy: &self.policy };
         let second = match guesses.verify(context, self.proof, Some(&purpose)) {
             Ok(method) => method,
             Err(failed) => {
@@ -123,8 +124,9 @@ impl Command for VerifySecondFactor {
         };
         token.consume(context, self.temp_token)?;
         let methods = vec![first.method, second];
-        let new =
+        let mut new =
             NewSession { connection: first.connection, auth_time: first.auth_time, ..self.new };
+        new.device_token.presented = first.device_token;
         let started = start_session(context, &mut user, methods, new)?;
         user.save(context)?;
         Ok(started)
@@ -150,13 +152,19 @@ pub(super) struct Guesses<'a> {
     user: UserId,
     /// The organization to which the login is restricted.
     restriction: Option<OrganizationId>,
+    /// The device whose token the login has presented.
+    device: Option<DeviceId>,
     policy: &'a LockoutPolicy,
 }
 
 impl<'a> Guesses<'a> {
     /// The attempts in ordinary logins and sessions.
     pub(super) fn of(user: UserId, policy: &'a LockoutPolicy) -> Self {
-        Self { user, restriction: None, policy }
+        Self { user, restriction: None, device: None, policy }
+    }
+
+    fn key(self) -> <FailedCodes as Record>::Key<'static> {
+        (self.user, (self.restriction, self.device))
     }
 
     /// Verifies and uses up a second factor, or counts a failed attempt. The challenge of a passkey must have this
@@ -204,7 +212,7 @@ impl<'a> Guesses<'a> {
         }
         factors.unconfirmed = false;
         context.put::<Factors>(self.user, &factors)?;
-        context.delete::<FailedCodes>((self.user, self.restriction));
+        context.delete::<FailedCodes>(self.key());
         Ok(method)
     }
 
@@ -212,7 +220,7 @@ impl<'a> Guesses<'a> {
     ///
     /// Invariant: while codes are locked, no response distinguishes valid codes from wrong ones.
     pub(super) fn require_unlocked(self, context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        if let Some(FailedCodes(lockout)) = context.get((self.user, self.restriction))? {
+        if let Some(FailedCodes(lockout)) = context.get(self.key())? {
             lockout.require_open(context.now)?;
         }
         Ok(())
@@ -224,8 +232,8 @@ impl<'a> Guesses<'a> {
         context: &mut ApplyContext<'_, '_>,
         method: Method,
     ) -> Result<ApplyError, ApplyError> {
-        let Self { user, restriction, policy } = self;
-        let before = context.get((user, restriction))?.map(|FailedCodes(lockout)| lockout);
+        let Self { user, policy, .. } = self;
+        let before = context.get(self.key())?.map(|FailedCodes(lockout)| lockout);
         let lockout = Lockout::with_one_more(before, policy, context.now);
         let failed = PendingEvent::new(LOGIN_FAILED, user).with("method", method.name());
         context.record(failed.with("success", false));
@@ -233,7 +241,7 @@ impl<'a> Guesses<'a> {
             let locked = PendingEvent::new(ACCOUNT_LOCKED, user).with("method", method.name());
             context.record(locked.with("until", until.to_string().as_str()));
         }
-        context.put::<FailedCodes>((user, restriction), &FailedCodes(lockout))?;
+        context.put::<FailedCodes>(self.key(), &FailedCodes(lockout))?;
         Ok(ApplyError::FailedAttempt(Rejection::InvalidMfaCode))
     }
 }

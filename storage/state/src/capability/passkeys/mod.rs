@@ -15,6 +15,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 
 use super::{Capability, CommandType, Hooks, RecordType, TokenType};
+use crate::capability::device_tokens;
 use crate::capability::mfa::{self, LoginOutcome, NewLogin};
 use crate::capability::sessions::Method;
 use crate::capability::users::{self, User};
@@ -202,6 +203,7 @@ impl Passkey {
         self.created = context.now;
         context.put::<CredentialOwner>(credential, &CredentialOwner { user, id: self.id })?;
         self.save(context)?;
+        device_tokens::end_all(context, user);
         let registered = PendingEvent::new(REGISTERED, user);
         context.record(registered.with("credentialId", self.id.to_string().as_str()));
         Ok(self)
@@ -218,6 +220,7 @@ impl Passkey {
 
     fn remove_from_account(&self, context: &mut ApplyContext<'_, '_>) {
         self.delete(context);
+        device_tokens::end_all(context, self.user);
         let removed = PendingEvent::new(REMOVED, self.user);
         context.record(removed.with("credentialId", self.id.to_string().as_str()));
     }

@@ -25,6 +25,9 @@ const PREVIOUS_COOKIE_GRACE: Duration = Duration::from_secs(60);
 /// Minimum time between two recorded visits, in milliseconds. A visit rewrites the sessions of all applications.
 const MIN_VISIT_INTERVAL: u64 = 1000;
 
+/// Maximum number of new cookies after one login; then the browser must sign in again. No rate limit bounds them.
+const MAX_REPLACEMENTS: u8 = 10;
+
 /// The holder of a session. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Holder {
@@ -46,10 +49,12 @@ pub enum Holder {
 /// State of a browser's session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Browser {
-    /// Hash of the cookie's secret. Each login replaces it.
-    pub cookie: SecretHash,
+    /// Hash of the cookie's secret. Each login replaces it. `None` if the session remains only for its applications.
+    pub cookie: Option<SecretHash>,
     /// The cookie that the last login has presented. It is briefly valid for a login, because a form may be sent twice.
     pub previous_cookie: Option<SecretHash>,
+    /// Number of times that a [`NewCookie`] has replaced the cookie since the login.
+    pub replacements: u8,
     /// Time of the last [`RecordVisit`].
     pub visited: Timestamp,
     /// The sessions of applications, and the browser's session before a restricted login. Those that have ended are
@@ -58,8 +63,15 @@ pub struct Browser {
 }
 
 impl Browser {
-    fn new(cookie: SecretHash, visited: Timestamp) -> Self {
-        Self { cookie, previous_cookie: None, visited, applications: Vec::new() }
+    /// Creates the state after a first login.
+    pub fn new(cookie: SecretHash, visited: Timestamp) -> Self {
+        Self {
+            cookie: Some(cookie),
+            previous_cookie: None,
+            replacements: 0,
+            visited,
+            applications: Vec::new(),
+        }
     }
 }
 
@@ -105,7 +117,12 @@ impl BrowserLogin {
                 session.expires = session.expires.max(expires);
                 if let Holder::Browser(former) = holder {
                     let previous_cookie = self.presented.map(|presented| presented.hash);
-                    browser = Browser { cookie, previous_cookie, ..*former };
+                    browser = Browser {
+                        cookie: Some(cookie),
+                        previous_cookie,
+                        replacements: 0,
+                        ..*former
+                    };
                 }
             }
             Some(former) => {
@@ -131,7 +148,7 @@ impl BrowserLogin {
         let matches = |session: &Session, browser: &Browser| {
             let is_recent = context.now.since(session.authenticated) <= PREVIOUS_COOKIE_GRACE;
             let is_repeated = is_recent && user == new_user;
-            browser.cookie == hash || (is_repeated && browser.previous_cookie == Some(hash))
+            browser.cookie == Some(hash) || (is_repeated && browser.previous_cookie == Some(hash))
         };
         let timeouts = Timeouts::of(&context.view(), user)?;
         Ok(context.get::<Session>((user, session))?.filter(|session| {
@@ -141,30 +158,60 @@ impl BrowserLogin {
     }
 }
 
-/// Ends all sessions of the current user after a change of the password, and continues the browser's login in a new one.
-///
-/// Invariant: a copy of the old cookie retains nothing. The new id also rejects its requests that are in progress.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReplaceBrowserSession {
-    /// Id of the new session.
+/// The replacement of a browser's cookie: the values that the proposer generates.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewCookie {
+    /// New id of the browser's session.
     pub session: SessionId,
     /// Hash of the new cookie's secret.
-    pub cookie: SecretHash,
+    pub hash: SecretHash,
+    /// Hash of the cookie that has authenticated the request.
+    pub presented: Option<SecretHash>,
 }
 
-impl Command for ReplaceBrowserSession {
-    const NAME: &'static str = "sessions.replace_browser_session";
-    type Reply = ();
-
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        let (mut user, former, now) = (context.user()?, context.session()?, context.now);
-        former.as_browser().ok_or(Rejection::InvalidToken)?;
-        end::end_all(context, &mut user, None, EndReason::PasswordChanged)?;
-        let holder = Holder::Browser(Box::new(Browser::new(self.cookie, now)));
-        let session = Session { id: self.session, holder, created: now, ..former };
-        start::admit(context, &mut user, &session, 1)?;
+impl NewCookie {
+    /// Moves the login of the current session's browser, if there is one, to a new session. That has a cookie only if the
+    /// request has presented the former one. Returns the id that the current session has now. The caller saves the user.
+    ///
+    /// Invariant: a copy of the former cookie retains nothing. The new id also rejects its requests that are in progress.
+    pub(crate) fn replace(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        user: &mut User,
+        reason: EndReason,
+    ) -> Result<SessionId, ApplyError> {
+        let current = context.session()?;
+        // A login may have replaced the cookie while the request was in progress.
+        if self.presented.is_some() && current.cookie() != self.presented {
+            return Err(Rejection::SessionRevoked.into());
+        }
+        let current_id = current.id;
+        let mut former = current.read_browser(&context.view())?.unwrap_or(current);
+        let applications = former.applications(&context.view())?;
+        let browser = match &mut former.holder {
+            Holder::Browser(browser) if browser.cookie.is_some() => Browser {
+                cookie: (self.presented.is_some() && browser.replacements < MAX_REPLACEMENTS)
+                    .then_some(self.hash),
+                previous_cookie: None,
+                replacements: browser.replacements.saturating_add(1),
+                visited: browser.visited,
+                applications: std::mem::take(&mut browser.applications),
+            },
+            _ => return Ok(current_id),
+        };
+        end::end(context, user, &former, reason)?;
+        for mut application in applications {
+            if let Holder::Application { browser } = &mut application.holder {
+                *browser = self.session;
+                application.save(context)?;
+            }
+        }
+        let current_id = if current_id == former.id { self.session } else { current_id };
+        let holder = Holder::Browser(Box::new(browser));
+        let session = Session { id: self.session, holder, created: context.now, ..former };
+        start::admit(context, user, &session, u32::MAX)?;
         session.save(context)?;
-        Ok(user.save(context)?)
+        Ok(current_id)
     }
 }
 
@@ -226,6 +273,11 @@ impl Session {
             Holder::Browser(browser) => Some(browser),
             _ => None,
         }
+    }
+
+    /// Hash of the secret of the session's cookie, if it has one.
+    pub fn cookie(&self) -> Option<SecretHash> {
+        self.as_browser()?.cookie
     }
 
     /// Id of the browser's session to which this one belongs.

@@ -10,7 +10,7 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{LOGGED_OUT, REVOKED, Session, refresh};
+use super::{LOGGED_OUT, NewCookie, REVOKED, Session, refresh};
 use crate::capability;
 use crate::capability::organizations::{Timeouts, access};
 use crate::capability::users::User;
@@ -107,9 +107,11 @@ pub struct Revoke {
     pub session: SessionId,
 }
 
-/// Ends all sessions of the current user, except the current one and its browser's.
+/// Ends all sessions of the current user, except the current one and its browser's, and replaces the cookie.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RevokeOthers;
+pub struct RevokeOthers {
+    pub cookie: NewCookie,
+}
 
 /// Ends a session that has expired, before a response reports it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -205,7 +207,8 @@ impl Command for RevokeOthers {
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
-        let (mut user, (_, session)) = (context.user()?, context.user_session()?);
+        let mut user = context.user()?;
+        let session = self.cookie.replace(context, &mut user, EndReason::Revoked)?;
         let ended = end_all(context, &mut user, Some(session), EndReason::Revoked)?;
         subject_index::revoke_tokens(context, &user)?;
         user.save(context)?;

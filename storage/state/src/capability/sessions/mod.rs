@@ -10,9 +10,7 @@ mod transfer;
 
 use serde::{Deserialize, Serialize};
 
-pub use browser::{
-    Browser, BrowserLogin, Holder, PresentedCookie, RecordVisit, ReplaceBrowserSession,
-};
+pub use browser::{Browser, BrowserLogin, Holder, NewCookie, PresentedCookie, RecordVisit};
 pub use end::{EndAll, EndReason, EndedSession, Expire, LogOut, Revoke, RevokeOthers};
 pub(crate) use end::{end_all, end_restricted, revoke};
 pub use refresh::{PREDECESSOR_GRACE, Refresh, RefreshedSession, Rotation};
@@ -50,7 +48,6 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Transfer>(),
         CommandType::of::<SelectOrganization>(),
         CommandType::of::<RecordVisit>(),
-        CommandType::of::<ReplaceBrowserSession>(),
     ],
     records: &[RecordType::of::<Session>(), RecordType::of::<EndedSession>()],
     tokens: &[TokenType::of::<SessionTransfer>()],

@@ -156,7 +156,7 @@ fn live_session(
     Ok(session)
 }
 
-/// The session that a refresh token may log out: with its current token, or with the predecessor after a lost response.
+/// The session that a refresh token may log out: with its current token, or with the predecessor in its grace period.
 ///
 /// Invariant: the token of an ended session and an older token reach no other session of the browser.
 pub(super) fn session_to_log_out(
@@ -164,7 +164,9 @@ pub(super) fn session_to_log_out(
     token: &PresentedToken,
 ) -> Result<Session, ApplyError> {
     let session = live_session(context, token)?;
-    let predecessor = session.rotation.as_ref().map(|rotation| rotation.predecessor);
+    let rotation = session.rotation.as_ref();
+    let recent = rotation.filter(|rotation| context.now.distance(rotation.at) <= PREDECESSOR_GRACE);
+    let predecessor = recent.map(|rotation| rotation.predecessor);
     if session.token != token.hashes && predecessor != Some(token.hashes.secret) {
         return revoke_reused(context, &session);
     }

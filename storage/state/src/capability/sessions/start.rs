@@ -7,6 +7,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{AccessGrant, BrowserLogin, CREATED, Claims, Holder, Method, Session, end};
+use crate::capability::device_tokens::{self, DeviceTokenHashes};
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::users::{Profile, Status, User};
 use crate::command::{ApplyError, Rejection, Reply};
@@ -21,6 +22,7 @@ pub struct NewSession {
     pub device: DeviceId,
     /// Digest of the device's fingerprint or, without one, of its user agent.
     pub fingerprint: [u8; 16],
+    pub device_token: DeviceTokenHashes,
     /// Address and user agent of the client.
     pub origin: Origin,
     /// Hashes of its first refresh token.
@@ -45,6 +47,8 @@ pub struct StartedSession {
     /// The user who logged in.
     pub profile: Profile,
     pub device: DeviceId,
+    /// True if the login has issued a device token.
+    pub has_device_token: bool,
     /// The claims of the access token.
     pub claims: Claims,
     /// True if the owner of the address has taken over the account, which has removed the password.
@@ -106,9 +110,16 @@ pub(crate) fn start(
     }
     let claims = session.claims(context, &new.access)?;
     session.save(context)?;
+    let has_device_token = device_tokens::issue(context, &session, new.device, new.device_token)?;
     user.profile.last_active = context.now;
     let password_removed = std::mem::take(&mut user.password_removed) && user.password.is_none();
-    Ok(StartedSession { profile: user.profile.clone(), device, claims, password_removed })
+    Ok(StartedSession {
+        profile: user.profile.clone(),
+        device,
+        has_device_token,
+        claims,
+        password_removed,
+    })
 }
 
 /// Counts a new session within the limit of its user. The caller saves both.

@@ -114,6 +114,13 @@ impl SessionTransfer {
         user.profile.last_active = now;
         user.save(context)?;
         let (claims, device) = (session.claims(context, &new.access)?, session.device);
-        Ok(StartedSession { profile: user.profile, device, claims, password_removed: false })
+        // A copied cookie must not yield device tokens.
+        Ok(StartedSession {
+            profile: user.profile,
+            device,
+            has_device_token: false,
+            claims,
+            password_removed: false,
+        })
     }
 }

@@ -9,6 +9,7 @@ use super::{
     Changes, EmailOwner, NewUser, Profile, Status, SuspendedBy, UPDATED, User, reactivate, suspend,
 };
 use super::{erasure, search};
+use crate::capability::device_tokens;
 use crate::capability::organizations::{self, suspensions};
 use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::{self, Lockout};
@@ -195,6 +196,7 @@ impl Command for UpdateAccount {
         }
         if let Some(phc) = self.password {
             user.set_password(phc, context.now);
+            device_tokens::end_all(context, self.user);
             passwords::unlock(context, &user)?;
             context.record(PendingEvent::new(passwords::CHANGED, self.user));
             sessions::end_all(context, &mut user, None, EndReason::PasswordChanged)?;

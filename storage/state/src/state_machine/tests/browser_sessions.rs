@@ -4,8 +4,8 @@ use janua_base::pkce::Proof;
 
 use super::*;
 use crate::capability::sessions::{
-    Browser, BrowserLogin, EndReason, EndedSession, Holder, LogOut, PresentedCookie, RecordVisit,
-    ReplaceBrowserSession, Revoke, RevokeOthers, Session, Transfer,
+    Browser, BrowserLogin, EndReason, EndedSession, Holder, LogOut, NewCookie, PresentedCookie,
+    RecordVisit, Revoke, RevokeOthers, Session, Transfer,
 };
 use crate::capability::upstream::{FlowOutcome, RedeemCode};
 
@@ -29,7 +29,7 @@ impl World {
     pub(super) fn keep_in_browser(&mut self, number: u8) {
         let key = (user(number), session(number));
         let (cookie, visited) = (secret(0, number), self.now);
-        let browser = Browser { cookie, previous_cookie: None, visited, applications: Vec::new() };
+        let browser = Browser::new(cookie, visited);
         let holder = Holder::Browser(Box::new(browser));
         let kept = Session { holder, ..self.get::<Session>(key).expect("a session") };
         self.change(|context| Ok(context.put::<Session>(key, &kept)?));
@@ -88,9 +88,7 @@ fn each_end_of_a_session_reaches_exactly_its_dependents() {
         ("logout elsewhere", request(within(4), &LogOut { token: None }), vec![1, 2, 3]),
         ("revoked application", revoke(2), vec![1, 3, 4]),
         ("revoked browser", revoke(1), vec![4]),
-        ("others of an application", request(within(2), &RevokeOthers), vec![1, 2]),
-        ("others of the browser", request(within(1), &RevokeOthers), vec![1]),
-        ("others of another device", request(within(4), &RevokeOthers), vec![4]),
+        ("others of another device", request(within(4), &revoke_others()), vec![4]),
     ] {
         let mut world = World::with_browser();
         world.must(end);
@@ -238,18 +236,83 @@ fn a_replaced_cookie_counts_only_for_its_user_and_for_a_minute() {
     assert_eq!(world.live_sessions(), [1, 2, 3, 4, 7]);
 }
 
+/// The requests that replace the cookie of a browser and end the other sessions.
+fn replacements(sender: u8, presented: Option<SecretHash>) -> [Request; 2] {
+    let cookie = new_cookie(presented);
+    [
+        request(within(sender), &RevokeOthers { cookie }),
+        request(within(sender), &change_password(cookie, true)),
+    ]
+}
+
+fn change_password(cookie: NewCookie, log_out_others: bool) -> passwords::SetPassword {
+    passwords::SetPassword { verified: Some(1), password: "new".into(), log_out_others, cookie }
+}
+
+fn cookie_of(world: &World, number: u8) -> Option<SecretHash> {
+    world.get::<Session>((user(1), session(number))).expect("a session").cookie()
+}
+
 #[test]
 fn a_replaced_browser_session_leaves_nothing_to_a_copy_of_its_cookie() {
+    for replace in replacements(1, Some(secret(0, 1))) {
+        let mut world = World::with_browser();
+        let (code, new) = (secret(1, 9), new_login(6, temporary(6)));
+        let transfer = Transfer { code, challenge: None };
+        world.must(request(within(1), &transfer));
+        world.pass(Duration::from_secs(1));
+        world.must(replace);
+        assert_eq!((world.live_sessions(), cookie_of(&world, 99)), (vec![99], Some(secret(0, 99))));
+        assert_eq!(world.propose_as(within(1), transfer), Err(Rejection::SessionRevoked));
+        assert!(world.propose(RedeemCode { code, proof: Proof::None, new }).is_err());
+        assert_eq!(world.open_application(99, new_session(7)).claims.authenticated, START);
+    }
+}
+
+#[test]
+fn the_request_of_an_application_leaves_its_browser_without_a_cookie() {
+    for replace in replacements(2, None) {
+        let mut world = World::with_browser();
+        world.must(replace);
+        assert_eq!((world.live_sessions(), cookie_of(&world, 99)), (vec![2, 99], None));
+        world.must(request(within(2), &LogOut { token: None }));
+        assert!(world.live_sessions().is_empty());
+    }
     let mut world = World::with_browser();
-    let (code, new) = (secret(1, 9), new_login(6, temporary(6)));
-    let transfer = Transfer { code, challenge: None };
-    world.must(request(within(1), &transfer));
-    world.pass(Duration::from_secs(1));
-    let replace = ReplaceBrowserSession { session: session(9), cookie: secret(0, 9) };
-    assert_eq!(world.propose_as(within(2), replace.clone()), Err(Rejection::InvalidToken));
-    world.must(request(within(1), &replace));
-    assert_eq!(world.live_sessions(), [9]);
-    assert_eq!(world.propose_as(within(1), transfer), Err(Rejection::SessionRevoked));
-    assert!(world.propose(RedeemCode { code, proof: Proof::None, new }).is_err());
-    assert_eq!(world.open_application(9, new_session(7)).claims.authenticated, START);
+    assert_eq!(world.propose_as(within(2), change_password(new_cookie(None), false)), Ok(0));
+    assert_eq!((world.live_sessions(), cookie_of(&world, 99)), (vec![2, 3, 4, 99], None));
+}
+
+#[test]
+fn a_held_request_obtains_no_cookie_after_a_further_login() {
+    let mut world = World::with_browser();
+    world.log_in_on_page(1, 5, (1, 1));
+    let held = RevokeOthers { cookie: new_cookie(Some(secret(0, 1))) };
+    assert_eq!(world.propose_as(within(1), held), Err(Rejection::SessionRevoked));
+}
+
+#[test]
+fn one_login_yields_at_most_ten_new_cookies() {
+    let mut world = World::with_browser();
+    let mut current = 1;
+    for next in 10..=20 {
+        let presented = Some(cookie_of(&world, current).expect("a cookie"));
+        let cookie = NewCookie { session: session(next), hash: secret(0, next), presented };
+        world.must(request(within(current), &RevokeOthers { cookie }));
+        current = next;
+    }
+    assert_eq!(cookie_of(&world, current), None);
+}
+
+#[test]
+fn the_previous_refresh_token_logs_the_browser_out_only_in_its_grace_period() {
+    for (seconds, result, left) in
+        [(10, Ok(()), vec![4]), (11, Err(Rejection::TokenUsed), vec![1, 3, 4])]
+    {
+        let mut world = World::with_browser();
+        let log_out = LogOut { token: Some(world.presented(2)) };
+        assert!(world.refresh(2, 12).is_ok());
+        world.pass(Duration::from_secs(seconds));
+        assert_eq!((world.propose(log_out), world.live_sessions()), (result, left));
+    }
 }

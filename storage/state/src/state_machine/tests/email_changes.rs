@@ -5,7 +5,7 @@ use super::mails::{confirm_as, limit, mail, outgoing};
 use super::*;
 use crate::capability::email_verification::{Confirm, Confirmation, RequestChange};
 use crate::capability::limits::Bucket;
-use crate::capability::sessions::{Revoke, RevokeOthers};
+use crate::capability::sessions::Revoke;
 use crate::capability::users::EndSessions;
 use crate::outbox::Channel;
 
@@ -93,7 +93,7 @@ fn a_requested_address_is_not_confirmed_after_another_session_was_ended() {
             update_account(|update| update.password = Some("new".into())),
         ),
         ("the end of the session", request(acting(1), &Revoke { session: session(2) })),
-        ("the end of the others", request(acting(1), &RevokeOthers)),
+        ("the end of the others", request(acting(1), &revoke_others())),
         ("the end of all", request(Principal::Operator, &EndSessions { user: user(1) })),
     ] {
         let mut world = World::new();

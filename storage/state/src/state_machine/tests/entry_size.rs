@@ -11,7 +11,6 @@ use crate::capability::roles::{CustomRoleId, RoleId, SystemRole};
 use crate::capability::scim::{
     Change, ContinueGroup, GroupData, GroupId, GroupMember, Scope, UserGroup, Write,
 };
-use crate::capability::sessions::RevokeOthers;
 use crate::capability::users::Delete;
 use crate::event::Detail;
 
@@ -273,7 +272,7 @@ fn very_many_tokens_are_revoked_at_once_and_removed_in_steps() {
         may_sign_up: false,
     };
     (0..3000).for_each(|number| world.issue(hash(number), &link));
-    world.propose_as(acting(1), RevokeOthers).expect("a revocation");
+    world.propose_as(acting(1), revoke_others()).expect("a revocation");
     let remaining = (0..3000).map(hash).find(|hash| world.get::<OneTimeToken>(*hash).is_some());
     let remaining = remaining.expect("a token that a later step removes");
     world.change(|context| {

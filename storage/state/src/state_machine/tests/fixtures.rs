@@ -113,7 +113,10 @@ fn all(number: u8) -> Vec<Request> {
 
 pub(super) fn set_password(log_out_others: bool) -> Request {
     let (verified, password) = (Some(1), "new".into());
-    request(acting(1), &SetPassword { verified, password, log_out_others })
+    request(
+        acting(1),
+        &SetPassword { verified, password, log_out_others, cookie: new_cookie(None) },
+    )
 }
 
 pub(super) fn reset() -> Request {
@@ -204,6 +207,7 @@ impl World {
         self.keep_in_browser(number);
         self.must_all(all(number));
         let first_factor = FirstFactor {
+            device_token: None,
             user: user(number),
             method: Method::Password,
             guesses: 0,

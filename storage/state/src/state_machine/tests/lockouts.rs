@@ -65,7 +65,12 @@ fn a_failed_attempt_that_a_node_repeats_is_counted_once() {
         let (digest, request) = ([number; 32], [0; 32]);
         world.idempotency_keys =
             vec![IdempotencyKey { digest, request, retention: Retention::Node }];
-        world.propose(RecordFailedLogin { email: email(1), user: Some(user(1)), policy: POLICY })
+        world.propose(RecordFailedLogin {
+            email: email(1),
+            user: Some(user(1)),
+            device_token: None,
+            policy: POLICY,
+        })
     };
     for number in 1..=5 {
         // The last of them is the one that locks the address.

@@ -5,6 +5,7 @@ mod administrators;
 mod api_keys;
 mod browser_sessions;
 mod cluster;
+mod device_tokens;
 mod email_changes;
 mod entry_size;
 mod erasure;

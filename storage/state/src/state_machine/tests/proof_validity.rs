@@ -9,7 +9,7 @@ use super::fixtures::{
 use super::*;
 use crate::capability::passkeys::Remove;
 use crate::capability::phones::{PhoneCode, SentCodes};
-use crate::capability::sessions::{EndedSession, Revoke, RevokeOthers, Session};
+use crate::capability::sessions::{EndedSession, Revoke, Session};
 use crate::capability::upstream::{FlowOutcome, RedeemCode, Unlink};
 use crate::capability::users::{Action, Changes, DeleteOwnAccount, EndSessions, Manage, Update};
 use crate::outbox::Channel;
@@ -63,7 +63,7 @@ fn a_proof_ends_with_every_change_that_concerns_it() {
         ("another address", nothing, update_account(|update| update.email = Some(email(3)))),
         ("a suspension", suspended, manage(Action::Reactivate)),
         ("the end of all sessions", nothing, end_sessions),
-        ("the end of the others", nothing, request(acting(1), &RevokeOthers)),
+        ("the end of the others", nothing, request(acting(1), &revoke_others())),
         ("a removed passkey", with_a_passkey, remove),
         ("an unlinked provider", with_a_link, unlink),
         ("a login of the owner by a provider", verified, log_in_with_provider()),

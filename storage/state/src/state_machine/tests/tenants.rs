@@ -136,7 +136,8 @@ fn the_erasure_of_a_tenant_removes_all_its_records_and_no_others() {
         world.register(number).expect("a user");
     }
     let other = TenantNumber(17);
-    let failed = RecordFailedLogin { email: email(0), user: None, policy: POLICY };
+    let failed =
+        RecordFailedLogin { email: email(0), user: None, device_token: None, policy: POLICY };
     assert_eq!(world.propose_for(other, failed), Err(Rejection::InvalidCredentials));
     let kept = world.count_under(&record::all_of(other));
     assert!(kept > 0);

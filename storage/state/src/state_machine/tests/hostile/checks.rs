@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::capability::organizations::{Leave, Member};
-use crate::capability::sessions::{RevokeOthers, SelectOrganization};
+use crate::capability::sessions::SelectOrganization;
 use crate::event::Personal;
 
 /// Number of everything that the checks create.
@@ -60,7 +60,10 @@ fn stranger_has_no_access(model: &mut Model, id: UserId) -> Result<(), Finding> 
     require(password.is_none(), "the stranger knows the password")?;
     for session in model.hostile.sessions.clone() {
         if matches!(session, Principal::User { user, .. } if user == id) {
-            require(model.send(session, RevokeOthers).is_none(), "the stranger acts as the user")?;
+            require(
+                model.send(session, revoke_others()).is_none(),
+                "the stranger acts as the user",
+            )?;
         }
     }
     Ok(())

@@ -60,6 +60,6 @@ fn a_removed_domain_signs_in_to_none_of_its_former_accounts() {
     world.set_up(1, RemoveDomain { domain: "acme1.example".into() });
     assert_eq!(world.view().identities_of(user(5)).expect("no fault"), []);
     assert_eq!(world.enter(6, employee(1, "alice")).err(), Some(Rejection::AddressNotManaged));
-    let earlier = world.propose_as(acting(5), sessions::RevokeOthers);
+    let earlier = world.propose_as(acting(5), revoke_others());
     assert_eq!(earlier, Err(Rejection::RestrictedSession), "a session from before the removal");
 }

@@ -5,7 +5,7 @@ use super::super::fixtures::{enable, enroll};
 use super::*;
 use crate::capability::mfa::{self, VerifySecondFactor};
 use crate::capability::organizations::{AddMember, Leave, RemoveMember};
-use crate::capability::sessions::{LogOut, RevokeOthers, SelectOrganization, Session};
+use crate::capability::sessions::{LogOut, SelectOrganization, Session};
 use crate::capability::upstream::LinkIdentity;
 use crate::capability::users::DeleteOwnAccount;
 use crate::permission::Permissions;
@@ -69,7 +69,7 @@ fn the_session_of_a_guest_acts_only_in_the_organization_of_its_connection() {
     assert_eq!(world.select(restricted(), 1), Ok(()));
     assert_eq!(world.select(restricted(), 2), Err(Rejection::RestrictedSession));
     for denied in [
-        request(restricted(), &RevokeOthers),
+        request(restricted(), &revoke_others()),
         request(restricted(), &DeleteOwnAccount { verified: Some(1) }),
         request(restricted(), &Leave { organization: organization(2) }),
     ] {
