@@ -128,7 +128,7 @@ def test_old_keys_are_used_while_the_server_hangs(operator: JanuaClient, monkeyp
     assert network.paths.count("/.well-known/jwks.json") <= 3
 
 
-def test_an_unknown_key_waits_for_the_next_load_and_forged_tokens_share_it(operator: JanuaClient) -> None:
+def test_forged_tokens_fail_at_once_share_one_load_and_delay_no_rotation(operator: JanuaClient) -> None:
     def forge(number: int) -> None:
         header = base64.urlsafe_b64encode(json.dumps({"kid": str(number)}).encode()).decode().rstrip("=")
         with pytest.raises(InvalidTokenError, match="no such key"):
@@ -136,11 +136,19 @@ def test_an_unknown_key_waits_for_the_next_load_and_forged_tokens_share_it(opera
 
     janua, network, tenant = new_tenant(operator)
     janua.verify_access_token(new_session(janua).access_token)
-    operator.admin.tenants.rotate_signing_key(tenant)
-    janua.verify_access_token(new_session(janua).access_token)
     with ThreadPoolExecutor(50) as threads:
         list(threads.map(forge, range(50)))
-    assert network.paths.count("/.well-known/jwks.json") <= 4
+    forge(50)
+    assert network.paths.count("/.well-known/jwks.json") == 2
+    for _ in range(2):
+        operator.admin.tenants.rotate_signing_key(tenant)
+        janua.verify_access_token(new_session(janua).access_token)
+
+
+def test_a_token_with_a_critical_extension_is_rejected(janua: JanuaClient) -> None:
+    header = base64.urlsafe_b64encode(b'{"kid":"1","crit":["b64"],"b64":true}').decode().rstrip("=")
+    with pytest.raises(InvalidTokenError, match="critical"):
+        janua.verify_access_token(f"{header}.e30.AAAA")
 
 
 def test_errors_can_be_pickled_and_copied(janua: JanuaClient) -> None:

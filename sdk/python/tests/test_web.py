@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Annotated, Any
 
 import django
+import httpx
 import pytest
 from conftest import API_KEY, PASSWORD, URLS, new_address
 from django.conf import settings
@@ -84,6 +85,18 @@ def test_a_session_is_checked_and_its_cookie_is_never_cached(
     assert new_browser().get("/public", headers=headers).headers["Cache-Control"] == "private, no-store"
     SERVER.users.revoke_sessions(user)
     assert new_browser().get("/public", headers=headers).status_code == 401
+
+
+def test_a_visitor_at_a_rate_limit_occupies_no_worker(monkeypatch: pytest.MonkeyPatch) -> None:
+    (_, headers), requests = signed_in(), []
+
+    def reject(_: object, request: httpx.Request) -> httpx.Response:
+        requests.append(request)
+        return httpx.Response(429, headers={"Retry-After": "4"})
+
+    monkeypatch.setattr(httpx.HTTPTransport, "handle_request", reject)
+    assert Client().post("/auth/switch?organizationId=org_none", headers=headers).status_code == 503
+    assert len(requests) == 1
 
 
 def test_the_cache_of_django_stores_no_page_of_a_user() -> None:

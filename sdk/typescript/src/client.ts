@@ -25,7 +25,7 @@ import { type CallOptions, Transport, type TransportOptions } from './transport.
 import { keepWatching } from './watch.js';
 import { createCredential, getCredential, type PasskeyDialog } from './webauthn.js';
 
-/** Time limit of a request for the keys. Tokens with unknown keys wait for it. */
+/** Time limit of a request for the keys. Only the first tokens wait for so long. */
 const KEYS_TIMEOUT = 5_000;
 
 export interface ClientOptions extends TransportOptions {
@@ -218,6 +218,8 @@ export class JanuaClient {
     const options = {
       maxRetries: this.#transport.baseUrls.length - 1,
       timeout: KEYS_TIMEOUT,
+      retriesRateLimit: false,
+      // With this header, the request does not count for a secret key.
       headers: { 'Cache-Control': 'no-cache' },
     };
     return this.#transport.send({ method: 'GET', path: '/.well-known/jwks.json' }, read, options);

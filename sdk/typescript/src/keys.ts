@@ -1,74 +1,90 @@
-import { sleep } from './timing.js';
-
 export type Jwk = JsonWebKey & { kid: string };
 
 /** Age from which the keys are loaded again. */
 const MAX_AGE = 300_000;
 
-/** Longest time that a token with a cached key waits for that load. */
-const MAX_WAIT = 500;
+/** Limit of the loads for one cause. */
+class Throttle {
+  readonly #interval: number;
+  readonly #maxWait: number;
+  #startedAt = -Infinity;
+  /** Ends with the last load, or `maxWait` after its start. */
+  running?: Promise<void>;
+
+  constructor({ interval, maxWait }: { interval: number; maxWait: number }) {
+    this.#interval = interval;
+    this.#maxWait = maxWait;
+  }
+
+  /** Starts a load if one is permitted now. A clock that was set back does not extend the interval. */
+  start(load: () => Promise<void>): Promise<void> | undefined {
+    if (Math.abs(Date.now() - this.#startedAt) < this.#interval) return undefined;
+    this.#startedAt = Date.now();
+    return (this.running = new Promise((resolve) => {
+      const timer = setTimeout(resolve, this.#maxWait);
+      load().then(() => (clearTimeout(timer), resolve()));
+    }));
+  }
+
+  reset(): void {
+    this.#startedAt = -Infinity;
+  }
+}
 
 /**
- * Time between two loads. It doubles while loads follow each other, so forged tokens cause about 360 requests an hour.
- * The limit of an API key is 1,000 by default.
+ * Cache of the public keys of a tenant.
+ *
+ * Invariant: a token waits only for a running load, never for the next permitted one.
  */
-const MIN_INTERVAL = 1_000;
-const MAX_INTERVAL = 10_000;
-
-/** Cache of the public keys of a tenant. */
 export class KeyCache {
   readonly #request: () => Promise<Jwk[]>;
   #keys?: Jwk[];
   #failure?: unknown;
   #loadedAt = 0;
-  #startedAt = -Infinity;
-  #interval = 0;
-  /** The load that waits for its time, and the one whose request is running. */
-  #next?: Promise<void>;
-  #running?: Promise<void>;
+  /** Number of started loads, and the number of the one that has returned the keys. */
+  #loads = 0;
+  #version = 0;
+  #firstLoad?: Promise<void>;
+  /** The next key of the tenant has its own limit, so tokens with arbitrary ids do not delay a rotation. */
+  readonly #forSuccessor = new Throttle({ interval: 2_000, maxWait: 1_500 });
+  readonly #forOthers = new Throttle({ interval: 10_000, maxWait: 500 });
 
   constructor(request: () => Promise<Jwk[]>) {
     this.#request = request;
   }
 
-  /** Returns a key, or `undefined` if the tenant does not publish it. */
+  /** Returns a key, or `undefined` if it is unknown. */
   async find(kid: string): Promise<Jwk | undefined> {
     const cached = () => this.#keys?.find((key) => key.kid === kid);
-    if (!cached()) {
-      // A running request may be older than the key, so only a later one proves that the key does not exist.
-      const later = this.#next;
-      await this.#running;
-      if (!cached()) await (later ?? this.#schedule());
-    } else if (Math.abs(Date.now() - this.#loadedAt) > MAX_AGE && !this.#next && !this.#running && !this.#delay()) {
-      await Promise.race([this.#schedule(), sleep(MAX_WAIT)]);
+    if (!this.#keys) {
+      await (this.#firstLoad ??= this.#load().finally(() => (this.#firstLoad = undefined)));
+      if (!this.#keys) throw this.#failure;
+    } else if (!cached()) {
+      const throttle = isSuccessor(kid, this.#keys) ? this.#forSuccessor : this.#forOthers;
+      await (throttle.start(() => this.#load()) ?? throttle.running);
+      // A genuine key does not count.
+      if (cached()) throttle.reset();
+    } else if (Math.abs(Date.now() - this.#loadedAt) > MAX_AGE) {
+      await this.#forOthers.start(() => this.#load());
     }
-    if (!this.#keys) throw this.#failure;
     return cached();
   }
 
-  /** Returns the time until the next permitted load. A clock that was set back does not extend it. */
-  #delay(): number {
-    return Math.max(0, this.#interval - Math.abs(Date.now() - this.#startedAt));
-  }
-
-  #schedule(): Promise<void> {
-    const delay = this.#delay();
-    return (this.#next ??= Promise.resolve(delay ? sleep(delay) : undefined).then(() => {
-      this.#next = undefined;
-      return (this.#running = this.#load().finally(() => (this.#running = undefined)));
-    }));
-  }
-
   async #load(): Promise<void> {
-    const isFrequent = Date.now() - this.#startedAt < 3 * MAX_INTERVAL;
-    this.#interval = isFrequent ? Math.min(2 * this.#interval, MAX_INTERVAL) : MIN_INTERVAL;
-    this.#startedAt = Date.now();
+    const version = ++this.#loads;
     try {
-      this.#keys = await this.#request();
-      this.#loadedAt = Date.now();
+      const keys = await this.#request();
+      // A late response must not restore a revoked key.
+      if (version > this.#version) [this.#keys, this.#version, this.#loadedAt] = [keys, version, Date.now()];
     } catch (error) {
       // An unavailable server does not invalidate its keys.
       this.#failure = error;
     }
   }
+}
+
+/** True if an id of the form `tenant.number.tag` has the number after the newest key. */
+function isSuccessor(kid: string, keys: Jwk[]): boolean {
+  const parts = keys.map((key) => String(key.kid).split('.'));
+  return kid.startsWith(`${parts[0]?.[0]}.${Math.max(...parts.map(([, number]) => Number(number))) + 1}.`);
 }

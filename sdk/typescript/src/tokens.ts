@@ -54,8 +54,9 @@ export async function verifyToken(
   { audience, issuer, allowRestricted }: ExpectedClaims = {},
 ): Promise<AccessTokenClaims> {
   const [header = '', payload = '', signature = '', ...rest] = String(token).split('.');
-  const kid = parse<{ kid?: unknown } | null>(header)?.kid;
+  const { kid, crit } = parse<{ kid?: unknown; crit?: unknown } | null>(header) ?? {};
   if (rest.length > 0 || typeof kid !== 'string') throw invalid('The access token is malformed');
+  if (crit !== undefined) throw invalid('The access token has a critical extension');
   const jwk = await keys.find(kid);
   const algorithm = ALGORITHMS[jwk?.alg ?? ''];
   if (!jwk || !algorithm) throw invalid('The key of the access token is unknown');

@@ -18,6 +18,8 @@ export interface TransportOptions {
   organizationId?: string;
   /** Maximum number of repetitions after a failed connection, a rate limit or an unavailable server; 4 by default. */
   maxRetries?: number;
+  /** With `false`, a request fails at a rate limit instead of waiting. */
+  retriesRateLimit?: boolean;
   /** Time limit of one attempt in milliseconds; 30 seconds by default. */
   timeout?: number;
   /** Replacement for the global `fetch`. */
@@ -96,6 +98,7 @@ export class Transport {
         if (attempt >= (options.maxRetries ?? 4) || !isTemporary(error) || delay > MAX_DELAY) throw error;
 
         if (error.status === 429) {
+          if (options.retriesRateLimit === false) throw error;
           await sleep(delay, options.signal);
           continue;
         }

@@ -111,16 +111,19 @@ test('old keys are used while the server hangs, and replaced when it responds', 
   while (await responding.janua.verifyAccessToken(revoked).catch(() => false)) await sleep(50);
 });
 
-test('an unknown key waits for the next load, and forged tokens share one request', async () => {
+test('forged tokens fail at once, share one request, and delay no rotation', async () => {
   const keys = await verifier();
   await keys.janua.verifyAccessToken(await keys.newToken());
   const forged = (kid) => `${Buffer.from(JSON.stringify({ kid })).toString('base64url')}.e30.AAAA`;
   const flood = Array.from({ length: 500 }, (_, index) => keys.janua.verifyAccessToken(forged(`key ${index}`)));
   await Promise.all(flood.map((one) => assert.rejects(one, { code: 'invalid_token' })));
+  await assert.rejects(keys.janua.verifyAccessToken(forged('later')), { code: 'invalid_token' });
   assert.equal(keys.loads, 2);
-  await operator.admin.tenants.rotateSigningKey(keys.id);
-  await keys.janua.verifyAccessToken(await keys.newToken());
-  assert.equal(keys.loads, 3);
+  for (const loads of [3, 4]) {
+    await operator.admin.tenants.rotateSigningKey(keys.id);
+    await keys.janua.verifyAccessToken(await keys.newToken());
+    assert.equal(keys.loads, loads);
+  }
 });
 
 test('an empty token does not act as the server', () => {

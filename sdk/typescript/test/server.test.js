@@ -48,6 +48,30 @@ test('a check passes during an outage, but not at a rate limit', async (context)
   assert.equal((await open()).status, 503);
 });
 
+test('the requests of a visitor leave the limit of the secret key to the application', async () => {
+  const key = { name: 'App', type: 'secret', scopes: ['users:read'], rateLimit: '1/day' };
+  const apiKey = (await createAuth(settings).client.apiKeys.create(key)).key;
+  const { auth, agent } = await signedIn({ apiKey, checkInterval: 0 });
+  const post = async (sender, route) => (await sender.request(`${appUrl}/auth/${route}`, { method: 'POST' })).status;
+  for (let count = 0; count < 3; count++) assert.equal(await post(agent, 'switch?organizationId=org_none'), 404);
+  for (let count = 0; count < 3; count++) {
+    assert.equal(await post(agent.copy(), 'logout'), 303);
+    assert.equal((await agent.copy().request(`${appUrl}/dashboard`)).status, 303);
+  }
+  await assert.rejects(auth.client.verifyAccessToken('eyJraWQiOiJ4In0.e30.AAAA'), { code: 'invalid_token' });
+  await auth.client.request('GET /users', {});
+});
+
+test('a visitor at a rate limit does not wait', async (context) => {
+  context.mock.method(console, 'error', () => {});
+  let switches = 0;
+  const limitedFetch = async (url, init) =>
+    url.endsWith('/switch') ? (switches++, new Response(null, { status: 429 })) : fetch(url, init);
+  const { agent } = await signedIn({ fetch: limitedFetch });
+  await agent.request(`${appUrl}/auth/switch?organizationId=org_none`, { method: 'POST' });
+  assert.equal(switches, 1);
+});
+
 test('parallel requests share one refresh after the signing keys were revoked', async () => {
   let refreshes = 0;
   const countingFetch = (url, init) => ((refreshes += url.endsWith('/refresh')), fetch(url, init));

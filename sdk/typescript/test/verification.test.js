@@ -61,6 +61,11 @@ test('the token of a restricted session is accepted only on request', async () =
   assert.equal((await janua.verifyAccessToken(token, { allowRestricted: true })).restricted, true);
 });
 
+test('a token with a critical extension is rejected', async () => {
+  const header = Buffer.from(JSON.stringify({ kid: 'key', crit: ['b64'], b64: true })).toString('base64url');
+  await assert.rejects(server.verifyAccessToken(`${header}.e30.AAAA`), { code: 'invalid_token', message: /critical/ });
+});
+
 test('a received webhook is verified', async () => {
   const received = [];
   const receiver = http.createServer(async (request, response) => {

@@ -31,6 +31,7 @@ class Options:
     client_address: str | None = None
     timeout: float = 30.0
     max_retries: int = 5
+    retries_rate_limit: bool = True
 
     def __post_init__(self) -> None:
         # Without a token, the requests of a user would be those of the server.

@@ -2,6 +2,8 @@
 
 import base64
 import json
+import re
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from pydantic import AwareDatetime, Field, ValidationError
@@ -77,11 +79,20 @@ def key_id(token: str) -> str:
     except ImportError as error:
         raise ImportError('Verification of tokens needs the extra "jwt": pip install "janua[jwt]"') from error
     try:
-        return str(jwt.get_unverified_header(token)["kid"])
-    except KeyError:
-        raise InvalidTokenError("The token names no key") from None
-    except jwt.InvalidTokenError as error:
+        header = jwt.get_unverified_header(token)
+    except (jwt.InvalidTokenError, RecursionError, UnicodeError) as error:
         raise InvalidTokenError(str(error)) from error
+    if "crit" in header:
+        raise InvalidTokenError("The token has a critical extension")
+    if "kid" not in header:
+        raise InvalidTokenError("The token names no key")
+    return str(header["kid"])
+
+
+def is_successor(key_id: str, known: Iterable[str]) -> bool:
+    """True if an id of the form `tenant.number.tag` has the number after the newest known key."""
+    parts = [match for one in known if (match := re.match(r"(\w+)\.(\d+)\.", one))]
+    return bool(parts) and key_id.startswith(f"{parts[0][1]}.{max(int(part[2]) for part in parts) + 1}.")
 
 
 def verify(token: str, key: "PyJWK | None", audience: str | None) -> AccessToken:

@@ -26,7 +26,7 @@ const METHODS = new Map([
 ]);
 
 export interface AuthenticateOptions {
-  /** IP address of the visitor, from a source that the visitor cannot forge. Janua limits logins for each address. */
+  /** IP address of the visitor, from a source that the visitor cannot forge. Events and IP rules use it. */
   clientAddress?: string;
 }
 

@@ -101,8 +101,9 @@ export class Sessions {
       } catch (error) {
         // Decision: during an outage, a session lasts as long as its access token. A 429 is none: visitors can cause it.
         if (isOutage(error)) return { ...session, checkedAt: Date.now() };
-        // Only a refresh tells a revoked session from a revoked signing key.
-        if (!hasEnded(error)) throw error;
+        // Only a refresh tells a revoked session from a revoked signing key. Tokens of such a key share the limit of
+        // the application's IP address, so a 429 may hide it.
+        if (!hasEnded(error) && !isRateLimit(error)) throw error;
       }
     }
     try {
@@ -149,4 +150,8 @@ function hasEnded(error: unknown): boolean {
 
 function isOutage(error: unknown): boolean {
   return error instanceof JanuaError && (error.status < 400 || error.status >= 500);
+}
+
+function isRateLimit(error: unknown): boolean {
+  return error instanceof JanuaError && error.status === 429;
 }

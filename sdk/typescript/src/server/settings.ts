@@ -51,8 +51,10 @@ export function settingsOf({ fetch, maxRetries = 2, timeout = 5_000, ...options 
   if (!/^[\w-]+$/.test(cookieName)) throw new TypeError('cookieName may contain letters, digits, - and _');
 
   const tenantId = options.tenantId ?? (environment.JANUA_TENANT_ID || 'default');
+  const baseUrl = list(required('baseUrl', 'JANUA_URL'));
   return {
-    client: { baseUrl: list(required('baseUrl', 'JANUA_URL')), tenantId, fetch, maxRetries, timeout },
+    // A visitor can exhaust the own limit. Waiting requests would then occupy the application.
+    client: { baseUrl, tenantId, fetch, maxRetries, timeout, retriesRateLimit: false },
     apiKey: required('apiKey', 'JANUA_API_KEY'),
     origin: new URL(appUrl).origin,
     secrets,
