@@ -28,6 +28,7 @@ use crate::call::Call;
 use crate::error::{Code, Error, IN_ORGANIZATION};
 use crate::input::{Empty, Input, Schemas};
 use crate::observe::RouteMetrics;
+use crate::limits::payer::Payer;
 use crate::output::{Output, Response};
 use crate::protocol::{Protocol, Rest};
 use crate::settings::Settings;
@@ -98,6 +99,8 @@ pub struct Endpoint {
     pub allows_trailing_slash: bool,
     /// True if a secret in the body identifies the tenant.
     pub tenant_from_body: bool,
+    /// The party for which a request with a secret key counts.
+    pub(crate) payer: Payer,
     /// The media types of the body.
     pub media_types: &'static [&'static str],
     /// True if the endpoint reads a body of lines as a stream.
@@ -177,6 +180,7 @@ impl Endpoint {
             is_internal: false,
             allows_trailing_slash: false,
             tenant_from_body: false,
+            payer: Payer::Server,
             media_types: Empty::MEDIA_TYPES,
             takes_lines: Empty::TAKES_LINES,
             takes_document: false,

@@ -40,6 +40,7 @@ mod tls;
 mod upstream;
 mod users;
 mod verified_email;
+mod visitors;
 mod webhook_health;
 mod webhook_history;
 mod webhooks;

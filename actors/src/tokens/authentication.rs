@@ -67,4 +67,10 @@ impl Runtime {
         self.node().tokens.add(digest, verified.expires, now);
         Ok(verified)
     }
+
+    /// Returns the claims of a token whose signature this node has verified before. Its session may have ended.
+    pub fn verified_earlier(&self, token: &str) -> Option<VerifiedToken> {
+        let kid = key_of(token).filter(|_| self.node().tokens.contains(TokenDigest::of(token)))?;
+        VerifiedToken::read(token, &kid)
+    }
 }

@@ -13,6 +13,7 @@ use janua_http::error::{Code, Detail, Error, RESTRICTED_SESSION};
 use janua_http::fields::{FieldValue, Token};
 use janua_http::input::{Empty, Json, OptionalJson, Schemas};
 use janua_http::openapi::Tag;
+use janua_http::limits::payer::Payer;
 use janua_http::output::{Data, Done, Raw};
 use janua_http::pagination::{ListId, PageInfo};
 use janua_http::resources::Session;
@@ -40,6 +41,7 @@ fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/refresh", Access::Public, Limit::Api, refresh)
             .describes("Exchange a refresh token for a new refresh token and access token")
+            .paid_by(Payer::Session)
             // A retried request with a recently used token receives the same successor.
             .idempotent()
             .tenant_from_body()
@@ -53,6 +55,7 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(RESTRICTED_SESSION),
         post("/auth/logout", Access::Public, Limit::Revocation, log_out)
             .describes("End the session of a refresh token or of the access token")
+            .paid_by(Payer::Session)
             .tenant_from_body()
             .errors(&[
                 Code::TokenUsed,

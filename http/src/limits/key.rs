@@ -34,6 +34,8 @@ pub enum Key {
     PublishableKey(ApiKeyId, Network),
     /// A session without an API key.
     Session(SessionId),
+    /// The token or code of a [visitor](super::payer).
+    Token([u8; 16]),
     /// The client of a protocol, with any of its credentials.
     Client([u8; 16]),
     /// The client of a protocol in one network. A public client has many installations.

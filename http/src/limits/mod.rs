@@ -4,6 +4,7 @@
 pub mod counted;
 pub mod key;
 mod meter;
+pub mod payer;
 pub(crate) mod remote;
 pub mod ticks;
 
@@ -163,6 +164,9 @@ impl Limits {
         &self,
         subject: &RateLimitSubject,
     ) -> (Option<RateLimitStatus>, Result<(), Error>) {
+        if let Key::Token(_) = subject.api {
+            return self.charge("auth", self.authentication.as_ref(), &subject.api);
+        }
         let key = Key::Network(subject.tenant, subject.network);
         let of_tenant = self.charge("auth", self.authentication.as_ref(), &key);
         if of_tenant.1.is_err() {

@@ -51,8 +51,10 @@ impl TenantRef {
         let redeemed = self.propose_with(context, async {
             let records = self.0.shard.read().await?;
             let token = self.0.view(&records).get::<OneTimeToken>(code.hash())?;
+            // An unknown code causes no log entry.
+            let token = token.ok_or(Rejection::InvalidToken)?;
             // A link is bound to its session, regardless of other parameters in the request.
-            if token.is_some_and(|token| token.is::<PendingLink>()) {
+            if token.is::<PendingLink>() {
                 let caller = caller.ok_or(Rejection::AuthenticationRequired)?;
                 let link = PreparedCommand::new(&CompleteLink { code: code.hash() })?;
                 return Ok(link.in_session(caller.user(), caller.session()));

@@ -16,6 +16,7 @@ use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{self, FieldValue};
 use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
+use janua_http::limits::payer::Payer;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
@@ -74,6 +75,7 @@ fn endpoints() -> Vec<Endpoint> {
             .allows_restricted_session()
             .errors(&[Code::OrganizationNotFound, Code::LastOwner, Code::MemberProvisioned]),
         post("/organizations/{orgId}/switch", Access::Session, Limit::Api, switch)
+            .paid_by(Payer::Session)
             .describes(
                 "Select the organization of the current session, and get an access token for it",
             )

@@ -21,6 +21,7 @@ use janua_http::error::{Code, Error};
 use janua_http::fields::{self, FieldValue, RequiredName, Slug, string};
 use janua_http::input::{Empty, Json, Schemas};
 use janua_http::openapi::Tag;
+use janua_http::limits::payer::Payer;
 use janua_http::output::{self, Created, Data, Done, Raw, Tagged};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;
@@ -48,6 +49,7 @@ pub fn capability() -> Capability {
 fn endpoints() -> Vec<Endpoint> {
     vec![
         get("/.well-known/jwks.json", Access::Public, Limit::Api, jwks)
+            .paid_by(Payer::NobodyOnReload)
             .describes("Get the public keys of the tenant's access tokens (RFC 7517)")
             .sends(StatusCode::OK, "application/json", key_set),
         get("/tenants/{tenantId}/.well-known/jwks.json", Access::Service, Limit::Api, jwks_of)

@@ -9,6 +9,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::{Code, Error, RESTRICTED_SESSION};
 use janua_http::fields::{FieldValue, Token};
 use janua_http::input::Json;
+use janua_http::limits::payer::Payer;
 use janua_http::output::Data;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -20,6 +21,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         post("/auth/oauth/exchange", Access::Public, Limit::Authentication, exchange)
             .describes("Exchange the single-use code of a redirect for a session")
+            .paid_by(Payer::Login)
             .tenant_from_body()
             .errors(&[
                 Code::TokenUsed,

@@ -1,0 +1,104 @@
+//! Rate limits of the requests that an application sends for its visitors.
+//!
+//! Invariant: a visitor exhausts neither the limit of the application's secret key, nor that of its IP address.
+
+use http::header::CACHE_CONTROL;
+use janua_base::refresh_token::RefreshToken;
+use janua_base::secret::SecretHash;
+use serde::Deserialize;
+
+use super::key::Key;
+use crate::app::App;
+use crate::body::{RequestBody, Stream};
+use crate::caller::{self, Caller, Credential};
+use crate::endpoint::Endpoint;
+use crate::error::Error;
+use crate::pipeline::RequestContext;
+use crate::request_head::RequestHead;
+
+/// The party for which an endpoint counts a request with a secret key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Payer {
+    /// The secret key; in the bucket `auth`, the IP address of its client.
+    Server,
+    /// The session of the access token, or of `refreshToken` in the body.
+    Session,
+    /// The login whose `code` is in the body. The handler must reject an unknown code without a write.
+    Login,
+    /// Nobody, if the request reloads a cached document (`Cache-Control: no-cache`). Forged tokens cause such requests.
+    NobodyOnReload,
+}
+
+/// The counter of one request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Charge {
+    Caller,
+    Visitor(Key),
+    Nobody,
+}
+
+impl Endpoint {
+    /// Declares that visitors of an application cause the requests with its secret key.
+    pub fn paid_by(mut self, payer: Payer) -> Self {
+        self.payer = payer;
+        self
+    }
+}
+
+/// Selects the counter of a request.
+pub(crate) async fn charge<B: Stream>(
+    app: &App,
+    endpoint: &Endpoint,
+    request: &RequestHead,
+    body: &mut RequestBody<B>,
+    resolved: &Result<Caller, Error>,
+    context: &RequestContext<'_>,
+) -> Charge {
+    let caller = match resolved {
+        Ok(caller) if endpoint.payer != Payer::Server && caller.is_server() => caller,
+        Err(error) if error.retry_reason().is_none() => {
+            return of_rejected_token(app, request, context).map_or(Charge::Caller, Charge::Visitor);
+        }
+        _ => return Charge::Caller,
+    };
+    let body = body.read_for(Some(endpoint), &request.headers, &app.settings).await.unwrap_or_default();
+    let is_reload = || request.headers.get(CACHE_CONTROL).is_some_and(|value| value == "no-cache");
+    match (endpoint.payer, &caller.credential) {
+        (Payer::Session, Credential::Session(session)) => Charge::Visitor(Key::Session(session.session())),
+        (Payer::Session, _) => of_refresh_token(&body).map_or(Charge::Caller, Charge::Visitor),
+        (Payer::Login, _) => of_code(&body).map_or(Charge::Caller, Charge::Visitor),
+        (Payer::NobodyOnReload, _) if is_reload() => Charge::Nobody,
+        _ => Charge::Caller,
+    }
+}
+
+/// Returns the counter for an authentic access token that was rejected, such as that of a stale cookie. It differs from
+/// the counter of the session, which an expired token must not exhaust.
+fn of_rejected_token(app: &App, request: &RequestHead, context: &RequestContext<'_>) -> Option<Key> {
+    let cached = || app.runtime().ok()?.verified_earlier(caller::access_token(&request.headers)?);
+    Some(Key::Token(*context.credentials.token.or_else(cached)?.session.as_bytes()))
+}
+
+fn of_refresh_token(body: &[u8]) -> Option<Key> {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Body<'a> {
+        refresh_token: &'a str,
+    }
+    let Body { refresh_token } = serde_json::from_slice(body).ok()?;
+    of_secret(RefreshToken::family_part(refresh_token)?)
+}
+
+fn of_code(body: &[u8]) -> Option<Key> {
+    #[derive(Deserialize)]
+    struct Body {
+        code: String,
+    }
+    let Body { code } = serde_json::from_slice(body).ok()?;
+    of_secret(code.trim())
+}
+
+/// Only a holder of the secret reaches this counter, so the secret needs no verification.
+fn of_secret(secret: &str) -> Option<Key> {
+    SecretHash::of(secret).0.first_chunk().copied().map(Key::Token)
+}
