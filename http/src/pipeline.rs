@@ -296,7 +296,9 @@ fn count(
     };
     let (limit, subject) = match charge {
         Charge::Caller => (endpoint.limit, subject),
-        Charge::Visitor(api) => (endpoint.limit, RateLimitSubject { api, api_rate: None, ..subject }),
+        Charge::Visitor(api) => {
+            (endpoint.limit, RateLimitSubject { api, api_rate: None, ..subject })
+        }
         Charge::Nobody => (Limit::Free, subject),
     };
     let (limit_status, taken) = app.limits.take(limit, &subject);

@@ -15,7 +15,9 @@ async fn post(node: &Node, path: &str, body: Value) -> Response {
 
 /// Checks that nothing has counted for the secret key or the IP address.
 async fn expect_unused_limits(node: &Node) {
-    for response in [answer(node.server(Method::GET, "/users")).await, node.api.get("/users/me").await] {
+    for response in
+        [answer(node.server(Method::GET, "/users")).await, node.api.get("/users/me").await]
+    {
         assert_eq!(response.header("x-ratelimit-remaining"), "1");
     }
 }
@@ -55,7 +57,10 @@ async fn wrong_codes_and_reloads_of_the_keys_prevent_no_login() {
     let node = start().await;
     for code in ["wrong", "other"] {
         for status in [401, 401, 401, 429] {
-            assert_eq!(post(&node, "/auth/oauth/exchange", json!({ "code": code })).await.status, status);
+            assert_eq!(
+                post(&node, "/auth/oauth/exchange", json!({ "code": code })).await.status,
+                status
+            );
             let reload = node.server(Method::GET, "/.well-known/jwks.json");
             assert_eq!(answer(reload.header("Cache-Control", "no-cache")).await.status, 200);
         }

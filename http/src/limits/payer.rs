@@ -57,14 +57,18 @@ pub(crate) async fn charge<B: Stream>(
     let caller = match resolved {
         Ok(caller) if endpoint.payer != Payer::Server && caller.is_server() => caller,
         Err(error) if error.retry_reason().is_none() => {
-            return of_rejected_token(app, request, context).map_or(Charge::Caller, Charge::Visitor);
+            return of_rejected_token(app, request, context)
+                .map_or(Charge::Caller, Charge::Visitor);
         }
         _ => return Charge::Caller,
     };
-    let body = body.read_for(Some(endpoint), &request.headers, &app.settings).await.unwrap_or_default();
+    let body =
+        body.read_for(Some(endpoint), &request.headers, &app.settings).await.unwrap_or_default();
     let is_reload = || request.headers.get(CACHE_CONTROL).is_some_and(|value| value == "no-cache");
     match (endpoint.payer, &caller.credential) {
-        (Payer::Session, Credential::Session(session)) => Charge::Visitor(Key::Session(session.session())),
+        (Payer::Session, Credential::Session(session)) => {
+            Charge::Visitor(Key::Session(session.session()))
+        }
         (Payer::Session, _) => of_refresh_token(&body).map_or(Charge::Caller, Charge::Visitor),
         (Payer::Login, _) => of_code(&body).map_or(Charge::Caller, Charge::Visitor),
         (Payer::NobodyOnReload, _) if is_reload() => Charge::Nobody,
@@ -74,7 +78,11 @@ pub(crate) async fn charge<B: Stream>(
 
 /// Returns the counter for an authentic access token that was rejected, such as that of a stale cookie. It differs from
 /// the counter of the session, which an expired token must not exhaust.
-fn of_rejected_token(app: &App, request: &RequestHead, context: &RequestContext<'_>) -> Option<Key> {
+fn of_rejected_token(
+    app: &App,
+    request: &RequestHead,
+    context: &RequestContext<'_>,
+) -> Option<Key> {
     let cached = || app.runtime().ok()?.verified_earlier(caller::access_token(&request.headers)?);
     Some(Key::Token(*context.credentials.token.or_else(cached)?.session.as_bytes()))
 }

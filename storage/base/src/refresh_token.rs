@@ -103,7 +103,8 @@ impl RefreshToken {
     /// The part of a token's text that all tokens of its session share: the ids and the secret of the family.
     pub fn family_part(text: &str) -> Option<&str> {
         const FAMILY_LENGTH: usize = 48;
-        let encoded = text.splitn(3, '_').nth(2).filter(|encoded| encoded.len() == LENGTH / 3 * 4)?;
+        let encoded =
+            text.splitn(3, '_').nth(2).filter(|encoded| encoded.len() == LENGTH / 3 * 4)?;
         encoded.get(..FAMILY_LENGTH / 3 * 4)
     }
 

@@ -15,8 +15,8 @@ use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post, pu
 use janua_http::error::{Code, Error, IN_ORGANIZATION};
 use janua_http::fields::{self, FieldValue};
 use janua_http::input::{Empty, Json};
-use janua_http::openapi::Tag;
 use janua_http::limits::payer::Payer;
+use janua_http::openapi::Tag;
 use janua_http::output::{Created, Data, Done};
 use janua_http::pagination::{Filtered, ListId, PageInfo};
 use janua_http::serialize;

@@ -9,7 +9,14 @@ import httpx
 
 from .._async_runtime import Connections, sleep
 from .._requests import Nodes, Options, Request
-from ..errors import APIConnectionError, AuthenticationError, JanuaError, RateLimitError, UnexpectedResponseError, error_of
+from ..errors import (
+    APIConnectionError,
+    AuthenticationError,
+    JanuaError,
+    RateLimitError,
+    UnexpectedResponseError,
+    error_of,
+)
 from .session import MAX_REFRESHES, AsyncSession
 
 REFRESHES = {"session_expired": MAX_REFRESHES, "invalid_token": 1}

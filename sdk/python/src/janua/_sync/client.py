@@ -51,6 +51,8 @@ class ClientOptions(TypedDict, total=False):
     """Time limit of one attempt in seconds; 30 by default."""
     max_retries: int
     """Maximum number of further attempts after a temporary failure; 5 by default."""
+    retries_rate_limit: bool
+    """With `False`, a request fails at a rate limit instead of waiting."""
 
 
 class JanuaClient:

@@ -1,6 +1,7 @@
 """Cache of the keys that verify access tokens."""
 
 import threading
+from dataclasses import dataclass
 from time import monotonic
 from typing import TYPE_CHECKING
 
@@ -17,17 +18,31 @@ if TYPE_CHECKING:
 
 MAXIMUM_AGE = 300.0
 """Age from which the keys are loaded again."""
-MAXIMUM_WAIT = 0.5
-"""Longest time that a token with a cached key waits for that load."""
-MINIMUM_INTERVAL, MAXIMUM_INTERVAL = 1.0, 10.0
-"""Time between two loads. It doubles while loads follow each other, so forged tokens cause about 360 requests an hour.
-The limit of an API key is 1,000 by default."""
 TIMEOUT = 5.0
-"""Time limit of the request at one node. Tokens with unknown keys wait for it."""
+"""Time limit of the request at one node. Only the first tokens wait for so long."""
+NEVER = float("-inf")
+
+
+@dataclass
+class Throttle:
+    """Limit of the loads for one cause."""
+
+    interval: float
+    max_wait: float
+    """Time after the start of a load until which tokens wait for it."""
+    started: float = NEVER
+    finished: float = NEVER
+    """Start of the last load that has finished."""
+
+    def is_awaited(self, started: float) -> bool:
+        """True if tokens still wait for the load with this start."""
+        return self.finished < started and monotonic() - started < self.max_wait
 
 
 class Keys:
     """Public keys of a tenant.
+
+    Invariant: a token waits only for a running load, never for the next permitted one.
 
     Decision: callers share only times. They may run in different threads and event loops, and a loop can stop while
     its load is running.
@@ -37,56 +52,61 @@ class Keys:
         nodes = len(transport.nodes)
         timeout = min(TIMEOUT, transport.options.timeout)
         # A token would select the keys of its own tenant.
-        self._transport = transport.with_options(token=None, timeout=timeout, max_retries=nodes - 1)
-        self._longest_load = 2 * timeout * nodes
+        self._transport = transport.with_options(
+            token=None, timeout=timeout, max_retries=nodes - 1, retries_rate_limit=False
+        )
         self._lock = PerProcess(threading.Lock)
         self._keys: dict[str, PyJWK] | None = None
         self._failure: JanuaError = APIConnectionError("The request for the keys was cancelled")
-        self._interval = 0.0
-        # Start of the last load, of the last finished one and of the last successful one.
-        self._started = self._finished = self._loaded = float("-inf")
+        self._loaded = NEVER
+        self._for_first = Throttle(interval=0, max_wait=2 * timeout * nodes)
+        # The next key of the tenant has its own limit, so tokens with arbitrary ids do not delay a rotation.
+        self._for_successor = Throttle(interval=2, max_wait=1.5)
+        self._for_others = Throttle(interval=10, max_wait=0.5)
 
     def verify(self, token: str, audience: str | None) -> AccessToken:
         """Verifies an access token."""
         key_id = access_tokens.key_id(token)
-        if key_id not in (self._keys or {}):
-            self._wait_for(key_id)
-        elif monotonic() - self._loaded > MAXIMUM_AGE and self._start_load():
-            run_in_background(self._load, MAXIMUM_WAIT)
+        if self._keys is None:
+            self._load_or_join(self._for_first)
+        elif key_id not in self._keys:
+            throttle = self._for_successor if access_tokens.is_successor(key_id, self._keys) else self._for_others
+            self._load_or_join(throttle)
+            # A genuine key does not count.
+            if key_id in self._keys:
+                throttle.started = NEVER
+        elif monotonic() - self._loaded > MAXIMUM_AGE:
+            self._load_if_permitted(self._for_others)
         if self._keys is None:
             raise self._failure.with_traceback(None)
         return access_tokens.verify(token, self._keys.get(key_id), audience)
 
-    def _wait_for(self, key_id: str) -> None:
-        """Waits for a key. A running load may be older than the key, so only a later one proves its absence."""
-        arrival = monotonic()
-        while key_id not in (self._keys or {}) and self._finished < arrival:
-            if self._start_load():
-                # Other callers wait for this load too, so it continues if this one is cancelled.
-                run_in_background(self._load, self._longest_load)
-                return
-            sleep(0.05)
+    def _load_or_join(self, throttle: Throttle) -> None:
+        started = self._load_if_permitted(throttle)
+        while throttle.is_awaited(started):
+            sleep(0.01)
 
-    def _start_load(self) -> bool:
-        """Reserves the next load, if one is permitted now."""
+    def _load_if_permitted(self, throttle: Throttle) -> float:
+        """Returns the start of this load, or else of the last one."""
         with self._lock.get():
-            elapsed = monotonic() - self._started
-            is_running = self._finished < self._started and elapsed < self._longest_load
-            if is_running or elapsed < self._interval:
-                return False
-            is_frequent = elapsed < 3 * MAXIMUM_INTERVAL
-            self._interval = min(2 * self._interval, MAXIMUM_INTERVAL) if is_frequent else MINIMUM_INTERVAL
-            self._started = monotonic()
-            return True
+            if throttle.is_awaited(throttle.started) or monotonic() - throttle.started < throttle.interval:
+                return throttle.started
+            started = throttle.started = monotonic()
+        # Other callers wait for this load too, so it continues if this one is cancelled.
+        run_in_background(lambda: self._load(throttle, started), throttle.max_wait)
+        return started
 
-    def _load(self) -> None:
-        started = self._started
+    def _load(self, throttle: Throttle, started: float) -> None:
+        # With this header, the request does not count for a secret key.
+        request = Request("GET", "/.well-known/jwks.json", headers={"Cache-Control": "no-cache"}, member="keys")
         try:
-            response = self._transport.send(Request("GET", "/.well-known/jwks.json", member="keys"))
-            self._keys = access_tokens.read_keys(response.json())
-            self._loaded = started
+            keys = access_tokens.read_keys((self._transport.send(request)).json())
+            with self._lock.get():
+                # A late response must not restore a revoked key.
+                if started >= self._loaded:
+                    self._keys, self._loaded = keys, started
         except JanuaError as error:
             # An unavailable server does not invalidate its keys.
             self._failure = error
         finally:
-            self._finished = max(self._finished, started)
+            throttle.finished = max(throttle.finished, started)

@@ -9,7 +9,14 @@ import httpx
 
 from .._requests import Nodes, Options, Request
 from .._sync_runtime import Connections, sleep
-from ..errors import APIConnectionError, AuthenticationError, JanuaError, UnexpectedResponseError, error_of
+from ..errors import (
+    APIConnectionError,
+    AuthenticationError,
+    JanuaError,
+    RateLimitError,
+    UnexpectedResponseError,
+    error_of,
+)
 from .session import MAX_REFRESHES, Session
 
 REFRESHES = {"session_expired": MAX_REFRESHES, "invalid_token": 1}
@@ -51,6 +58,8 @@ class Transport:
             except JanuaError as error:
                 attempt += 1
                 error.attempts = attempt
+                if isinstance(error, RateLimitError) and not self.options.retries_rate_limit:
+                    raise
                 delay = self.nodes.delay_after(error, node)
                 if delay is None or attempt > self.options.max_retries or not request.is_retried:
                     raise

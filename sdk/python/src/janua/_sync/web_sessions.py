@@ -44,6 +44,8 @@ class WebSessions:
             tenant_id=settings.tenant_id,
             timeout=settings.timeout,
             max_retries=settings.max_retries,
+            # A visitor can exhaust the own limit. Waiting requests would then occupy the workers.
+            retries_rate_limit=False,
         )
 
     def client_of(self, access_token: str | None) -> JanuaClient:
@@ -108,8 +110,9 @@ class WebSessions:
                 # visitors can cause it.
                 if not (isinstance(error, APIError) and 400 <= error.status < 500):
                     return session.model_copy(update={"checked_at": time.time()})
-                # Only a refresh tells a revoked session from a revoked signing key.
-                if not _has_ended(error):
+                # Only a refresh tells a revoked session from a revoked signing key. Tokens of such a key share the
+                # limit of the application's IP address, so a 429 may hide it.
+                if not _has_ended(error) and error.status != 429:
                     raise
         try:
             server = self._server_for(address).with_options(idempotency_key=session.refresh_key)
