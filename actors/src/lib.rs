@@ -17,7 +17,7 @@ mod health;
 mod issuer;
 pub mod mail;
 mod outbox;
-mod party;
+pub mod party;
 pub mod phone;
 pub mod pkce;
 pub mod proposal;

@@ -1,19 +1,54 @@
-//! Parties of organizations in the fair pools (`janua_services::fair`).
+//! Parties in the fair pools (`janua_services::fair`).
+//!
+//! Invariant: the sender of a request pays for its work, not the organization or client that the request names. The
+//! sender is stored in the task's context, so that no use case can choose another party.
 
-use janua_base::ids::{OrganizationId, TenantNumber};
-use janua_services::fair::Party;
+use janua_base::ids::{OrganizationId, TenantNumber, UserId};
+use janua_services::fair::{Network, Party};
 use janua_state::view::View;
 
 use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;
 
+tokio::task_local! {
+    static SENDER: Sender;
+}
+
+/// The sender of a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Sender {
+    /// An anonymous client.
+    Visitor(Network),
+    /// A user, with any session.
+    User(UserId),
+    /// A server, a directory or a background job. It works for the tenant or for an organization.
+    Service,
+}
+
+impl Sender {
+    /// The sender of the request that this task processes.
+    pub fn current() -> Self {
+        SENDER.try_with(|sender| *sender).unwrap_or(Self::Service)
+    }
+
+    /// Runs `work` for this sender. A spawned task needs its own call.
+    pub fn scope<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
+        SENDER.scope(self, work)
+    }
+}
+
 impl LocalNode {
-    /// The party of an organization or, without one, of the tenant itself.
+    /// The party of the current sender. A service uses that of the organization or, without one, of the tenant.
     ///
     /// Decision: organizations with the same owner divide one share. Anybody can create a hundred organizations.
     /// The owner comes from this node's replica, because an outdated one only affects the order of jobs.
     pub fn party(&self, tenant: TenantNumber, organization: Option<OrganizationId>) -> Party {
-        let Some(organization) = organization else { return Party::of_tenant(tenant) };
+        let organization = match (Sender::current(), organization) {
+            (Sender::Visitor(network), _) => return Party::of_visitor(tenant, network),
+            (Sender::User(user), _) => return Party::of_user(tenant, user),
+            (Sender::Service, None) => return Party::of_tenant(tenant),
+            (Sender::Service, Some(organization)) => organization,
+        };
         let records = self.shards.of(tenant).follow().ok();
         let owner = records
             .and_then(|records| View::new(&records, tenant).first_owner(organization).ok()?);
@@ -22,7 +57,7 @@ impl LocalNode {
 }
 
 impl TenantRef {
-    /// The party of an organization or, without one, of the tenant itself.
+    /// The party of the current sender. A service uses that of the organization or, without one, of the tenant.
     pub fn party(&self, organization: Option<OrganizationId>) -> Party {
         self.0.node.party(self.number(), organization)
     }

@@ -10,17 +10,19 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use janua_actors::capability::administrators::AdministratorCaller;
 use janua_actors::context::{ClientIdempotencyKey, Context, Operation};
 use janua_actors::error::RequestError;
+use janua_actors::party::Sender;
 use janua_actors::runtime::SessionCaller;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{OrganizationId, TenantId};
 use janua_base::secret::{Purpose, Secret};
-use janua_state::authorization::Authorization;
+use janua_state::authorization::{Authorization, Principal};
 use janua_state::command::Rejection;
 use parking_lot::Mutex;
 
 use crate::app::App;
 use crate::caller::{self, Caller, Credential};
 use crate::error::{Code, Error};
+use crate::limits::key::Network;
 use crate::lines::Chunks;
 use crate::router::Parameters;
 
@@ -84,6 +86,15 @@ impl Call {
             hosted_login: None,
             device_token: None,
             exceeds_rate_limit: self.limited_for.is_some(),
+        }
+    }
+
+    /// Returns the sender, who pays for the work of the request.
+    pub(crate) fn sender(&self) -> Sender {
+        match self.authorization.principal {
+            Principal::Anonymous => Sender::Visitor(Network::of(self.client)),
+            Principal::User { user, .. } => Sender::User(user),
+            _ => Sender::Service,
         }
     }
 

@@ -398,7 +398,7 @@ impl Endpoint {
         &self,
         call: Call,
         body: Bytes,
-    ) -> BoxFuture<'static, Result<Response, Error>> {
-        (self.handler)(call, body)
+    ) -> impl Future<Output = Result<Response, Error>> + use<> {
+        call.sender().scope((self.handler)(call, body))
     }
 }

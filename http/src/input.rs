@@ -44,9 +44,9 @@ pub(crate) async fn decode<I: Input>(call: Call, body: Bytes) -> Result<(Call, I
         return I::decode(&call, &body).map(|input| (call, input));
     };
     let tenant = call.caller.tenant.as_ref().map_or(TenantNumber::DEFAULT, TenantRef::number);
-    let authorization = call.authorization.clone();
+    let organization = call.authorization.organization;
     let decode = move || I::decode(&call, &body).map(|input| (call, input));
-    runtime.decode_large_body(tenant, &authorization, decode).await?
+    runtime.decode_large_body(tenant, organization, decode).await?
 }
 
 /// Input of a handler, beside the call.

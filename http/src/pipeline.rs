@@ -249,7 +249,7 @@ async fn handle_lines<B: Stream>(
     *call.chunks.lock() = Some(chunks);
     let (app, headers) = (call.app.clone(), call.headers.clone());
     let mut arriving = pin!(body.stream_to_handler(&headers, &app.settings, sender));
-    let mut handling = endpoint.handle(call, Bytes::new());
+    let mut handling = pin!(endpoint.handle(call, Bytes::new()));
     tokio::select! {
         answer = &mut handling => answer,
         () = &mut arriving => handling.await,

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_base::ids::TenantNumber;
+use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_services::fair::{Party, Pool, Threads};
-use janua_state::authorization::{Authorization, Principal};
 
 use super::TenantRef;
 use crate::error::RequestError;
@@ -60,14 +59,10 @@ impl Runtime {
     pub async fn decode_large_body<T: Send + 'static>(
         &self,
         tenant: TenantNumber,
-        authorization: &Authorization,
+        organization: Option<OrganizationId>,
         decode: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, RequestError> {
-        let party = match (authorization.principal, authorization.organization) {
-            (Principal::User { user, .. }, _) => Party::of_user(tenant, user),
-            (Principal::Anonymous, _) => Party::of_tenant(tenant).in_background(),
-            (_, organization) => self.node().party(tenant, organization),
-        };
+        let party = self.node().party(tenant, organization);
         self.node().large_bodies.run(party, decode).await
     }
 }
@@ -77,7 +72,7 @@ mod tests {
     use std::sync::mpsc;
 
     use futures::FutureExt;
-    use janua_base::ids::{OrganizationId, UserId};
+    use janua_base::ids::UserId;
 
     use super::*;
     use crate::capability::tenants::Bootstrap;

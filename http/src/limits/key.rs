@@ -1,24 +1,8 @@
 //! Owners of rate limits.
 
-use std::net::IpAddr;
-
 use janua_base::ids::{ApiKeyId, SessionId};
+pub use janua_services::fair::Network;
 use serde::{Deserialize, Serialize};
-
-/// Client network that counts as one client: an IPv4 address or an IPv6 /64.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Network(u64);
-
-impl Network {
-    /// Returns the network of an address. An IPv4-mapped IPv6 address counts as the IPv4 address.
-    pub fn of(address: IpAddr) -> Self {
-        match address.to_canonical() {
-            // `0::/64` is not the network of any client, so IPv4 and IPv6 keys cannot collide.
-            IpAddr::V4(address) => Self(u64::from(u32::from(address))),
-            IpAddr::V6(address) => Self((u128::from(address) >> 64) as u64),
-        }
-    }
-}
 
 /// Owner of a rate limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -40,18 +24,4 @@ pub enum Key {
     Client([u8; 16]),
     /// The client of a protocol in one network. A public client has many installations.
     ClientAt([u8; 16], Network),
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn ipv6_addresses_count_by_their_64_bit_prefix() {
-        let of = |text: &str| Network::of(text.parse().unwrap());
-        assert_eq!(of("2001:db8:1:2::1"), of("2001:db8:1:2:ffff::9"));
-        assert_ne!(of("2001:db8:1:2::1"), of("2001:db8:1:3::1"));
-        assert_eq!(of("::ffff:192.0.2.1"), of("192.0.2.1"));
-        assert_ne!(of("192.0.2.1"), of("192.0.2.2"));
-    }
 }

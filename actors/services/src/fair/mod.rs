@@ -1,8 +1,9 @@
-//! Fair sharing of a node's pools among tenants, and among the users and organizations of a tenant.
+//! Fair sharing of a node's pools among tenants, and among the visitors, users and organizations of a tenant.
 //!
 //! Each job names its [`Party`]. [`FairQueue`] selects the next job, and [`Pool`] lets tasks wait for their turn.
 //! [`Threads`] runs the jobs that occupy a core.
 
+mod network;
 mod pool;
 mod queue;
 #[cfg(test)]
@@ -14,6 +15,7 @@ use std::time::Duration;
 
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 
+pub use self::network::Network;
 pub use self::pool::{Pool, Slot};
 pub use self::queue::FairQueue;
 pub use self::threads::Threads;
@@ -37,9 +39,19 @@ pub enum PoolError {
 pub struct Party {
     tenant: TenantNumber,
     priority: Priority,
-    /// The user who causes the job, or the owner of the organization.
-    user: Option<UserId>,
-    organization: Option<OrganizationId>,
+    share: Share,
+}
+
+/// Holder of a share within a tenant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+enum Share {
+    Tenant,
+    Visitor(Network),
+    Customer {
+        /// The user who causes the job, or the owner of the organization.
+        user: Option<UserId>,
+        organization: Option<OrganizationId>,
+    },
 }
 
 /// Order of the jobs within a tenant.
@@ -52,14 +64,20 @@ enum Priority {
 }
 
 impl Party {
-    /// The tenant itself: its servers, and requests without a session.
+    /// The tenant itself: its servers and its background jobs.
     pub fn of_tenant(tenant: TenantNumber) -> Self {
-        Self { tenant, priority: Priority::Interactive, user: None, organization: None }
+        Self { tenant, priority: Priority::Interactive, share: Share::Tenant }
+    }
+
+    /// The anonymous clients of a tenant in one network.
+    pub fn of_visitor(tenant: TenantNumber, network: Network) -> Self {
+        Self { share: Share::Visitor(network), ..Self::of_tenant(tenant) }
     }
 
     /// A user of a tenant.
     pub fn of_user(tenant: TenantNumber, user: UserId) -> Self {
-        Self { user: Some(user), ..Self::of_tenant(tenant) }
+        let share = Share::Customer { user: Some(user), organization: None };
+        Self { share, ..Self::of_tenant(tenant) }
     }
 
     /// An organization of a tenant. Organizations with the same owner divide one share.
@@ -68,7 +86,8 @@ impl Party {
         owner: Option<UserId>,
         organization: OrganizationId,
     ) -> Self {
-        Self { user: owner, organization: Some(organization), ..Self::of_tenant(tenant) }
+        let share = Share::Customer { user: owner, organization: Some(organization) };
+        Self { share, ..Self::of_tenant(tenant) }
     }
 
     /// Returns the same party for a job that comes after the interactive jobs of its tenant.

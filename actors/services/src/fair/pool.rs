@@ -13,7 +13,7 @@ type Waiters = FairQueue<oneshot::Sender<Slot>>;
 
 /// A limited number of slots.
 ///
-/// Invariant: each party has its own limit of waiting jobs. The backlog of one party never rejects a job of another.
+/// Invariant: the waiting jobs of each party are limited. The backlog of one party never rejects a job of another.
 pub struct Pool {
     /// Label of the pool in metrics.
     name: &'static str,
@@ -57,11 +57,8 @@ impl Pool {
     fn enqueue(self: &Arc<Self>, party: Party) -> Result<oneshot::Receiver<Slot>, PoolError> {
         let max_waiting = self.max_waiting.load(Ordering::Relaxed);
         let mut waiters = self.waiters.lock();
-        if waiters.waiting(party) >= max_waiting {
-            waiters.retain(party, |waiter| !waiter.is_closed());
-            if waiters.waiting(party) >= max_waiting {
-                return Err(self.reject());
-            }
+        if !waiters.make_room(party, max_waiting, |waiter| !waiter.is_closed()) {
+            return Err(self.reject());
         }
         let (waiter, slot) = oneshot::channel();
         waiters.push(party, waiter);

@@ -1,14 +1,14 @@
-//! Order of the jobs of a pool. Parties form a tree: tenant, class, user, organization.
+//! Order of the jobs of a pool. Parties form a tree: tenant, class, visitor or user, organization.
 //!
 //! Invariant: a job starts only while the groups on its path together hold fewer slots than are free. No group can
 //! therefore take the last slots, however long its jobs run. Of an idle pool, one organization receives a fifth, those of
-//! one owner a quarter, those of one tenant a third, and the tenant itself a third.
+//! one owner or one visitor a quarter, those of one tenant a third, and the tenant itself a third.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 
-use super::{Party, Priority};
+use super::{Network, Party, Priority, Share};
 
 /// Waiting and running jobs of a pool.
 pub struct FairQueue<T> {
@@ -24,6 +24,9 @@ enum Key {
     Tenant(TenantNumber),
     /// The jobs of the tenant itself.
     Own(Priority),
+    /// The jobs of all anonymous clients of the tenant.
+    Visitors(Priority),
+    Visitor(Network),
     /// The jobs of all users and organizations of the tenant.
     Customers(Priority),
     User(Option<UserId>),
@@ -75,22 +78,51 @@ impl<T> FairQueue<T> {
         self.root.update(&path(party), &mut |group| group.running -= 1);
     }
 
-    /// Number of waiting jobs of a party.
-    pub fn waiting(&self, party: Party) -> usize {
-        let leaf = path(party).iter().try_fold(&self.root, |group, key| group.children.get(key));
-        leaf.map_or(0, |leaf| leaf.waiting.len())
-    }
-
-    /// Removes the waiting jobs of a party that are no longer needed.
-    pub fn retain(&mut self, party: Party, is_needed: impl Fn(&T) -> bool) {
-        self.root
-            .update(&path(party), &mut |group| group.waiting.retain(|(_, job)| is_needed(job)));
+    /// Makes room for a job of a party that may have `max` waiting jobs. Returns false if there is none.
+    ///
+    /// Decision: the visitors of a tenant divide one limit, because networks are cheap. At the limit, a job replaces the
+    /// newest job of the visitor with the most.
+    pub(super) fn make_room(
+        &mut self,
+        party: Party,
+        max: usize,
+        is_needed: impl Fn(&T) -> bool,
+    ) -> bool {
+        let mut path = path(party);
+        let visitor = path.pop_if(|key| matches!(key, Key::Visitor(_)));
+        let group = path.iter().try_fold(&mut self.root, |group, key| group.children.get_mut(key));
+        let Some(group) = group.filter(|group| group.count_waiting() >= max) else { return true };
+        group.retain(&is_needed);
+        if group.count_waiting() < max {
+            return true;
+        }
+        let own = visitor.and_then(|key| group.children.get(&key)).map_or(0, Group::count_waiting);
+        let queues = group.children.values_mut().map(|child| &mut child.waiting);
+        let longest = queues.max_by_key(|queue| queue.len()).filter(|queue| queue.len() > own + 1);
+        longest.and_then(VecDeque::pop_back).is_some()
     }
 }
 
 impl<T> Group<T> {
     fn new(turn: u64) -> Self {
         Self { running: 0, turn, children: BTreeMap::new(), waiting: VecDeque::new() }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.running == 0 && self.waiting.is_empty() && self.children.is_empty()
+    }
+
+    fn count_waiting(&self) -> usize {
+        self.waiting.len() + self.children.values().map(Self::count_waiting).sum::<usize>()
+    }
+
+    /// Removes the waiting jobs that are no longer needed.
+    fn retain(&mut self, is_needed: &impl Fn(&T) -> bool) {
+        self.waiting.retain(|(_, job)| is_needed(job));
+        self.children.retain(|_, child| {
+            child.retain(is_needed);
+            !child.is_empty()
+        });
     }
 
     /// Selects the party of the next job: by priority, then the group with the fewest slots, then in turn.
@@ -112,7 +144,7 @@ impl<T> Group<T> {
         let Some((key, rest)) = path.split_first() else { return };
         let Some(child) = self.children.get_mut(key) else { return };
         child.update(rest, change);
-        if child.running == 0 && child.waiting.is_empty() && child.children.is_empty() {
+        if child.is_empty() {
             self.children.remove(key);
         }
     }
@@ -121,17 +153,21 @@ impl<T> Group<T> {
 impl Key {
     fn priority(self) -> Option<Priority> {
         match self {
-            Self::Own(priority) | Self::Customers(priority) => Some(priority),
-            Self::Tenant(_) | Self::User(_) | Self::Organization(_) => None,
+            Self::Own(priority) | Self::Visitors(priority) | Self::Customers(priority) => {
+                Some(priority)
+            }
+            Self::Tenant(_) | Self::Visitor(_) | Self::User(_) | Self::Organization(_) => None,
         }
     }
 }
 
 fn path(party: Party) -> Vec<Key> {
-    let Party { tenant, priority, user, organization } = party;
-    if user.is_none() && organization.is_none() {
-        return vec![Key::Tenant(tenant), Key::Own(priority)];
+    let (tenant, priority) = (Key::Tenant(party.tenant), party.priority);
+    match party.share {
+        Share::Tenant => vec![tenant, Key::Own(priority)],
+        Share::Visitor(network) => vec![tenant, Key::Visitors(priority), Key::Visitor(network)],
+        Share::Customer { user, organization } => {
+            vec![tenant, Key::Customers(priority), Key::User(user), Key::Organization(organization)]
+        }
     }
-    let class = Key::Customers(priority);
-    vec![Key::Tenant(tenant), class, Key::User(user), Key::Organization(organization)]
 }

@@ -13,7 +13,7 @@ fn tenant(number: u32) -> Party {
 /// An organization of the first tenant.
 fn organization(owner: u16, number: u16) -> Party {
     let user = Some(UserId::new(1, owner.into()));
-    Party { user, organization: Some(OrganizationId::new(1, number.into())), ..tenant(1) }
+    Party::of_organization(TenantNumber(1), user, OrganizationId::new(1, number.into()))
 }
 
 /// Adds jobs that never end. Returns the number that start.
@@ -67,6 +67,21 @@ fn tenants_take_turns_whatever_their_number_of_organizations() {
 fn logins_come_before_the_provisioning_of_their_tenant_only() {
     let (login, import, other) = (tenant(1), tenant(1).in_background(), tenant(2).in_background());
     assert_eq!(order(&[import, login, login, other]), [login, other, login, import]);
+}
+
+#[tokio::test]
+async fn a_visitor_takes_a_place_from_the_visitor_who_has_filled_the_queue() {
+    let pool = Pool::new("test", 1, 2, Duration::from_secs(600));
+    let visitor =
+        |last: u8| Party::of_visitor(TenantNumber(1), Network::of([192, 0, 2, last].into()));
+    let held = pool.acquire(visitor(1)).await;
+    let mut jobs = [1, 1, 2].map(|last| pool.acquire(visitor(last)).boxed());
+    assert!(jobs.iter_mut().all(|job| job.now_or_never().is_none()));
+    assert!(pool.acquire(visitor(3)).await.is_err(), "more networks bring no more places");
+    let [first, newest, quiet] = jobs;
+    assert!(newest.await.is_err());
+    drop((first, held));
+    assert!(quiet.await.is_ok());
 }
 
 #[tokio::test]
