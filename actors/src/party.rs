@@ -21,7 +21,9 @@ pub enum Sender {
     Visitor(Network),
     /// A user, with any session.
     User(UserId),
-    /// A server, a directory or a background job. It works for the tenant or for an organization.
+    /// The directory of an organization.
+    Organization(OrganizationId),
+    /// A server or a background job. It works for the tenant or for an organization.
     Service,
 }
 
@@ -47,7 +49,7 @@ impl LocalNode {
             (Sender::Visitor(network), _) => return Party::of_visitor(tenant, network),
             (Sender::User(user), _) => return Party::of_user(tenant, user),
             (Sender::Service, None) => return Party::of_tenant(tenant),
-            (Sender::Service, Some(organization)) => organization,
+            (Sender::Organization(id), _) | (Sender::Service, Some(id)) => id,
         };
         let records = self.shards.of(tenant).follow().ok();
         let owner = records

@@ -194,7 +194,7 @@ impl Runtime {
             geoip: GeoIp::new(options.geoip),
             dns: options.dns,
             event_notifier: EventNotifier::default(),
-            open_streams: OpenStreams::new(options.streams_per_session),
+            open_streams: OpenStreams::new(options.streams, options.streams_per_session),
             session_actors: SessionActors::new(options.session_actors, options.watched_sessions),
             runtime: OnceLock::new(),
             scans: Scans::new("scans"),

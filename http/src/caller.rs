@@ -94,19 +94,21 @@ impl Caller {
             (None, _) => TenantNumber::DEFAULT,
         };
         let mut subject = RateLimitSubject::anonymous(number.0, network);
-        if let Some(caller) = &self.api_key {
-            let id = caller.key.id;
-            let one = caller.is_secret();
-            subject.api = if one { Key::SecretKey(id) } else { Key::PublishableKey(id, network) };
-            subject.api_rate = caller.key.rate_limit;
-        } else if let Credential::Session(session) = &self.credential {
-            subject.api = Key::Session(session.session());
-        } else if let Credential::Client(client) = &self.credential {
-            subject.api = client.rate_limit_key(network);
-        } else if let Credential::Administrator(administrator) = &self.credential {
-            subject.api = Key::Session(administrator.session);
-            subject.api_rate = Some(administrator.rate);
-        }
+        subject.api_rate = self.api_key.as_ref().and_then(|caller| caller.key.rate_limit);
+        subject.api = match (&self.credential, self.api_key.as_ref().map(|caller| caller.key.id)) {
+            (_, Some(key)) if self.is_server() => Key::SecretKey(key),
+            (Credential::Session(session), key) => {
+                let is_restricted = session.active.restriction.is_some();
+                Key::User { tenant: number.0, user: session.user(), key, is_restricted }
+            }
+            (_, Some(key)) => Key::PublishableKey(key, network),
+            (Credential::Client(client), None) => client.rate_limit_key(network),
+            (Credential::Administrator(administrator), None) => {
+                subject.api_rate = Some(administrator.rate);
+                Key::Session(administrator.session)
+            }
+            (Credential::Anonymous | Credential::Operator, None) => subject.api,
+        };
         subject
     }
 

@@ -24,6 +24,12 @@ use crate::limits::RateLimitStatus;
 use crate::output::Response;
 use crate::stream;
 
+/// Maximum length of a message or of the name of a field, in bytes. Both may repeat text of the request.
+const MAX_TEXT_BYTES: usize = 512;
+
+/// Maximum number of details of an error.
+const MAX_DETAILS: usize = 50;
+
 /// An error response. It is boxed to keep `Result` small.
 #[derive(Debug)]
 pub struct Error(Box<Parts>);
@@ -45,7 +51,7 @@ impl Error {
     pub fn new(code: Code, message: impl Into<Cow<'static, str>>) -> Self {
         Self(Box::new(Parts {
             code,
-            message: message.into(),
+            message: shorten(message),
             details: Vec::new(),
             retry_after: None,
             allow: None,
@@ -63,7 +69,7 @@ impl Error {
     /// Prefixes the fields in the details with the field of the enclosing object.
     pub fn within(mut self, field: &str) -> Self {
         for detail in &mut self.0.details {
-            detail.field = format!("{field}.{}", detail.field);
+            detail.field = shorten(format!("{field}.{}", detail.field)).into();
         }
         self
     }
@@ -140,7 +146,7 @@ impl Error {
 
     /// Replaces the message of the code.
     pub fn with_message(mut self, message: impl Into<Cow<'static, str>>) -> Self {
-        self.0.message = message.into();
+        self.0.message = shorten(message);
         self
     }
 
@@ -151,7 +157,12 @@ impl Error {
 
     /// Adds details about fields.
     pub fn with_details(mut self, details: Vec<Detail>) -> Self {
-        self.0.details = details;
+        let bound = |Detail { field, message, problem }| Detail {
+            field: shorten(field).into(),
+            message: shorten(message).into(),
+            problem,
+        };
+        self.0.details = details.into_iter().take(MAX_DETAILS).map(bound).collect();
         self
     }
 
@@ -259,6 +270,17 @@ impl From<Code> for Error {
     fn from(code: Code) -> Self {
         Self::new(code, code.message())
     }
+}
+
+/// Removes the middle of a long text. The violated rule stands before or after the repeated value.
+pub fn shorten<'a>(text: impl Into<Cow<'a, str>>) -> Cow<'a, str> {
+    let text = text.into();
+    if text.len() <= MAX_TEXT_BYTES {
+        return text;
+    }
+    let head = text.floor_char_boundary(MAX_TEXT_BYTES / 2);
+    let tail = text.ceil_char_boundary(text.len() - MAX_TEXT_BYTES / 4);
+    format!("{}…{}", &text[..head], &text[tail..]).into()
 }
 
 fn whole_seconds(wait: Duration) -> u64 {

@@ -8,6 +8,7 @@ use janua_tests::node::answer;
 use janua_tests::{Node, Session, Setup, WebhookReceiver, wait};
 use reqwest::{Method, RequestBuilder};
 use serde_json::json;
+use tokio::task::JoinSet;
 
 fn prepare(dns: &DnsServer) -> Setup {
     customers::prepare(dns)
@@ -93,4 +94,32 @@ async fn a_session_has_a_limited_number_of_streams() {
     assert!(open(&owner.log_in().await, &id).await.is_some());
     streams.pop();
     wait::until("the closed stream is replaced", async || open(&owner.session, &id).await).await;
+}
+
+#[tokio::test]
+async fn a_stranger_causes_ten_lines_of_one_warning_in_a_minute() {
+    let node = Node::start().await;
+    for number in 0..30 {
+        node.api.get(&format!("/ui/sign-in?redirect_uri=https://{number}.example/")).await;
+    }
+    node.stop().await;
+    let lines = || node.log.text().matches("does not list the address").count();
+    wait::until("the log is read", async || (lines() >= 10).then_some(())).await;
+    assert_eq!(lines(), 10);
+}
+
+#[tokio::test]
+async fn logins_from_one_network_cause_no_rejection_of_logins_from_another() {
+    let costly = Node::with("passwords.memory_kib", 19456).with("passwords.iterations", 8);
+    let node = costly.with("http.trusted_proxies", "127.0.0.0/8").start().await;
+    let alice = node.register("alice").await;
+    let guess = |number| {
+        let body = json!({ "email": format!("{number}@example.com"), "password": "wrong" });
+        let request = node.api.request(Method::POST, "/auth/login").json(&body);
+        request.header("X-Forwarded-For", format!("2001:db8::{number}")).send()
+    };
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let mut flood: JoinSet<_> = (0..32 * cores).map(guess).collect();
+    while flood.join_next().await.expect("a full queue").unwrap().unwrap().status() != 503 {}
+    tokio::join!(alice.log_in(), alice.log_in());
 }

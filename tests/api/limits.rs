@@ -2,7 +2,7 @@
 
 use janua_tests::node::{answer, send};
 use janua_tests::users::PASSWORD;
-use janua_tests::{Node, Response, concurrently};
+use janua_tests::{Node, Response, Session, concurrently};
 use reqwest::Method;
 use serde_json::json;
 
@@ -64,13 +64,14 @@ async fn parallel_requests_are_counted_exactly() {
 }
 
 #[tokio::test]
-async fn every_session_has_a_bucket_of_its_own() {
+async fn every_user_has_one_bucket_for_all_sessions() {
     let node = Node::with("limits.api", "3/day").start().await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
     for _ in 0..3 {
         alice.session.me().await.expect_ok(200);
     }
     alice.session.me().await.expect_error(429, "rate_limit_exceeded");
+    alice.log_in().await.me().await.expect_error(429, "rate_limit_exceeded");
     bob.session.me().await.expect_ok(200);
 }
 
@@ -161,4 +162,21 @@ async fn the_response_and_one_warning_name_the_rate_limit_of_an_exhausted_secret
     let log = node.log.text();
     assert_eq!(log.lines().filter(|line| line.contains("rateLimit")).count(), 1, "{log}");
     assert!(!log.contains(&key));
+}
+
+#[tokio::test]
+async fn a_user_causes_twenty_mails_in_an_hour_with_all_sessions() {
+    let node = Node::start().await;
+    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let change = async |session: &Session, email: &str| {
+        answer(session.request(Method::PUT, "/users/me").json(&json!({ "email": email }))).await
+    };
+    for number in 0..20 {
+        change(&alice.session, &format!("{number}@example.org")).await.expect_ok(200);
+    }
+    let other = alice.log_in().await;
+    for email in ["new@example.org", &bob.email] {
+        change(&other, email).await.expect_error(429, "rate_limit_exceeded");
+    }
+    change(&bob.session, "new@example.org").await.expect_ok(200);
 }

@@ -6,6 +6,8 @@ use janua_tests::command::Janua;
 use janua_tests::node::Api;
 use janua_tests::{Node, wait};
 use reqwest::tls::TlsInfo;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 
 /// Writes a new self-signed certificate and its key; returns the certificate.
 fn renew(directory: &Path) -> Vec<u8> {
@@ -68,4 +70,22 @@ async fn an_expired_certificate_is_reported() {
     let checked = check.run().await.expect_success();
     let text = checked.stdout + &checked.stderr;
     assert!(text.contains("certificate.pem) has expired"), "{text}");
+}
+
+#[tokio::test]
+async fn an_ip_address_as_the_server_name_is_not_logged() {
+    let directory = tempfile::tempdir().unwrap();
+    renew(directory.path());
+    let setup =
+        Node::with("http.tls_certificate", directory.path().join("certificate.pem").display());
+    let node = setup.with("http.tls_key", directory.path().join("key.pem").display()).start().await;
+    // A ClientHello with one cipher suite, and the server name as its only extension.
+    let head = b"\x16\x03\x01\x00\x41\x01\x00\x00\x3d\x03\x03";
+    let rest = b"\x00\x00\x02\x13\x01\x01\x00\x00\x12\x00\x00\x00\x0e\x00\x0c\x00\x00\x09127.0.0.1";
+    let mut stream =
+        TcpStream::connect(node.api.base().trim_start_matches("https://")).await.unwrap();
+    stream.write_all(&[&head[..], &[0; 32], rest].concat()).await.unwrap();
+    stream.read_u8().await.expect("an alert");
+    node.stop().await;
+    assert!(!node.log.text().contains("rustls"), "{}", node.log.text());
 }

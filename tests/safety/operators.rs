@@ -153,6 +153,9 @@ async fn streams_leave_connections_for_other_requests() {
     let setup = Node::with("http.max_connections", 30).with("sessions.streams", 30);
     let node = setup.start().await;
     let alice = node.register("alice").await;
+    // With these connections, the reserve ends the streams before the user's share does.
+    let connect = |_| std::net::TcpStream::connect(node.api.address()).expect("a connection");
+    let _idle: Vec<_> = (0..20).map(connect).collect();
     let mut streams = Vec::new();
     let rejected = loop {
         let request = alice.session.request(Method::GET, "/sessions/current/stream");
@@ -163,7 +166,7 @@ async fn streams_leave_connections_for_other_requests() {
         streams.push(response);
     };
     assert_eq!(rejected.status(), 503);
-    assert!(rejected.headers().contains_key("retry-after") && streams.len() > 20);
+    assert!(rejected.headers().contains_key("retry-after") && (1..=7).contains(&streams.len()));
     alice.session.expect_active().await;
 }
 

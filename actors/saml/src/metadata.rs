@@ -12,7 +12,6 @@ const REDIRECT_BINDING: &str = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-Redire
 /// Metadata §2.2.1.
 const MAX_ENTITY_ID_BYTES: usize = 1024;
 const MAX_URL_BYTES: usize = 2048;
-/// Each certificate adds a verification to a forged response.
 const MAX_CERTIFICATES: usize = 16;
 const MAX_CERTIFICATE_BYTES: usize = 8 * 1024;
 

@@ -20,6 +20,9 @@ const DIGESTS: [&str; 3] = [SHA256, SHA384, SHA512];
 /// Both give the same result, because a response has no comments.
 const CANONICALIZATIONS: [&str; 2] = [EXC_C14N, EXC_C14N_WITH_COMMENTS];
 
+/// Maximum number of keys that are tried for a signature.
+const MAX_CANDIDATES: usize = 3;
+
 /// 2048 bits. The cryptographic library enforces it; this value only selects the reason.
 const MIN_RSA_BYTES: usize = 256;
 /// Canonicalization processes the `PrefixList` of `InclusiveNamespaces` again for each element.
@@ -49,8 +52,13 @@ pub fn verify(
         return Ok(false);
     }
 
+    // `KeyInfo` adds no trust, but selects among the trusted certificates.
+    let named: Vec<_> =
+        signatures.iter().filter_map(|&(one, _)| decode(one, "X509Certificate")).collect();
+    let mut candidates: Vec<_> = trusted.iter().collect();
+    candidates.sort_by_key(|certificate| !named.contains(&certificate.der));
     let mut keys = KeysManager::new();
-    keys.add_keys(trusted.iter().filter_map(Certificate::key));
+    keys.add_keys(candidates.into_iter().filter_map(Certificate::key).take(MAX_CANDIDATES));
     // This context uses only `keys`, whatever `KeyInfo` contains.
     let results = verify_all_document(&DsigContext::new(keys), root.document).unwrap_or_default();
     for (signature, parent) in signatures {
@@ -136,20 +144,22 @@ fn check_algorithm(method: Element<'_>, permitted: &[&str]) -> Result<(), Failur
     Err(Reason::Algorithm.failure(expected, algorithm(method)))
 }
 
+/// Decodes the first element of a signature with this name.
+fn decode(signature: Element<'_>, name: &str) -> Option<Vec<u8>> {
+    let element = signature.tree().find(|element| element.is(DSIG, name))?;
+    xml::decode_base64(&element.text())
+}
+
 /// Describes a signature that no trusted key verifies.
 fn mismatch(signature: Element<'_>, parent: Element<'_>, trusted: &[Certificate]) -> Failure {
-    let decode = |name| {
-        let element = signature.tree().find(|element| element.is(DSIG, name))?;
-        xml::decode_base64(&element.text())
-    };
-    let size = decode("SignatureValue").unwrap_or_default().len();
+    let size = decode(signature, "SignatureValue").unwrap_or_default().len();
     if size < MIN_RSA_BYTES && trusted.iter().any(|one| one.rsa_bytes() == Some(size)) {
         let received = format!("{} bits", size * 8);
         return Reason::Algorithm.failure("an RSA key of at least 2048 bits", received);
     }
     let fingerprints: Vec<_> = trusted.iter().map(Certificate::fingerprint).collect();
     let expected = format!("a signature with the certificate {}", fingerprints.join(" or "));
-    let received = match decode("X509Certificate").and_then(Certificate::from_der) {
+    let received = match decode(signature, "X509Certificate").and_then(Certificate::from_der) {
         Some(named) if trusted.iter().any(|one| one.der == named.der) => {
             format!("a changed {}", parent.name())
         }

@@ -20,12 +20,19 @@ use tokio::time::timeout;
 use super::GatewayMessage;
 use super::chunks::{Chunks, Grants};
 use super::frame::{self, Frame, Kind};
+use crate::party::Sender;
 
 /// Maximum number of pending calls to one peer.
 pub(super) const MAX_CALLS: usize = 2048;
 
 /// Maximum size of the pending calls to one peer, in bytes.
 const MAX_BYTES: usize = 32 * 1024 * 1024;
+
+/// Size that takes as much of a link as one call.
+const BYTES_PER_PLACE: usize = MAX_BYTES / MAX_CALLS;
+
+/// A sender may hold this many places for each free one: three quarters of an idle link.
+const PER_FREE_PLACE: usize = 3;
 
 /// Maximum number of frames that are collected at a time.
 const GATHERED: usize = 256;
@@ -63,6 +70,8 @@ pub(super) struct PeerLink {
     pending: Mutex<Option<HashMap<u64, oneshot::Sender<CallResult>>>>,
     calls: Semaphore,
     bytes: AtomicUsize,
+    /// Places that the pending calls of each sender hold.
+    places: Mutex<HashMap<Sender, usize>>,
     /// The peer's flow control for request bodies that are sent in chunks.
     pub grants: Grants,
     /// Receivers of the chunks of replies.
@@ -118,6 +127,7 @@ impl PeerLink {
             pending: Mutex::new(Some(HashMap::new())),
             calls: Semaphore::new(MAX_CALLS),
             bytes: AtomicUsize::new(0),
+            places: Mutex::default(),
             grants: Grants::default(),
             replies: Mutex::default(),
             since: Instant::now(),
@@ -157,7 +167,16 @@ impl PeerLink {
 
     fn admit(&self, length: usize) -> Result<CallPermit<'_>, CallError> {
         let permit = self.calls.try_acquire().map_err(|_| CallError::Busy)?;
-        let inside = CallPermit { link: self, length, _permit: permit };
+        let free_bytes = MAX_BYTES.saturating_sub(self.bytes.load(Ordering::Relaxed));
+        let free = self.calls.available_permits().min(free_bytes / BYTES_PER_PLACE);
+        let (sender, mut places) = (Sender::current(), self.places.lock());
+        let held = places.entry(sender).or_default();
+        if sender != Sender::Service && *held > free * PER_FREE_PLACE {
+            return Err(CallError::Busy);
+        }
+        *held += 1 + length / BYTES_PER_PLACE;
+        drop(places);
+        let inside = CallPermit { link: self, sender, length, _permit: permit };
         let before = self.bytes.fetch_add(length, Ordering::Relaxed);
         // A single pending call may have any size.
         if before > 0 && before + length > MAX_BYTES { Err(CallError::Busy) } else { Ok(inside) }
@@ -249,12 +268,18 @@ impl Meters {
 /// Share of one call in the limits for pending calls.
 struct CallPermit<'a> {
     link: &'a PeerLink,
+    sender: Sender,
     length: usize,
     _permit: tokio::sync::SemaphorePermit<'a>,
 }
 
 impl Drop for CallPermit<'_> {
     fn drop(&mut self) {
+        let mut places = self.link.places.lock();
+        let held = places.remove(&self.sender).unwrap_or_default();
+        if let rest @ 1.. = held.saturating_sub(1 + self.length / BYTES_PER_PLACE) {
+            places.insert(self.sender, rest);
+        }
         self.link.bytes.fetch_sub(self.length, Ordering::Relaxed);
     }
 }

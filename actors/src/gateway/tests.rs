@@ -6,7 +6,7 @@ use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures::future::join_all;
-use janua_services::fair::Party;
+use janua_services::fair::{Network, Party};
 use janua_services::hashing::Plaintext;
 use tokio::io::DuplexStream;
 use tokio::sync::{Semaphore, mpsc};
@@ -213,6 +213,17 @@ async fn a_panic_or_a_late_reply_leaves_the_outcome_unknown() {
     assert_eq!(panicked.err(), Some(CallError::Unknown));
     pair.worker.cancel_call.forget_permits(Semaphore::MAX_PERMITS);
     assert_eq!(pair.call("late", Duration::from_millis(50)).await, Err(CallError::Unknown));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_sender_leaves_calls_for_others() {
+    let pair = pair().await;
+    pair.worker.cancel_call.forget_permits(Semaphore::MAX_PERMITS);
+    let visitor = |last: u8| crate::party::Sender::Visitor(Network::of([192, 0, 2, last].into()));
+    let call = |last| Box::pin(visitor(last).scope(pair.call("x", LONG)));
+    let mut flood: Vec<_> = (0..link::MAX_CALLS).map(|_| call(1)).collect();
+    flood.retain_mut(|call| futures::FutureExt::now_or_never(call).is_none());
+    assert!(futures::poll!(call(2)).is_pending());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

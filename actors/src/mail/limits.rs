@@ -1,4 +1,4 @@
-//! Limits for the mails that one address receives.
+//! Limits for the mails that one address receives, and that one user causes.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use janua_base::rate::Rate;
 use janua_state::capability::limits::{ActionLimit, Bucket};
 use janua_state::capability::organizations::InvitationLimits;
 
-/// Limits for the mails that one address receives, by kind.
+/// Limits for mails, by kind.
 #[derive(Debug, Clone)]
 pub struct MailLimits {
     /// Mails that reset a password.
@@ -17,6 +17,8 @@ pub struct MailLimits {
     pub magic_link: ActionLimit,
     /// Mails that follow a registration.
     pub registration: ActionLimit,
+    /// Mails and text messages that one user causes, apart from invitations.
+    pub per_user: Rate,
     /// Invitations to organizations.
     pub invitation: InvitationLimits,
 }
@@ -32,6 +34,7 @@ impl Default for MailLimits {
             email_verification: an_hour(Bucket::EmailVerification, 5),
             magic_link: an_hour(Bucket::MagicLink, 5),
             registration: an_hour(Bucket::Registration, 5),
+            per_user: Rate::new(20, Duration::from_secs(3600)),
             invitation: InvitationLimits::default(),
         }
     }

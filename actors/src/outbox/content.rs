@@ -27,7 +27,8 @@ impl TenantRef {
         let text = serde_json::to_vec(content).map(Zeroizing::new);
         let text = text.map_err(|error| RequestError::unavailable(error.to_string()))?;
         let content = cached.key.encrypt(clock.random(), &associated_data(id), &text)?;
-        Ok(OutgoingMessage { id, channel, content, ttl_ms: millis(ttl) })
+        let user_rate = self.0.node.mail_limits.per_user;
+        Ok(OutgoingMessage { id, channel, content, ttl_ms: millis(ttl), user_rate })
     }
 }
 

@@ -130,6 +130,7 @@ impl Queue {
 #[cfg(test)]
 mod tests {
     use janua_base::ids::{MessageId, UserId};
+    use janua_state::outbox::{MessagePayer, Urgency};
 
     use super::*;
 
@@ -139,7 +140,13 @@ mod tests {
         let mut queue = Queue::default();
         for number in 0..messages {
             let (tenant, id) = (TenantNumber::DEFAULT, MessageId::new(number, 0));
-            let message = MessageAddress { tenant, channel: Channel::Sms, id, organization: None };
+            let message = MessageAddress {
+                tenant,
+                channel: Channel::Sms,
+                id,
+                payer: MessagePayer::Tenant,
+                urgency: Urgency::Ordinary,
+            };
             queue.add(Party::of_tenant(tenant), message);
         }
         queue
@@ -179,7 +186,13 @@ mod tests {
         let tenant = TenantNumber::DEFAULT;
         let mail = |number| {
             let id = MessageId::new(number, 0);
-            MessageAddress { tenant, channel: Channel::Mail, id, organization: None }
+            MessageAddress {
+                tenant,
+                channel: Channel::Mail,
+                id,
+                payer: MessagePayer::Tenant,
+                urgency: Urgency::Ordinary,
+            }
         };
         let inviting = Party::of_user(tenant, UserId::new(1, 1)).in_background();
         (0..2000).for_each(|number| queue.add(inviting, mail(number)));

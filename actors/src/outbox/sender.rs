@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-use janua_state::outbox::{Channel, MessageAddress};
+use janua_services::fair::{Network, Party};
+use janua_state::outbox::{Channel, MessageAddress, MessagePayer, Urgency};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
@@ -109,12 +110,17 @@ impl Actor for OutboxSender {
 }
 
 impl State {
-    /// Adds a message. Those of organizations, such as invitations, come after password resets and other mails of the
-    /// tenant itself.
+    /// Adds a message to the share of its payer. No mail of an organization is urgent.
     fn add(&mut self, message: MessageAddress) {
         if self.leads(message.tenant) {
-            let party = self.node.party(message.tenant, message.organization);
-            let party = if message.organization.is_some() { party.in_background() } else { party };
+            let MessageAddress { tenant, payer, urgency, .. } = message;
+            let party = match payer {
+                MessagePayer::Tenant => Party::of_tenant(tenant),
+                MessagePayer::Visitor(address) => Party::of_visitor(tenant, Network::of(address)),
+                MessagePayer::User(user) => Party::of_user(tenant, user),
+                MessagePayer::Organization(id) => self.node.party(tenant, Some(id)).in_background(),
+            };
+            let party = if urgency == Urgency::Urgent { party } else { party.in_background() };
             self.queues.entry(message.into()).or_default().add(party, message);
         }
     }

@@ -34,6 +34,8 @@ pub struct Options {
     pub providers: BTreeMap<String, DeploymentProvider>,
     /// Maximum number of active sessions of a user.
     pub sessions_per_user: u32,
+    /// Maximum number of open event streams at one node.
+    pub streams: u32,
     /// Maximum number of open event streams of a session at one node.
     pub streams_per_session: u32,
     /// Maximum number of session actors without watchers.
@@ -75,6 +77,7 @@ impl Default for Options {
             mail_limits: MailLimits::default(),
             providers: BTreeMap::new(),
             sessions_per_user: 200,
+            streams: 9_000,
             streams_per_session: 10,
             session_actors: 10_000,
             watched_sessions: 100_000,

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::{StreamExt, stream};
 use janua_base::codec;
 use janua_base::ids::{SessionId, TenantNumber, UserId};
+use janua_state::authorization::Principal;
 use janua_state::capability::organizations::Timeouts;
 use janua_state::capability::sessions::{EndReason, EndedSession, Expire, Session};
 use janua_state::command::Rejection;
@@ -99,9 +100,10 @@ impl TenantRef {
 }
 
 impl Runtime {
-    /// Creates a watcher, unless the session has too many streams at this node.
+    /// Creates a watcher, unless the session or its user has too many streams at this node.
     pub fn watch_session(&self, key: SessionKey) -> Result<SessionWatch, RequestError> {
-        let permit = self.node().open_streams.admit(key.session)?;
+        let principal = Principal::User { user: key.user, session: key.session };
+        let permit = self.node().open_streams.admit(key.tenant, principal)?;
         Ok(SessionWatch { runtime: self.clone(), key, _permit: permit })
     }
 

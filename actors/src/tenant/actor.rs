@@ -11,6 +11,7 @@ use tokio::task::JoinHandle;
 use super::TenantInner;
 use super::activity::{self, ActivityBuffer};
 use super::concurrency::{ConcurrencyLimits, LimitKey, PermitSender};
+use crate::party::Sender;
 
 /// Messages to the tenant's actor.
 pub(crate) enum TenantMessage {
@@ -19,6 +20,7 @@ pub(crate) enum TenantMessage {
         key: LimitKey,
         /// Maximum number of concurrent requests with the key.
         max: usize,
+        sender: Sender,
         /// Channel for the permit, or for an error if too many requests are waiting.
         permit: PermitSender,
     },
@@ -74,8 +76,8 @@ impl Actor for TenantActor {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         match message {
-            TenantMessage::RequestPermit { key, max, permit } => {
-                state.limits.enter(key, max, permit, &myself);
+            TenantMessage::RequestPermit { key, max, sender, permit } => {
+                state.limits.enter(key, max, sender, permit, &myself);
             }
             TenantMessage::ReturnPermit(key) => state.limits.leave(&key, &myself),
             TenantMessage::RecordActivity(activity) => {

@@ -1,20 +1,28 @@
 //! Concurrency limits by key. Duplicates of one idempotent request run one at a time, and so
 //! do registrations of one address. Login attempts for one address run in parallel, up to the
 //! number that may still fail.
+//!
+//! Invariant: the senders that wait for a key take turns, and each has its own places. A stranger who names the key of
+//! another person therefore causes no rejection of that person.
 
 use std::collections::{HashMap, VecDeque};
 use std::time::Duration;
 
+use janua_base::secret::SecretHash;
 use ractor::ActorRef;
 use tokio::sync::oneshot;
 
 use super::{TenantMessage, TenantRef};
 use crate::error::RequestError;
+use crate::party::Sender;
 
 /// Maximum number of requests of a tenant that wait for its permits.
 const MAX_WAITING: usize = 8192;
 
-/// Maximum number of requests that wait for one key, so that one user cannot block all others.
+/// A sender has at most one waiting request for this many free places of its tenant.
+const SHARE_DIVISOR: usize = 8;
+
+/// Maximum number of requests of one sender that wait for one key.
 const MAX_WAITING_PER_KEY: usize = 256;
 
 /// Key of a concurrency limit.
@@ -26,6 +34,8 @@ pub(crate) enum LimitKey {
     LoginAttempts(String),
     /// Registrations of one address.
     Registrations(String),
+    /// Responses to one SAML flow or passkey ceremony.
+    Flow(SecretHash),
     /// Verifications of the audit log.
     AuditVerifications,
     /// Changes of one user or group by a directory, or refreshes of the metadata of one connection.
@@ -50,12 +60,14 @@ impl Drop for Permit {
 pub(super) struct ConcurrencyLimits {
     open: HashMap<LimitKey, Waiters>,
     waiting: usize,
+    waiting_by_sender: HashMap<Sender, usize>,
 }
 
 struct Waiters {
     inside: usize,
     max: usize,
-    waiting: VecDeque<PermitSender>,
+    /// The requests of each sender, in the order of their turns.
+    waiting: VecDeque<(Sender, VecDeque<PermitSender>)>,
 }
 
 /// Channel to a request that waits for a permit.
@@ -66,25 +78,30 @@ impl ConcurrencyLimits {
         &mut self,
         key: LimitKey,
         max: usize,
+        sender: Sender,
         permit: PermitSender,
         actor: &ActorRef<TenantMessage>,
     ) {
-        // A request that need not wait is never rejected, so that one party cannot block all keys.
-        let is_full = |waiters: &Waiters| {
-            waiters.inside >= waiters.max
-                && (self.waiting >= MAX_WAITING || waiters.waiting.len() >= MAX_WAITING_PER_KEY)
-        };
-        if self.open.get(&key).is_some_and(is_full) {
-            let _ =
-                permit.send(Err(RequestError::Overloaded { retry_after: Duration::from_secs(1) }));
-            return;
-        }
         let waiters = self.open.entry(key.clone()).or_insert_with(|| Waiters {
             inside: 0,
             max,
             waiting: VecDeque::new(),
         });
-        waiters.waiting.push_back(permit);
+        let queue = waiters.waiting.iter_mut().find(|(one, _)| *one == sender);
+        let of_sender = self.waiting_by_sender.get(&sender).copied().unwrap_or_default();
+        let is_full = self.waiting + of_sender * SHARE_DIVISOR >= MAX_WAITING
+            || queue.as_ref().is_some_and(|(_, queue)| queue.len() >= MAX_WAITING_PER_KEY);
+        // A request that need not wait is never rejected, so that one party cannot block all keys.
+        if is_full && waiters.inside >= waiters.max {
+            let _ =
+                permit.send(Err(RequestError::Overloaded { retry_after: Duration::from_secs(1) }));
+            return;
+        }
+        match queue {
+            Some((_, queue)) => queue.push_back(permit),
+            None => waiters.waiting.push_back((sender, [permit].into())),
+        }
+        self.waiting_by_sender.insert(sender, of_sender + 1);
         self.waiting += 1;
         self.admit(&key, actor);
     }
@@ -101,8 +118,15 @@ impl ConcurrencyLimits {
     fn admit(&mut self, key: &LimitKey, actor: &ActorRef<TenantMessage>) {
         let Some(waiters) = self.open.get_mut(key) else { return };
         while waiters.inside < waiters.max
-            && let Some(next) = waiters.waiting.pop_front()
+            && let Some((sender, mut queue)) = waiters.waiting.pop_front()
+            && let Some(next) = queue.pop_front()
         {
+            if !queue.is_empty() {
+                waiters.waiting.push_back((sender, queue));
+            }
+            if let Some(count @ 2..) = self.waiting_by_sender.remove(&sender) {
+                self.waiting_by_sender.insert(sender, count - 1);
+            }
             self.waiting -= 1;
             if !next.is_closed() {
                 waiters.inside += 1;
@@ -118,7 +142,9 @@ impl ConcurrencyLimits {
 impl TenantRef {
     /// Waits for a permit of `key`, which admits `max` requests at the same time.
     pub(crate) async fn enter(&self, key: LimitKey, max: usize) -> Result<Permit, RequestError> {
-        let permit = self.send(|permit| TenantMessage::RequestPermit { key, max, permit }).await?;
+        let sender = Sender::current();
+        let permit =
+            self.send(|permit| TenantMessage::RequestPermit { key, max, sender, permit }).await?;
         // Without a reply, the actor was stopped, and the request had no effect.
         permit.unwrap_or_else(|| Err(self.0.shard.not_leader()))
     }
@@ -126,14 +152,14 @@ impl TenantRef {
 
 #[cfg(test)]
 mod tests {
-    use janua_base::ids::TenantNumber;
+    use janua_base::ids::{TenantNumber, UserId};
 
     use super::*;
     use crate::capability::tenants::Bootstrap;
     use crate::fixture::start_runtime;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn a_request_fails_at_once_if_too_many_wait_for_its_key() {
+    async fn a_request_fails_at_once_only_if_too_many_of_its_sender_wait() {
         let directory = tempfile::tempdir().expect("a directory");
         let runtime = start_runtime(directory.path()).await;
         runtime.create_cluster(Bootstrap::default()).await.expect("a cluster");
@@ -143,8 +169,12 @@ mod tests {
         let first = enter().await;
         assert!(first.is_ok());
         let others = (0..=MAX_WAITING_PER_KEY).map(|_| Box::pin(enter()));
-        let (surplus, ..) = futures::future::select_all(others).await;
+        let (surplus, _, mut others) = futures::future::select_all(others).await;
         let error = surplus.err();
         assert!(matches!(error, Some(RequestError::Overloaded { .. })), "{error:?}");
+        let mut quiet = Box::pin(Sender::User(UserId::new(1, 1)).scope(enter()));
+        assert!(futures::FutureExt::now_or_never(&mut quiet).is_none());
+        drop((first, others.remove(0)));
+        assert!(quiet.await.is_ok(), "it waits for one request of the other sender");
     }
 }

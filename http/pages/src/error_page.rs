@@ -17,6 +17,9 @@ use super::notice::{Anchor, Notice};
 use super::page::{OPENER_POLICY, html, see_other};
 use super::{PREFIX, form_errors};
 
+/// Maximum length of a query that the link to the login page repeats.
+const MAX_QUERY_BYTES: usize = 4096;
+
 /// A person who requested a page with a browser.
 #[derive(Debug)]
 pub struct ErrorPage {
@@ -50,7 +53,7 @@ impl ErrorPage {
         // The link to the login page keeps the parameters of the flow, but no token or code.
         let keeps_flow = endpoint.is_none_or(|endpoint| !endpoint.consumes_token);
         let query = Some(query).filter(|query| !query.is_empty() && !query.contains("token="));
-        let query = query.filter(|_| keeps_flow);
+        let query = query.filter(|query| keeps_flow && query.len() <= MAX_QUERY_BYTES);
         let sign_in = query.map_or("/ui/sign-in".into(), |query| format!("/ui/sign-in?{query}"));
         let language = Language::of(chosen, &request.headers, "");
         let needs_session = endpoint.is_some_and(|endpoint| endpoint.access == Access::Session);

@@ -63,7 +63,7 @@ impl From<RequestError> for Error {
                 Self::unavailable("The cluster has lost its quorum; try again later", ONE_SECOND)
             }
             RequestError::Unavailable { reason } => {
-                tracing::warn!(reason, "a request could not be served");
+                tracing::warn!(reason = &*super::shorten(reason), "a request could not be served");
                 unavailable()
             }
         }

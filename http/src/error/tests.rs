@@ -48,3 +48,13 @@ fn form_texts_have_the_same_values_in_every_language() {
         assert_eq!(values(english), values(other), "{english}");
     }
 }
+
+#[test]
+fn an_error_repeats_little_of_its_request() {
+    let long = "€".repeat(10_000);
+    let details = vec![Detail::new(&long, format!("{long} is unknown")); 100];
+    let error = Error::invalid(details).with_message(long);
+    let Detail { field, message, .. } = &error.details()[0];
+    assert!([error.message(), field, message].iter().all(|text| text.len() <= MAX_TEXT_BYTES));
+    assert!(message.ends_with("is unknown") && error.details().len() == MAX_DETAILS);
+}

@@ -27,6 +27,7 @@ use std::time::Duration;
 use http::{Method, StatusCode};
 use janua_actors::error::NotLeader;
 use janua_actors::gateway::CallError;
+use janua_actors::party::Sender;
 use janua_actors::routing::Leader;
 use janua_base::ids::ShardId;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
@@ -38,6 +39,7 @@ use crate::endpoint::Endpoint;
 use crate::error::Error;
 use crate::event_stream;
 use crate::idempotency;
+use crate::limits::key::Network;
 use crate::output::Response;
 use crate::pipeline::{self, RequestContext};
 use crate::request_head::RequestHead;
@@ -241,16 +243,18 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
         );
         let (lines, settings) =
             (self.context.takes_lines() && !self.body.is_empty(), &self.app.settings);
+        // Only the leader verifies the credentials.
+        let sender = Sender::Visitor(Network::of(self.request.client));
         let replied = tokio::select! {
             biased;
-            replied = async {
+            replied = sender.scope(async {
                 if lines {
                     let mut body = OutgoingBody(self.body, settings);
                     gateway.forward_chunks(peer, head, &mut body, left).await
                 } else {
                     gateway.forward(peer, head, body, left).await
                 }
-            } => replied,
+            }) => replied,
             // A streamed body cannot be sent again, and the code that reads it writes to the new
             // leader.
             () = async {

@@ -14,6 +14,12 @@ use crate::error::{Detail, Error};
 /// Maximum number of fields of a form.
 const MAX_FIELDS: usize = 100;
 
+/// Maximum length of a field, in bytes. A page repeats the fields of a rejected form.
+const MAX_FIELD_BYTES: usize = 16 * 1024;
+
+/// Fields with documents, which have their own limits.
+const DOCUMENTS: [&str; 2] = ["SAMLResponse", "metadataXml"];
+
 /// Fields of a posted form. All fields are texts. The handler validates them, because a page
 /// displays their errors in its form.
 pub struct Form<T>(pub T);
@@ -41,6 +47,10 @@ fn fields(body: &[u8]) -> Result<Value, Error> {
             let message = format!("must have at most {MAX_FIELDS} fields");
             return Err(Error::invalid(vec![Detail::new("body", message)]));
         }
+        if value.len() > MAX_FIELD_BYTES && !DOCUMENTS.contains(&&*name) {
+            let message = format!("must have at most {MAX_FIELD_BYTES} bytes");
+            return Err(Error::invalid(vec![Detail::new(name, message)]));
+        }
         if fields.insert(name.clone().into_owned(), Value::from(&*value)).is_some() {
             return Err(Error::invalid(vec![Detail::new(name, "must occur only once")]));
         }
@@ -50,4 +60,15 @@ fn fields(body: &[u8]) -> Result<Value, Error> {
 
 fn malformed(_: serde_json::Error) -> Error {
     Error::invalid(vec![Detail::new("body", "must have text fields only")])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_document_may_be_long() {
+        let form = |name| fields(format!("{name}={}", "a".repeat(MAX_FIELD_BYTES + 1)).as_bytes());
+        assert!(form("email").is_err() && form("SAMLResponse").is_ok());
+    }
 }

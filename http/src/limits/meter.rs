@@ -101,19 +101,17 @@ impl Meter {
         Level { limit, remaining: limit.saturating_sub(used), full_in }
     }
 
-    /// Removes counters that are full again. If more than `max` remain, it also removes those that
-    /// are more than half full. If that is not enough, it removes all. This bounds the memory under
-    /// a flood of addresses, at the cost of some accuracy.
+    /// Removes counters that are full again. If more than `max` remain, it keeps those that are used most.
+    /// A flood of addresses at one tenant therefore resets no exhausted limit of another.
     pub fn tidy(&self, max: usize) {
         let now = self.ticks.now().saturating_sub(self.started);
         let cells = &self.cells.0;
         cells.retain(|_, cell| full_at(cell) > now);
         if cells.len() > max {
-            cells.retain(|_, cell| full_at(cell) > now + self.rate.per() / 2);
-        }
-        if cells.len() > max {
-            tracing::warn!(keys = cells.len(), "too many rate limit counters: all were reset");
-            cells.clear();
+            let mut times: Vec<_> = cells.iter().map(|cell| full_at(&cell)).collect();
+            times.sort_unstable();
+            let threshold = times.into_iter().nth_back(max).unwrap_or(now);
+            cells.retain(|_, cell| full_at(cell) > threshold);
         }
         cells.shrink_to_fit();
     }

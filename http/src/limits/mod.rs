@@ -8,7 +8,7 @@ pub mod payer;
 pub(crate) mod remote;
 pub mod ticks;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,8 +29,8 @@ use ticks::Ticks;
 /// Maximum number of counters in memory for each meter.
 const MAX_KEYS: usize = 500_000;
 
-/// Maximum number of distinct rates of API keys. Beyond it, the default rate applies.
-const MAX_RATES: usize = 256;
+/// Maximum number of distinct rates in one tenant: one for each API key. Beyond it, the default rate applies.
+const MAX_RATES: usize = 10_000;
 
 /// Rate of the log's warnings about one secret key that has exhausted its limit.
 const WARNINGS: Rate = Rate::new(1, Duration::from_secs(600));
@@ -90,7 +90,8 @@ pub struct Limits {
     bucket_names: Vec<&'static str>,
     /// The limits of the endpoints, by name.
     declared: BTreeMap<&'static str, Limit>,
-    own_rates: DashMap<Rate, Option<Arc<Meter>>>,
+    /// Meters of the callers with their own rate, by tenant.
+    own_rates: DashMap<u32, HashMap<Rate, Option<Arc<Meter>>>>,
     warnings: Option<Meter>,
 }
 
@@ -190,8 +191,11 @@ impl Limits {
         let meters = [&self.authentication, &self.all_tenants, &self.api, &self.warnings];
         let meters = meters.into_iter().chain(self.clients.values());
         meters.flatten().for_each(|meter| meter.tidy(MAX_KEYS));
-        self.own_rates.iter().filter_map(|own| own.clone()).for_each(|own| own.tidy(MAX_KEYS));
-        self.own_rates.retain(|_, own| own.as_ref().is_some_and(|own| own.len() > 0));
+        self.own_rates.retain(|_, rates| {
+            rates.values().flatten().for_each(|own| own.tidy(MAX_KEYS));
+            rates.retain(|_, own| own.as_ref().is_some_and(|own| own.len() > 0));
+            !rates.is_empty()
+        });
     }
 
     fn charge(
@@ -229,14 +233,15 @@ impl Limits {
     /// `Some(None)` that the caller has no limit.
     fn own_meter(&self, subject: &RateLimitSubject) -> Option<Option<Arc<Meter>>> {
         let rate = subject.api_rate?;
-        if let Some(own) = self.own_rates.get(&rate) {
+        let mut rates = self.own_rates.entry(subject.tenant).or_default();
+        if let Some(own) = rates.get(&rate) {
             return Some(own.clone());
         }
-        if self.own_rates.len() >= MAX_RATES {
+        if rates.len() >= MAX_RATES {
             return None;
         }
         let meter = || Meter::new(rate, self.ticks.clone()).map(Arc::new);
-        Some(self.own_rates.entry(rate).or_insert_with(meter).clone())
+        Some(rates.entry(rate).or_insert_with(meter).clone())
     }
 }
 
@@ -327,6 +332,17 @@ mod tests {
         }
         assert!(limits.take(Limit::Api, &own).1.is_err());
         assert!((0..50).all(|_| limits.take(Limit::Api, &unlimited).1.is_ok()));
+    }
+
+    #[test]
+    fn the_rates_of_one_tenant_change_no_limit_of_another() {
+        let (limits, _) = limits("10/min", "1/min");
+        let limit = |tenant, count| {
+            let api_rate = Some(Rate::new(count, Duration::from_secs(60)));
+            limits.peek(&RateLimitSubject { api_rate, ..subject(tenant, 1) }).unwrap().limit
+        };
+        assert!((1..=MAX_RATES as u32).all(|count| limit(1, count) == count));
+        assert_eq!(limit(2, 77_777), 77_777);
     }
 
     #[test]

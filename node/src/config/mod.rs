@@ -207,6 +207,7 @@ sections! {
         password_reset: Rate,
         email_verification: Rate,
         magic_link: Rate,
+        user_messages: Rate,
         invitations: Rate,
         api: Rate,
         console: Rate,

@@ -88,6 +88,7 @@ pub fn replicas(config: &Config) -> usize {
 /// Returns the options of the actors.
 pub fn actor_options(config: &Config) -> Result<Actors, Error> {
     let tokens = &config.tokens;
+    let connections: u32 = saturate(config.http.max_connections);
     let defaults = Settings {
         tokens: Tokens {
             access_ttl: tokens.access_ttl.0.as_secs(),
@@ -116,6 +117,7 @@ pub fn actor_options(config: &Config) -> Result<Actors, Error> {
         issuer: config.http.public_url.as_str().into(),
         providers: providers(config)?,
         sessions_per_user: saturate(config.sessions.per_user),
+        streams: connections - connections / 10,
         streams_per_session: saturate(config.sessions.streams),
         session_actors: saturate(config.sessions.actors),
         watched_sessions: saturate(config.sessions.watched),
@@ -236,7 +238,7 @@ fn default_tenant(config: &Config) -> Result<Option<TenantId>, Error> {
     id.map_err(|_| failed("tenancy.default_tenant is not the id of a tenant"))
 }
 
-/// Returns the mail limits per address.
+/// Returns the limits of mails.
 fn mail_limits(limits: &config::Limits) -> MailLimits {
     MailLimits {
         password_reset: ActionLimit { bucket: Bucket::PasswordReset, rate: limits.password_reset },
@@ -246,6 +248,7 @@ fn mail_limits(limits: &config::Limits) -> MailLimits {
         },
         magic_link: ActionLimit { bucket: Bucket::MagicLink, rate: limits.magic_link },
         registration: ActionLimit { bucket: Bucket::Registration, rate: limits.email_verification },
+        per_user: limits.user_messages,
         invitation: InvitationLimits {
             total: ActionLimit { bucket: Bucket::SentInvitations, rate: limits.invitations },
             per_recipient: ActionLimit {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::capability::limits::{ActionLimit, Bucket};
 use crate::capability::organizations::Organization;
 use crate::command::ApplyError;
-use crate::outbox::{self, Content};
+use crate::outbox::{self, Content, Urgency};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
 
@@ -129,6 +129,13 @@ impl Notice {
         let position = (u128::from(context.last_sequence()?) << 16) | context.cost() as u128;
         let id = MessageId::new(context.now.0, (position << 32) | u128::from(context.tenant.0));
         let (to, channel) = (self.to.clone(), context.mail_channel);
-        outbox::add(context, Subject::Address(&to), (channel, id), Content::Notice(self), TTL_MS)
+        outbox::add(
+            context,
+            Subject::Address(&to),
+            (channel, id),
+            Content::Notice(self),
+            TTL_MS,
+            Urgency::Urgent,
+        )
     }
 }

@@ -2,16 +2,23 @@
 //! cause. It is sent if and only if its cause has happened. It is encrypted, and removed once it was sent.
 //!
 //! Without a mail server, a mail is stored for a while so that the operator can read it.
+//!
+//! Invariant: a message counts for the party whose request has caused it, and waits behind urgent mails. A command that
+//! declares nothing therefore cannot delay a password reset, or let a user send without a limit.
+
+use std::net::IpAddr;
 
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{MessageId, OrganizationId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
+use janua_base::rate::Rate;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::limits::Level;
+use crate::authorization::Principal;
+use crate::capability::limits::{ActionLimit, Bucket, Level};
 use crate::capability::magic_links::MagicLinkId;
 use crate::capability::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection, Reply};
@@ -35,7 +42,10 @@ pub const CAPABILITY: Capability = Capability {
 /// Maximum number of messages of a tenant that may wait for one channel.
 pub const MAX_WAITING: u32 = 10_000;
 
-/// The part of the outbox that mails of organizations may fill. The rest is reserved, for password resets among others.
+/// The part of the outbox that messages may fill unless they are urgent.
+pub const MAX_WAITING_ORDINARY: u32 = 9_000;
+
+/// The part of the outbox that mails of organizations may fill.
 pub const MAX_WAITING_OF_ORGANIZATIONS: u32 = 8_000;
 
 /// Maximum number of mails of a tenant that are stored to be read. The oldest one is removed first.
@@ -70,6 +80,37 @@ pub enum Content {
     Notice(Notice),
 }
 
+/// The party whose request has caused a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum MessagePayer {
+    /// A server or a background job.
+    Tenant,
+    /// An anonymous client.
+    Visitor(IpAddr),
+    User(UserId),
+    /// Any principal that acts in this organization.
+    Organization(OrganizationId),
+}
+
+impl MessagePayer {
+    fn of(context: &ApplyContext<'_, '_>) -> Self {
+        match (context.organization_id(), context.principal, context.address) {
+            (Some(organization), ..) => Self::Organization(organization),
+            (_, Principal::User { user, .. }, _) => Self::User(user),
+            (_, Principal::Anonymous, Some(address)) => Self::Visitor(address),
+            _ => Self::Tenant,
+        }
+    }
+}
+
+/// Rank of a message among those of its tenant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Urgency {
+    /// The mail protects or recovers an account. It counts in no limit of a user.
+    Urgent,
+    Ordinary,
+}
+
 /// A message in the outbox.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
@@ -79,8 +120,8 @@ pub struct Message {
     pub channel: Channel,
     /// Recipient and content.
     pub content: Content,
-    /// The organization in which its cause has acted, if any.
-    pub organization: Option<OrganizationId>,
+    pub payer: MessagePayer,
+    pub urgency: Urgency,
     /// Time at which it was written.
     pub created: Timestamp,
     /// Time after which the message is no longer needed.
@@ -90,8 +131,8 @@ pub struct Message {
 impl Message {
     /// Address of the message in the outbox of a tenant.
     pub fn address(&self, tenant: TenantNumber) -> MessageAddress {
-        let Self { channel, id, organization, .. } = *self;
-        MessageAddress { tenant, channel, id, organization }
+        let Self { channel, id, payer, urgency, .. } = *self;
+        MessageAddress { tenant, channel, id, payer, urgency }
     }
 }
 
@@ -108,7 +149,7 @@ impl Record for Message {
     fn remove(self, context: &mut ApplyContext<'_, '_>, key: &[u8]) -> Result<(), ApplyError> {
         let Length(length) = length(context, self.channel)?;
         context.put::<Length>(self.channel, &Length(length.saturating_sub(1)))?;
-        if let Some(organization) = self.organization {
+        if let MessagePayer::Organization(organization) = self.payer {
             match length_of(context, organization)? {
                 0 | 1 => context.delete::<OrganizationLength>(organization),
                 length => context.put(organization, &OrganizationLength(length - 1))?,
@@ -148,8 +189,8 @@ pub struct MessageAddress {
     /// The way to its recipient.
     pub channel: Channel,
     pub id: MessageId,
-    /// The organization in which its cause has acted, if any.
-    pub organization: Option<OrganizationId>,
+    pub payer: MessagePayer,
+    pub urgency: Urgency,
 }
 
 /// A message that a command may send.
@@ -162,6 +203,8 @@ pub struct OutgoingMessage {
     pub content: Encrypted,
     /// Time for which it is worth sending, in milliseconds.
     pub ttl_ms: u64,
+    /// Limit of the messages that one user causes.
+    pub user_rate: Rate,
 }
 
 /// A mail that contains a single-use token. The token expires with the mail.
@@ -212,7 +255,7 @@ impl OutgoingMessage {
         context: &mut ApplyContext<'_, '_>,
         to: &str,
     ) -> Result<(), ApplyError> {
-        self.send_to(context, Subject::Address(to))
+        self.send_to(context, Subject::Address(to), Urgency::Ordinary)
     }
 
     /// Writes the message into the outbox. It is removed with its recipient.
@@ -220,9 +263,14 @@ impl OutgoingMessage {
         self,
         context: &mut ApplyContext<'_, '_>,
         to: Subject<'_>,
+        urgency: Urgency,
     ) -> Result<(), ApplyError> {
-        let Self { id, channel, content, ttl_ms } = self;
-        add(context, to, (channel, id), Content::Encrypted(content), ttl_ms)
+        let Self { id, channel, content, ttl_ms, user_rate: rate } = self;
+        if let (MessagePayer::User(user), Urgency::Ordinary) = (MessagePayer::of(context), urgency)
+        {
+            ActionLimit { bucket: Bucket::UserMessages, rate }.take(context, &user.to_string())?;
+        }
+        add(context, to, (channel, id), Content::Encrypted(content), ttl_ms, urgency)
     }
 }
 
@@ -233,21 +281,22 @@ pub(crate) fn add(
     (channel, id): (Channel, MessageId),
     content: Content,
     ttl_ms: u64,
+    urgency: Urgency,
 ) -> Result<(), ApplyError> {
     let ttl_ms = if channel == Channel::Stored {
         remove_oldest_stored(context)?;
         STORED_MS
     } else {
-        require_space_for(context, channel)?;
+        require_space_for(context, channel, urgency)?;
         ttl_ms
     };
     let (key, created) = ((channel, id), context.now);
     let expires = Timestamp(created.0.saturating_add(ttl_ms));
     subject_index::add::<Message>(context, to, key, expires)?;
-    let organization = context.organization_id();
-    let message = Message { id, channel, content, organization, created, expires };
+    let payer = MessagePayer::of(context);
+    let message = Message { id, channel, content, payer, urgency, created, expires };
     context.put::<Message>(key, &message)?;
-    if let Some(organization) = organization {
+    if let MessagePayer::Organization(organization) = payer {
         let length = OrganizationLength(length_of(context, organization)? + 1);
         context.put(organization, &length)?;
     }
@@ -265,7 +314,7 @@ impl TokenMail {
         to: &str,
         payload: &P,
     ) -> Result<(), ApplyError> {
-        self.send_to(context, Subject::Address(to), payload)
+        self.send_to(context, Subject::Address(to), payload, Urgency::Ordinary)
     }
 
     /// Issues the token and writes the mail into the outbox. The mail is removed with the subject.
@@ -274,34 +323,52 @@ impl TokenMail {
         context: &mut ApplyContext<'_, '_>,
         to: Subject<'_>,
         payload: &P,
+        urgency: Urgency,
     ) -> Result<(), ApplyError> {
         OneTimeToken::issue(context, self.token, payload, self.mail.ttl_ms)?;
-        self.mail.send_to(context, to)
+        self.mail.send_to(context, to, urgency)
     }
 }
 
 /// Rejects a request while too many mails wait. Commands check this before they look for an account,
 /// so that the rejection is the same for every address.
 pub(crate) fn require_space(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-    require_space_for(context, Channel::Mail)
+    require_space_for(context, Channel::Mail, Urgency::Ordinary)
 }
 
-fn require_space_for(context: &ApplyContext<'_, '_>, channel: Channel) -> Result<(), ApplyError> {
-    if has_space_in(context, channel)? { Ok(()) } else { Err(Rejection::OutboxFull.into()) }
+/// Rejects a request while too many messages wait for one with this urgency.
+pub(crate) fn require_space_for(
+    context: &ApplyContext<'_, '_>,
+    channel: Channel,
+    urgency: Urgency,
+) -> Result<(), ApplyError> {
+    if has_space_in(context, channel, urgency)? {
+        Ok(())
+    } else {
+        Err(Rejection::OutboxFull.into())
+    }
 }
 
 /// True if one more mail may wait to be sent.
-pub(crate) fn has_space(context: &ApplyContext<'_, '_>) -> Result<bool, StorageError> {
-    has_space_in(context, Channel::Mail)
+pub(crate) fn has_space(
+    context: &ApplyContext<'_, '_>,
+    urgency: Urgency,
+) -> Result<bool, StorageError> {
+    has_space_in(context, Channel::Mail, urgency)
 }
 
 /// True if the principal may add a message. An organization has at most as many as its part has free places, so it
 /// leaves space for other organizations.
-fn has_space_in(context: &ApplyContext<'_, '_>, channel: Channel) -> Result<bool, StorageError> {
+fn has_space_in(
+    context: &ApplyContext<'_, '_>,
+    channel: Channel,
+    urgency: Urgency,
+) -> Result<bool, StorageError> {
     let Length(length) = length(context, channel)?;
     Ok(match context.organization_id() {
         Some(id) => length + length_of(context, id)? < MAX_WAITING_OF_ORGANIZATIONS,
-        None => length < MAX_WAITING,
+        None if urgency == Urgency::Urgent => length < MAX_WAITING,
+        None => length < MAX_WAITING_ORDINARY,
     })
 }
 

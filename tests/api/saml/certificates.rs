@@ -119,3 +119,13 @@ async fn the_owners_are_warned_30_and_7_days_before_the_last_certificate_ends() 
         }
     }
 }
+
+#[tokio::test]
+async fn one_of_many_parallel_responses_to_a_flow_is_validated() {
+    let scene = Scene::start().await;
+    let login = scene.start_login().await;
+    let xml = login.answered_by(scene.assertion(ALICE)).signed_by(&SigningKey::generate());
+    let responses = futures::future::join_all((0..20).map(|_| login.post(&xml))).await;
+    assert_eq!(responses.iter().filter(|response| response.status == 401).count(), 19);
+    assert_eq!(scene.provider.metadata_reads(), 1 + 1, "each validation looks for the unknown key");
+}

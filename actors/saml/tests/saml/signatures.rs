@@ -63,6 +63,16 @@ fn each_trusted_certificate_verifies_with_or_without_key_info() {
 }
 
 #[test]
+fn a_fourth_certificate_is_tried_only_if_key_info_names_it() {
+    let [a, b] = [(); 2].map(|()| pem(KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)));
+    let idp = trusting(&[&a, &b, SP_PEM, IDP_PEM]);
+    let is_valid = |xml: &str| validate(Validation { idp: &idp, ..validation() }, xml).is_ok();
+    let xml = response(&signed(ASSERTION));
+    assert!(is_valid(&xml));
+    assert!(!is_valid(&xml.without("ds:KeyInfo")));
+}
+
+#[test]
 fn an_unknown_key_is_reported_with_both_fingerprints() {
     let failure = rejected(&response(&sign(&prepared(ASSERTION), SP_PEM)), Signature, "");
     assert!(failure.suggests_new_key);

@@ -37,7 +37,7 @@ pub enum PoolError {
 /// The party whose share of a pool a job uses, with the priority of the job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Party {
-    tenant: TenantNumber,
+    pub(crate) tenant: TenantNumber,
     priority: Priority,
     share: Share,
 }

@@ -18,7 +18,8 @@ use crate::fair::{Party, PoolError};
 /// Initial estimate for one pass over a MiB, before any measurement.
 const FIRST_GUESS_US: u64 = 750;
 
-/// Initial estimate for the check of a new password, before any measurement.
+/// Estimate for the check of a new password. A measured one would let the long passwords of one tenant shorten the queues
+/// of all others.
 const CHECK_US: u64 = 1000;
 
 /// Threads that hash passwords. Clones share the same threads.
@@ -55,14 +56,7 @@ impl HashingPool {
         party: Party,
         check: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, PoolError> {
-        let workers = self.checking.clone();
-        let work = move |_: &mut Memory| {
-            let begun = Instant::now();
-            let checked = check();
-            workers.update_estimate(begun.elapsed());
-            checked
-        };
-        self.checking.run(party, work).await
+        self.checking.run(party, |_| check()).await
     }
 
     /// Returns the PHC string of a new password.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use quick_cache::sync::Cache;
 use serde_json::Value;
@@ -62,11 +63,14 @@ pub struct IssuerDocuments {
     fetched: Timestamp,
 }
 
+/// The owner of a provider, its issuer, and true if it may be private.
+///
+/// Invariant: owners share no entry. None of them can use up the refreshes of another, or read a private issuer.
+type Key = (TenantNumber, Option<OrganizationId>, String, bool);
+
 /// Cached documents of the issuers in use.
 pub struct DocumentCache {
-    /// By the issuer, and by whether the operator has configured it. Others learn nothing about
-    /// private issuers.
-    cached: Cache<(String, bool), Arc<Mutex<Slot>>>,
+    cached: Cache<Key, Arc<Mutex<Slot>>>,
     clock: SharedClock,
 }
 
@@ -98,10 +102,11 @@ impl DocumentCache {
     /// wait for the same request.
     pub async fn of(
         &self,
+        tenant: TenantNumber,
         provider: &Provider,
         client: &Outbound,
     ) -> Result<Arc<IssuerDocuments>, UpstreamError> {
-        let slot = self.slot(provider)?;
+        let slot = self.slot(tenant, provider)?;
         let mut slot = slot.lock().await;
         let now = self.clock.now();
         let cached = slot.documents.as_ref().filter(|cached| now.since(cached.fetched) < FRESH);
@@ -117,11 +122,12 @@ impl DocumentCache {
     /// a key under the same id.
     pub async fn newer_than(
         &self,
+        tenant: TenantNumber,
         known: &Arc<IssuerDocuments>,
         provider: &Provider,
         client: &Outbound,
     ) -> Result<Arc<IssuerDocuments>, UpstreamError> {
-        let slot = self.slot(provider)?;
+        let slot = self.slot(tenant, provider)?;
         let mut slot = slot.lock().await;
         let now = self.clock.now();
         if let Some(cached) = &slot.documents
@@ -137,9 +143,13 @@ impl DocumentCache {
         Ok(found)
     }
 
-    fn slot(&self, provider: &Provider) -> Result<Arc<Mutex<Slot>>, UpstreamError> {
+    fn slot(
+        &self,
+        tenant: TenantNumber,
+        provider: &Provider,
+    ) -> Result<Arc<Mutex<Slot>>, UpstreamError> {
         let (issuer, _) = issuer(provider)?;
-        let key = (issuer.to_owned(), provider.host.is_some());
+        let key = (tenant, provider.organization(), issuer.to_owned(), provider.host.is_some());
         self.cached.get_or_insert_with(&key, || Ok::<_, UpstreamError>(Arc::default()))
     }
 }

@@ -24,6 +24,9 @@ const ALGORITHMS: [(&str, Algorithm); 10] = [
     ("PS512", Algorithm::PS512),
 ];
 
+/// Maximum number of keys that are tried for a signature.
+const MAX_CANDIDATES: usize = 3;
+
 /// Published signing keys of a provider.
 #[derive(Debug, Default)]
 pub struct ProviderKeys(Vec<ProviderKey>);
@@ -80,7 +83,7 @@ impl ProviderKeys {
     /// Verifies the signature of a token.
     ///
     /// A key with the token's `kid` is preferred. Keys without an id are accepted for every token,
-    /// and all keys for a token without an id.
+    /// and all keys for a token without an id. Only the first three of them are tried.
     pub fn verify(&self, token: &str) -> Result<VerifiedToken, JwsError> {
         let (message, signature) = token.trim().rsplit_once('.').ok_or(JwsError::Malformed)?;
         let (header, payload) = message.split_once('.').ok_or(JwsError::Malformed)?;
@@ -95,13 +98,17 @@ impl ProviderKeys {
         let claims = object(payload).ok_or(JwsError::Malformed)?;
         let fits = |key: &&ProviderKey| {
             let named = text("kid").zip(key.id.as_deref()).is_none_or(|(one, other)| one == other);
-            named && key.algorithm.as_deref().is_none_or(|own| own == name)
+            named
+                && key.key.family() == algorithm.family()
+                && key.algorithm.as_deref().is_none_or(|own| own == name)
         };
         let verifies = |key: &ProviderKey| {
             let verified = crypto::verify(signature, message.as_bytes(), &key.key, *algorithm);
             verified.unwrap_or_default()
         };
-        if self.0.iter().filter(fits).any(verifies) {
+        let mut candidates: Vec<_> = self.0.iter().filter(fits).collect();
+        candidates.sort_by_key(|key| key.id.as_deref() != text("kid"));
+        if candidates.into_iter().take(MAX_CANDIDATES).any(verifies) {
             Ok(VerifiedToken { claims, algorithm: *algorithm })
         } else {
             Err(JwsError::UnknownKey)
@@ -205,6 +212,15 @@ mod tests {
             let verified = ProviderKeys::of(&set).verify(&signed(&key, &header));
             assert_eq!(verified.is_ok(), found, "{published:?} {named:?}");
         }
+    }
+
+    #[test]
+    fn a_fourth_key_is_tried_only_if_the_token_names_it() {
+        let (key, other) = (key(), jwk(&key(), None));
+        let keys =
+            ProviderKeys::of(&json!({ "keys": [other, other, other, jwk(&key, Some("a"))] }));
+        assert!(keys.verify(&signed(&key, &json!({ "alg": "ES256", "kid": "a" }))).is_ok());
+        assert!(keys.verify(&signed(&key, &json!({ "alg": "ES256" }))).is_err());
     }
 
     #[test]

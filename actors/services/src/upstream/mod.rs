@@ -113,8 +113,9 @@ impl UpstreamClient {
             Kind::OAuth { api, .. } => Ok(api.authorize.into()),
             Kind::OpenId { issuer, authorize: Some(_), .. } => Ok(issuer.clone()),
             Kind::OpenId { .. } => {
-                let found =
-                    self.converse(party, self.documents.of(provider, &self.outbound)).await?;
+                let found = self
+                    .converse(party, self.documents.of(party.tenant, provider, &self.outbound))
+                    .await?;
                 Ok(found.metadata.issuer.clone())
             }
         }
@@ -129,8 +130,9 @@ impl UpstreamClient {
         match &provider.kind {
             Kind::GitHub { .. } | Kind::OAuth { .. } => Ok(false),
             Kind::OpenId { .. } => {
-                let found =
-                    self.converse(party, self.documents.of(provider, &self.outbound)).await?;
+                let found = self
+                    .converse(party, self.documents.of(party.tenant, provider, &self.outbound))
+                    .await?;
                 Ok(found.metadata.requires_issuer)
             }
         }
@@ -152,8 +154,9 @@ impl UpstreamClient {
                 oidc::authorization_url(provider, endpoint, None, request)
             }
             Kind::OpenId { .. } => {
-                let found =
-                    self.converse(party, self.documents.of(provider, &self.outbound)).await?;
+                let found = self
+                    .converse(party, self.documents.of(party.tenant, provider, &self.outbound))
+                    .await?;
                 let groups = found.metadata.has_groups_scope.then_some(GROUPS);
                 let endpoint = &found.metadata.authorization_endpoint;
                 oidc::authorization_url(provider, endpoint, groups, request)
@@ -177,7 +180,7 @@ impl UpstreamClient {
                 self.converse(party, oauth_api::account(self, provider, api, callback)).boxed()
             }
             Kind::OpenId { .. } => {
-                self.converse(party, oidc::account(self, provider, callback)).boxed()
+                self.converse(party, oidc::account(self, party.tenant, provider, callback)).boxed()
             }
         }
     }
@@ -265,8 +268,9 @@ fn token_error(provider: &Provider, code: &str) -> UpstreamError {
 /// Rejects an invalid response of a provider. The reason is logged for the operator, because it may
 /// be an attack. The person who tests a connection receives it too.
 fn invalid_response(provider: &Provider, reason: impl std::fmt::Display) -> UpstreamError {
+    let reason = format!("{:.1000}", reason.to_string());
     tracing::warn!(provider = %provider.name, %reason, "the response of a provider was rejected");
-    rejected_login(provider, reason.to_string())
+    rejected_login(provider, reason)
 }
 
 /// The error of a login that the provider has not confirmed. Only a test login reports the reason.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_base::email::EmailAddress;
+use janua_base::ids::TenantNumber;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_base::upstream_account::Account;
@@ -93,10 +94,11 @@ pub fn authorization_url(
 /// Exchanges a code for the user's account (OpenID Connect Core §3.1.3).
 pub async fn account(
     upstream: &UpstreamClient,
+    tenant: TenantNumber,
     provider: &Provider,
     callback: CodeExchange<'_>,
 ) -> Result<Account, UpstreamError> {
-    let mut found = upstream.documents.of(provider, &upstream.outbound).await?;
+    let mut found = upstream.documents.of(tenant, provider, &upstream.outbound).await?;
     let methods = if quirks(provider).posts_secret {
         vec![ClientAuthentication::Post]
     } else {
@@ -109,7 +111,7 @@ pub async fn account(
     let mut verified = found.keys.verify(&token);
     if matches!(verified, Err(JwsError::UnknownKey)) {
         // The key may have been published since the last request.
-        found = upstream.documents.newer_than(&found, provider, &upstream.outbound).await?;
+        found = upstream.documents.newer_than(tenant, &found, provider, &upstream.outbound).await?;
         verified = found.keys.verify(&token);
     }
     let VerifiedToken { claims, algorithm } = verified

@@ -58,7 +58,7 @@ pub struct EventStream {
     filter: EventFilter,
     changes: Subscription,
     replica_leaves: BoxFuture<'static, ()>,
-    _permit: Option<StreamPermit>,
+    _permit: StreamPermit,
 }
 
 impl StreamRequest {
@@ -134,19 +134,16 @@ impl Runtime {
         self.node().shards.get(shard).is_some_and(ShardHandle::has_current_replica)
     }
 
-    /// Opens an event stream on this node, unless its session has too many.
+    /// Opens an event stream on this node, unless its holder has too many.
     pub fn open_stream(&self, request: StreamRequest) -> Result<EventStream, RequestError> {
         let types = request.types.iter().filter_map(|name| EventType::by_name(name)).copied();
         let organization = request.authorization.organization;
         let filter = EventFilter { types: types.collect(), organization, ..EventFilter::default() };
-        let (user, permit) = match request.authorization.principal {
-            Principal::Administrator { session, .. } => {
-                (None, Some(self.node().open_streams.admit(session)?))
-            }
-            Principal::User { user, session } => {
-                (Some(user), Some(self.node().open_streams.admit(session)?))
-            }
-            _ => (None, None),
+        let principal = request.authorization.principal;
+        let permit = self.node().open_streams.admit(request.tenant, principal)?;
+        let user = match principal {
+            Principal::User { user, .. } => Some(user),
+            _ => None,
         };
         let changes =
             self.node().event_notifier.subscribe_stream(request.tenant, organization, user);

@@ -25,7 +25,7 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::proposal::PreparedCommand;
 use crate::runtime::SessionCaller;
-use crate::tenant::{Permit, TenantRef};
+use crate::tenant::{LimitKey, Permit, TenantRef};
 
 /// Context under which the state of a ceremony is encrypted.
 const CEREMONY: &[u8] = b"passkey ceremony";
@@ -35,6 +35,8 @@ struct PendingCeremony {
     challenge: SecretHash,
     purpose: CeremonyPurpose,
     state: Vec<u8>,
+    /// Other responses wait, so that the first invalid one ends the ceremony for them.
+    _permit: Permit,
 }
 
 impl TenantRef {
@@ -113,9 +115,10 @@ impl TenantRef {
     /// Reads the ceremony of a challenge that is still valid.
     async fn ceremony(&self, challenge: &[u8]) -> Result<PendingCeremony, RequestError> {
         let challenge = SecretHash::of_bytes(challenge);
+        let permit = self.enter(LimitKey::Flow(challenge), 1).await?;
         let Ceremony { purpose, state } = self.unused_token(&challenge).await?;
         let state = self.cached().await?.key.decrypt(CEREMONY, &state)?;
-        Ok(PendingCeremony { challenge, purpose, state })
+        Ok(PendingCeremony { challenge, purpose, state, _permit: permit })
     }
 
     /// Consumes the challenge of an invalid response, and returns the error for the client.

@@ -15,6 +15,7 @@ mod first_link;
 mod founding;
 mod health;
 mod import;
+mod log_limit;
 mod manual;
 mod offline;
 mod operator_token;

@@ -6,11 +6,14 @@ use janua::config::{Log, LogFormat};
 use metrics::{counter, describe_counter, describe_gauge, describe_histogram, gauge};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use tracing_subscriber::EnvFilter;
+use tracing_subscriber::layer::SubscriberExt;
+use tracing_subscriber::util::SubscriberInitExt;
 
 use crate::failure::{Failure, failed};
+use crate::log_limit::LogLimit;
 
 /// Log levels of libraries. Their messages help only their developers; `log.level` can enable them.
-const QUIET: &str = "openraft=error,openraft::core::heartbeat=off,openraft::raft=off,raft_engine=error,sled=warn,ractor=error,rustls_platform_verifier=error,hyper=warn,h2=warn";
+const QUIET: &str = "openraft=error,openraft::core::heartbeat=off,openraft::raft=off,raft_engine=error,sled=warn,ractor=error,rustls=error,hyper=warn,h2=warn";
 
 /// Histogram buckets for durations, in seconds.
 const SECONDS: [f64; 12] =
@@ -35,6 +38,7 @@ const COUNTERS: &[(&str, &str)] = &[
     ("janua_pool_rejected_total", "Jobs that a pool rejected because their party had too many"),
     ("janua_http_connections_refused_total", "Connections of clients that were refused"),
     ("janua_http_requests_total", "Requests that were answered; unmatched are those to no route"),
+    ("janua_log_lines_dropped_total", "Repeated warnings and errors that were not logged"),
     ("janua_logins_total", "Logins in the shards that this node leads"),
     ("janua_messages_total", "Attempts to send a mail or a text message"),
     ("janua_raft_elections_total", "Elections that this node has started"),
@@ -114,8 +118,10 @@ pub fn start(log: &Log) -> Result<PrometheusHandle, Failure> {
         .with_writer(std::io::stderr)
         .log_internal_errors(false);
     match log.format {
-        LogFormat::Text => lines.with_ansi(false).try_init(),
-        LogFormat::Json => lines.json().flatten_event(true).try_init(),
+        LogFormat::Text => lines.with_ansi(false).finish().with(LogLimit::default()).try_init(),
+        LogFormat::Json => {
+            lines.json().flatten_event(true).finish().with(LogLimit::default()).try_init()
+        }
     }
     .map_err(|error| failed(format!("the log cannot be set up: {error}")))?;
     let handle = PrometheusBuilder::new()

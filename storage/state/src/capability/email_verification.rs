@@ -21,7 +21,7 @@ use crate::event::EventType;
 use crate::event_type::Resource;
 use crate::event_type::details::{EMAIL, PROVIDER};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::outbox::{self, MailRequested, OutgoingMessage, TokenMail};
+use crate::outbox::{self, MailRequested, OutgoingMessage, TokenMail, Urgency};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -151,7 +151,7 @@ impl Command for Register {
         let has_account = context.contains::<EmailOwner>(&email)?;
         let registered = registration.complete(context)?;
         // A missing mail does not reject the registration: the user can request another one.
-        if limit.allows(context, &email)? && outbox::has_space(context)? {
+        if limit.allows(context, &email)? && outbox::has_space(context, Urgency::Ordinary)? {
             if has_account {
                 notice.send(context, &email)?;
             } else {

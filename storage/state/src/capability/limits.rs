@@ -39,6 +39,8 @@ pub enum Bucket {
     Invitation,
     /// Invitations that one organization or one user sends.
     SentInvitations,
+    /// Mails and text messages that one user causes.
+    UserMessages,
     /// Notices to the owners of an organization.
     Notice,
 }
@@ -48,10 +50,11 @@ impl Bucket {
     pub const fn name(self) -> &'static str {
         match self {
             Self::PasswordReset => "password_reset",
-            // The limit `email_verification` applies to each of them separately.
+            // Each of them is counted separately.
             Self::EmailVerification
             | Self::VerificationByAnybody
             | Self::Registration
+            | Self::UserMessages
             | Self::Invitation => "email_verification",
             Self::MagicLink => "magic_link",
             Self::Notice => "notice",

@@ -14,7 +14,7 @@ use crate::capability::users::{self, Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::outbox::{self, MailRequested, OutgoingMessage, TokenMail};
+use crate::outbox::{self, Channel, MailRequested, OutgoingMessage, TokenMail, Urgency};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -90,12 +90,12 @@ impl Command for Request {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<MailRequested, ApplyError> {
         let level = self.limit.take(context, &self.email)?;
-        outbox::require_space(context)?;
+        outbox::require_space_for(context, Channel::Mail, Urgency::Urgent)?;
         let user = context.view().user_by_email(&self.email)?;
         if let Some(user) = user.filter(|user| user.status == Status::Active) {
             let generation = user.generation();
             let payload = Reset { user: user.profile.id, email: self.email.clone(), generation };
-            self.mail.send(context, &self.email, &payload)?;
+            self.mail.send_to(context, Subject::Address(&self.email), &payload, Urgency::Urgent)?;
             users::record_mail(context, user.profile.id, "password_reset");
         }
         Ok(MailRequested { level, link: None })

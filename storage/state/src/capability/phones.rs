@@ -9,7 +9,7 @@ use super::{Capability, CommandType, Hooks, RecordType, users};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
-use crate::outbox::OutgoingMessage;
+use crate::outbox::{OutgoingMessage, Urgency};
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
@@ -142,7 +142,7 @@ impl Command for SendCode {
         let state = CodeState::Pending { guesses: 0 };
         let code = PhoneCode { number: self.number, code: self.code, state, expires };
         context.put::<PhoneCode>(profile.id, &code)?;
-        self.message.send_to(context, Subject::User(profile.id))
+        self.message.send_to(context, Subject::User(profile.id), Urgency::Ordinary)
     }
 }
 

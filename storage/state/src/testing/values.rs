@@ -1,6 +1,7 @@
 //! Ids, secrets and commands for tests. Each derives from a small number.
 
 use janua_base::ids::{MessageId, OrganizationId};
+use janua_base::rate::Rate;
 
 use super::*;
 use crate::capability::device_tokens::DeviceTokenHashes;
@@ -118,7 +119,13 @@ pub fn secret(user: u8, number: u8) -> SecretHash {
 
 pub fn mail(user: u8, number: u8, channel: Channel) -> TokenMail {
     let id = MessageId::new(u64::from(user), (u128::from(user) << 8) + u128::from(number));
-    let mail = OutgoingMessage { id, channel, content: encrypted(b"mail"), ttl_ms: 3_600_000 };
+    let mail = OutgoingMessage {
+        id,
+        channel,
+        content: encrypted(b"mail"),
+        ttl_ms: 3_600_000,
+        user_rate: Rate::OFF,
+    };
     TokenMail { token: secret(user, number), mail }
 }
 

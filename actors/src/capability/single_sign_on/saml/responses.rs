@@ -22,11 +22,13 @@ use super::request_id;
 use crate::capability::upstream::{CallbackRedirect, Outcome};
 use crate::context::Context;
 use crate::error::RequestError;
+use crate::party::Sender;
 use crate::proposal::PreparedCommand;
 use crate::redirect::ReturnUrl;
-use crate::tenant::TenantRef;
+use crate::tenant::{LimitKey, TenantRef};
 
 /// The form that a browser posts for an identity provider (SAML Bindings §3.5).
+#[derive(Clone)]
 pub struct PostedResponse {
     /// `SAMLResponse`, in Base64.
     pub response: Arc<str>,
@@ -50,6 +52,9 @@ enum Verdict {
 
 impl TenantRef {
     /// Receives a response. Without an open flow, every invalid response is `InvalidToken`.
+    ///
+    /// Invariant: one flow has one validation. Further responses wait at the leader until the first one has ended the
+    /// flow, in a task that outlives its client.
     pub async fn receive_saml_response(
         &self,
         context: &Context,
@@ -58,6 +63,27 @@ impl TenantRef {
     ) -> Result<NextPage, RequestError> {
         let connection = self.find_connection(id).await?.filter(|one| one.metadata().is_some());
         let connection = connection.ok_or(Rejection::InvalidToken)?;
+        let state = &posted.relay_state;
+        if self.open_flow(&connection, state).await?.is_some() {
+            let permit = self.enter(LimitKey::Flow(state.hash()), 1).await?;
+            if self.open_flow(&connection, state).await?.is_some() {
+                let (tenant, context, posted) = (self.clone(), context.clone(), posted.clone());
+                let task = ractor::concurrency::spawn(Sender::current().scope(async move {
+                    let _permit = permit;
+                    tenant.process_response(&context, connection, &posted).await
+                }));
+                return task.await.map_err(|error| RequestError::unavailable(error.to_string()))?;
+            }
+        }
+        self.process_response(context, connection, posted).await
+    }
+
+    async fn process_response(
+        &self,
+        context: &Context,
+        connection: Connection,
+        posted: &PostedResponse,
+    ) -> Result<NextPage, RequestError> {
         // The tenant may have removed the page from its list.
         let settings = self.settings().await?;
         let listed = settings.redirect_urls.iter().map(String::as_str);

@@ -12,7 +12,7 @@ use crate::capability::users::{self, EmailOwner, PendingEmail, Profile, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
 use crate::one_time_token::TokenPayload;
-use crate::outbox::{self, OutgoingMessage, TokenMail};
+use crate::outbox::{self, OutgoingMessage, TokenMail, Urgency};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::{self, Subject};
 
@@ -88,7 +88,7 @@ pub(super) fn complete(
     replace(context, user, email)?;
     let payload = EarlierEmail { user: id, email: old, owned_until };
     // Under the old address, the mail would end with any account that registers it.
-    undo.send_to(context, Subject::UserChallenge(id), &payload)
+    undo.send_to(context, Subject::UserChallenge(id), &payload, Urgency::Urgent)
 }
 
 /// Ends the links that undo changes of a user's address. A server or a directory has decided about it since.

@@ -18,8 +18,9 @@ use crate::capability::organizations;
 use crate::capability::users::User;
 use crate::command::ApplyError;
 use crate::event::PendingEvent;
-use crate::outbox::{self, OutgoingMessage};
+use crate::outbox::{self, OutgoingMessage, Urgency};
 use crate::state_machine::ApplyContext;
+use crate::subject_index::Subject;
 
 /// Transfers the account to the owner of its address, who has just verified the ownership and is
 /// about to log in. The caller saves the user.
@@ -39,8 +40,8 @@ pub(crate) fn claim(
     }
     let had_login_methods = user.login_methods(context)? > 0;
     remove_access(context, user)?;
-    if had_login_methods && outbox::has_space(context)? {
-        notice.send(context, &user.profile.email)?;
+    if had_login_methods && outbox::has_space(context, Urgency::Urgent)? {
+        notice.send_to(context, Subject::Address(&user.profile.email), Urgency::Urgent)?;
     }
     Ok(())
 }

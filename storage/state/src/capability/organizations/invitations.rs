@@ -22,7 +22,7 @@ use crate::capability::users::{EmailOwner, NewUser, Profile};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::outbox::TokenMail;
+use crate::outbox::{TokenMail, Urgency};
 use crate::permission::Permissions;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -173,7 +173,7 @@ impl Invitation {
         self.token = mail.token;
         self.expires = Timestamp(context.now.0.saturating_add(mail.mail.ttl_ms));
         let (key, subject) = ((self.organization, self.id), Subject::Invitee(&self.email));
-        mail.send_to(context, subject, &payload)?;
+        mail.send_to(context, subject, &payload, Urgency::Ordinary)?;
         subject_index::add::<Self>(context, subject, key, self.expires)?;
         Ok(context.put::<Self>(key, self)?)
     }

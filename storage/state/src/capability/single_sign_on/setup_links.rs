@@ -17,7 +17,7 @@ use crate::capability::organizations::{self, Credential, InvitationLimits, withd
 use crate::capability::{api_keys, roles};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
-use crate::outbox::OutgoingMessage;
+use crate::outbox::{OutgoingMessage, Urgency};
 use crate::permission::{Permission, Permissions};
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -187,7 +187,7 @@ impl Command for CreateSetupLink {
         context.put::<SetupLink>((organization, self.token), &link)?;
         if let Some((email, mail)) = self.mail {
             self.limit.take(context, organization, &email)?;
-            mail.send_to(context, Subject::Invitee(&email))?;
+            mail.send_to(context, Subject::Invitee(&email), Urgency::Ordinary)?;
         }
         context.record(organizations::event(SETUP_LINK_CREATED, None, organization));
         Ok(link)

@@ -5,9 +5,10 @@ use super::mails::{confirm_as, limit, mail, outgoing};
 use super::*;
 use crate::capability::email_verification::{Confirm, Confirmation, RequestChange};
 use crate::capability::limits::Bucket;
+use crate::capability::password_reset;
 use crate::capability::sessions::Revoke;
 use crate::capability::users::EndSessions;
-use crate::outbox::Channel;
+use crate::outbox::{Channel, Length, MAX_WAITING_ORDINARY, Message, MessagePayer, Urgency};
 
 fn request_change(number: u16) -> RequestChange {
     RequestChange {
@@ -149,4 +150,34 @@ fn an_address_with_an_account_is_neither_revealed_nor_taken() {
     let requested = world.propose_as(acting(1), request_change(10)).expect("a request");
     assert_eq!(requested.pending_email(world.now), Some(&*email(2)));
     assert_eq!(world.propose(confirm_as(None, 10)), Err(Rejection::InvalidToken));
+}
+
+#[test]
+fn the_mail_to_a_new_address_counts_for_the_user_and_the_undo_link_does_not() {
+    let mut world = World::new();
+    world.register_verified();
+    let limited = |number| {
+        let mut change = request_change(number);
+        change.mail.mail.user_rate = limit(Bucket::UserMessages, 1).rate;
+        change
+    };
+    world.propose_as(acting(1), limited(10)).expect("a request");
+    let message: Message = world.get((Channel::Mail, mail(10).mail.id)).expect("a mail");
+    assert_eq!((message.payer, message.urgency), (MessagePayer::User(user(1)), Urgency::Ordinary));
+    let second = world.propose_as(acting(1), limited(12));
+    assert!(matches!(second, Err(Rejection::LimitReached { .. })));
+    let confirm = Confirm { undo: Some(limited(20).mail), ..confirm_as(None, 10) };
+    assert_eq!(world.propose_as(acting(1), confirm), Ok(Confirmation::Changed));
+}
+
+#[test]
+fn mails_to_new_addresses_leave_places_for_password_resets() {
+    let mut world = World::new();
+    world.register_verified();
+    world.change(|context| Ok(context.put(Channel::Mail, &Length(MAX_WAITING_ORDINARY))?));
+    assert_eq!(world.propose_as(acting(1), request_change(10)), Err(Rejection::OutboxFull));
+    let limit = limit(Bucket::PasswordReset, 3);
+    world
+        .propose(password_reset::Request { email: email(1), mail: mail(20), limit })
+        .expect("a mail");
 }

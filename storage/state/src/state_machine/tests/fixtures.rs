@@ -48,7 +48,7 @@ pub(super) fn account() -> Account {
 /// A text message that is sent to the number of a user.
 pub(super) fn text_message(number: u8) -> OutgoingMessage {
     let (id, content) = (MessageId::new(1, number.into()), encrypted(b"text"));
-    OutgoingMessage { id, channel: Channel::Sms, content, ttl_ms: 600_000 }
+    OutgoingMessage { id, channel: Channel::Sms, content, ttl_ms: 600_000, user_rate: Rate::OFF }
 }
 
 fn limit(bucket: Bucket) -> ActionLimit {

@@ -17,7 +17,13 @@ use crate::outbox::{
 
 pub(super) fn outgoing(number: u16, channel: Channel) -> OutgoingMessage {
     let id = MessageId::new(number.into(), number.into());
-    OutgoingMessage { id, channel, content: encrypted(b"mail"), ttl_ms: 3_600_000 }
+    OutgoingMessage {
+        id,
+        channel,
+        content: encrypted(b"mail"),
+        ttl_ms: 3_600_000,
+        user_rate: Rate::OFF,
+    }
 }
 
 fn secret(number: u16) -> SecretHash {
