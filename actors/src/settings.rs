@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use janua_state::capability::organizations::Feature;
 use janua_state::capability::passwords::LockoutPolicy;
 use janua_state::capability::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
@@ -33,11 +34,19 @@ pub enum Registration {
 }
 
 /// Policy for organizations.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Organizations {
     /// The parties that may create an organization.
     pub creation: Creation,
+    /// The features that members of every organization may set up.
+    pub self_service: Vec<Feature>,
+}
+
+impl Default for Organizations {
+    fn default() -> Self {
+        Self { creation: Creation::Anyone, self_service: vec![Feature::Webhooks] }
+    }
 }
 
 /// The parties that may create an organization.

@@ -11,13 +11,14 @@ use crate::process::{self, Lines, Process};
 use crate::program;
 
 /// Default settings of tests. Password hashing is fast. Limits are active but high, unless a test
-/// sets them.
-const TEST_SETTINGS: [(&str, &str); 13] = [
+/// sets them. Organizations have all features.
+const TEST_SETTINGS: [(&str, &str); 14] = [
     ("http.listen", "127.0.0.1:0"),
     ("http.shutdown_delay", "0"),
     ("cluster.listen", "127.0.0.1:0"),
     ("passwords.memory_kib", "64"),
     ("passwords.iterations", "1"),
+    ("tenancy.organization_self_service", "sso,scim,webhooks"),
     ("limits.authentication", "1000000/min"),
     ("limits.api", "1000000/hour"),
     ("limits.console", "1000000/hour"),

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use janua_state::capability::organizations::Feature;
 use janua_base::ids::EventId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
@@ -140,7 +141,8 @@ impl Webhooks {
         changes: WebhookChanges,
     ) -> Result<Webhook, RequestError> {
         let updated = self.tenant.propose_with(context, async {
-            if let Some(url) = &changes.url {
+            // A request that disables the webhook may repeat its URL.
+if let Some(url) = &changes.url && (changes.is_active != Some(false) || *url != self.get(context, id).await?.url) {
                 self.check_url(context, url).await?;
             }
             check_events(changes.events.as_deref().unwrap_or_default())?;
@@ -322,6 +324,7 @@ impl Webhooks {
     }
 
     async fn check_url(&self, context: &Context, url: &str) -> Result<(), RequestError> {
+self.tenant.features(context).await?.require(Feature::Webhooks)?;
         let party = self.tenant.party(context.authorization.organization);
         let _slot = self.tenant.node().outbound.slot(party).await?;
         let checked = self.tenant.node().outbound.check_endpoint(url).await;

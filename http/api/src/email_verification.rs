@@ -26,7 +26,7 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Send a verification mail to the current user"),
         post("/users/me/verify-email/confirm", Access::Session, Limit::Api, confirm)
             .describes("Verify the current user's address with a mailed token")
-            .errors(&[Code::TokenUsed]),
+            .errors(&[Code::MemberProvisioned, Code::TokenUsed]),
         post("/auth/verify-email", Access::Public, Limit::Authentication, confirm_unsigned)
             .describes(
                 "Verify an address with a mailed token, without a login; an access token of the \
@@ -34,7 +34,7 @@ fn endpoints() -> Vec<Endpoint> {
                  with requireVerifiedEmail, the password or an access token is required",
             )
             .tenant_from_body()
-            .errors(&[
+            .errors(&[Code::MemberProvisioned, 
                 Code::AuthenticationRequired,
                 Code::TokenUsed,
                 Code::InvalidCredentials,

@@ -65,6 +65,12 @@ catalogue! {
         MissingPermission, PredefinedPermission, InvitedAddressDiffers, RegistrationClosed, OwnerRequired, ServerRequired, ServerFields,
         RestrictedSession, MembershipRequired) = row(S::FORBIDDEN, "insufficient_permissions",
         "The caller lacks the required permission");
+    /// The tenant has not granted the feature to the organization.
+    FeatureNotEnabled(FeatureNotEnabled) = row(S::FORBIDDEN, "feature_not_enabled",
+        "The organization does not have this feature; a server can add it to the field features")
+        .form(None,
+            "This feature is not enabled for your organization. Contact {brand} to enable it.",
+            "Esta función no está activada para tu organización. Contacta con {brand} para activarla.");
     /// The session has no second factor, and the action requires one.
     MfaRequired(MfaRequired) = row(S::FORBIDDEN, "mfa_required",
         "This action requires a second factor; sign in with one first")
@@ -147,12 +153,12 @@ catalogue! {
         .form(None,
             "The organization needs an owner. Make another member the owner first.",
             "La organización necesita un propietario. Haz propietario a otro miembro primero.");
-    /// The directory of the organization manages the membership.
+    /// The directory of the organization manages the membership, the email address and the account.
     MemberProvisioned(ProvisionedMember) = row(S::CONFLICT, "member_provisioned",
-        "The directory of the organization manages your membership; ask its administrator")
+        "The directory of the organization manages your membership and your account; ask its administrator")
         .form(None,
-            "Your organization manages your membership. Ask its administrator to remove you.",
-            "Tu organización gestiona tu pertenencia. Pide a quien la administra que te dé de baja.");
+            "Your organization manages your membership and your account. Ask its administrator for this change.",
+            "Tu organización gestiona tu pertenencia y tu cuenta. Pide este cambio a quien la administra.");
     /// Another organization has verified the domain.
     DomainTaken(DomainTaken) = row(S::CONFLICT, "domain_taken",
         "Another organization has verified the domain; remove it there first")
@@ -248,6 +254,11 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::MissingPermission(permission) => {
             return Some(format!("The caller needs the permission {permission}").into());
         }
+Rejection::FeatureNotEnabled(any_of) => {
+let names: Vec<_> = any_of.iter().map(|feature| feature.name()).collect();
+let rule = format!("The organization needs the feature {}", names.join(" or "));
+return Some(format!("{rule}; a server can add it to the field features").into());
+}
         Rejection::TooManyChanges => {
             let limit = format!("A request changes at most {MAX_CHANGES} records and events");
             return Some(format!("{limit}; send the changes in several requests").into());
@@ -269,7 +280,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::OwnerRequired => "Only an owner of the organization or a server may do this",
         Rejection::ServerFields => {
-            "Only a server sets externalId, metadata and maxMembers; omit them, or send a secret key and no access token"
+            "Only a server sets externalId, metadata, features and maxMembers; omit them, or send a secret key and no access token"
         }
         Rejection::ServerRequired => {
             "Only a server may do this; send a secret key as X-API-Key, and no access token"

@@ -15,6 +15,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 use ipnet::IpNet;
+use janua_state::capability::organizations::Feature;
 use janua_base::rate::Rate;
 use janua_base::version;
 use serde::Serialize;
@@ -127,6 +128,7 @@ sections! {
     /// Assignment of requests to tenants.
     tenancy: Tenancy {
         default_tenant: Option<String>,
+        organization_self_service: Vec<Feature>,
     }
     /// Initial keys of a new cluster.
     bootstrap: Bootstrap {

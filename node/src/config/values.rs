@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use ipnet::IpNet;
+use janua_state::capability::organizations::Feature;
 use janua_base::rate::Rate;
 use serde::{Serialize, Serializer};
 use toml::Value;
@@ -108,6 +109,16 @@ impl<T: Setting> Setting for Vec<T> {
             }
             _ => None,
         }
+    }
+}
+
+impl Setting for Feature {
+    fn allowed() -> String {
+        format!("one of {}", Self::ALL.map(Self::name).join(", "))
+    }
+
+    fn read(value: &Value) -> Option<Self> {
+        Self::ALL.into_iter().find(|feature| value.as_str() == Some(feature.name()))
     }
 }
 

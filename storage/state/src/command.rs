@@ -11,6 +11,7 @@ use janua_base::version::OLDEST;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::capability::organizations::Features;
 use crate::authorization::Authorization;
 use crate::capability::limits::Level;
 use crate::event::Origin;
@@ -114,6 +115,8 @@ pub struct Proposal {
     pub seed: [u8; 32],
     /// The way of mails at the proposer, for those that `apply` writes itself.
     pub mail_channel: Channel,
+    /// The proposer's `tenancy.organization_self_service`. `apply` reads no configuration.
+    pub default_self_service: Features,
     /// Address and program of the client, for events.
     pub origin: Origin,
     /// The principal, and the permission that it needs.
@@ -269,6 +272,8 @@ pub enum Rejection {
     RegistrationClosed,
     /// The action needs an owner of the organization, or a server.
     OwnerRequired,
+    /// The action needs one of these features, and the organization has none of them.
+    FeatureNotEnabled(Features),
     /// The action needs a server.
     ServerRequired,
     /// The session comes from the connection of an organization that does not manage the user, and acts only there.
@@ -277,7 +282,7 @@ pub enum Rejection {
     SessionTimedOut,
     /// A directory would delete an owner.
     OwnerNotDeletable,
-    /// A managed member whom a directory has provisioned would leave.
+    /// A managed member whom a directory has provisioned would leave, change the email address or delete the account.
     ProvisionedMember,
     /// A user who is no member would link a connection of the organization.
     MembershipRequired,

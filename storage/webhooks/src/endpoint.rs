@@ -5,7 +5,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::audit::Snapshot;
-use janua_state::capability::organizations::{self, Withdrawal};
+use janua_state::capability::organizations::{Feature, self, Withdrawal};
 use janua_state::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::event::{Event, PendingEvent};
 use janua_state::event_type::{EventType, matches};
@@ -264,6 +264,7 @@ impl Command for Create {
     type Reply = Webhook;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
+context.require_feature(Feature::Webhooks)?;
         let organization = context.organization_id();
         let owner = owner_key(organization);
         let siblings = record::range::<WebhookOwner>(context.tenant, owner);
@@ -300,6 +301,7 @@ impl Command for Update {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
+let disabled = Webhook { is_active: false, ..webhook.clone() };
         let Changes { url, events, description, secret, headers, is_active, ordering } =
             self.changes;
         // Otherwise the principal could redirect or widen the replay of somebody else.
@@ -321,6 +323,8 @@ impl Command for Update {
         let was_active = webhook.is_active;
         webhook.is_active = is_active.unwrap_or(was_active);
         webhook.disabled = webhook.disabled.filter(|_| !webhook.is_active);
+if is_active != Some(false) || webhook != disabled {context.require_feature(Feature::Webhooks)?;
+}
         webhook.record(context, UPDATED);
         match (was_active, webhook.is_active) {
             (false, true) => webhook.start(context)?,
@@ -338,6 +342,7 @@ impl Command for RotateSecret {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
+context.require_feature(Feature::Webhooks)?;
         let expires = Timestamp(context.now.0.saturating_add(self.grace_ms));
         let secret = std::mem::replace(&mut webhook.secret, self.secret);
         webhook.previous_secret = Some(PreviousSecret { secret, expires });

@@ -2,7 +2,7 @@
 
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::{
+use janua_state::capability::organizations::{Features, 
     Changes, Create, Delete, Leave, Organization, Settings, Transfer, Update,
 };
 use janua_state::capability::roles::{RoleId, SystemRole};
@@ -43,6 +43,7 @@ pub struct NewOrganization {
     pub external_id: Option<String>,
     /// A JSON object in text form.
     pub metadata: Option<String>,
+pub features: Features,
     pub max_members: Option<u32>,
     /// The rules for its members.
     pub settings: Settings,
@@ -77,6 +78,7 @@ impl TenantRef {
                 .unwrap_or_else(|| SUBSCRIPTION_STATUS.into()),
             external_id: new.external_id,
             metadata: new.metadata.unwrap_or_else(|| "{}".into()),
+features: new.features,
             max_members: new.max_members,
             settings: new.settings,
             // The time of the entry replaces it.

@@ -1,5 +1,6 @@
 //! Organizations, their members and invitations.
 
+mod features;
 mod invitations;
 mod lifecycle;
 mod members;

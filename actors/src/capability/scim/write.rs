@@ -10,6 +10,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_state::capability::organizations::Feature;
 use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_scim::budget::{self, Budget, Size};
@@ -196,6 +197,8 @@ impl ScimService {
         context: &Context,
         operations: Vec<Operation>,
     ) -> Result<BulkOutcome, RequestError> {
+let ends_access = |one: &Operation| matches!(one.action, Action::Delete) || (one.id.is_some() && one.action.deactivates());
+if !operations.iter().all(ends_access) { self.tenant.features(context).await?.require(Feature::Scim)?; }
         let order = bulk::order(&operations);
         let mut unordered: Vec<_> = operations.into_iter().map(Some).collect();
         let mut operations: Vec<_> =
@@ -309,8 +312,9 @@ impl ScimService {
         });
         let new_ids: Vec<_> = new_ids.collect();
         let (tenant, now) = (self.tenant.number(), clock.now());
+let features = self.tenant.0.node.default_self_service();
         let mut dry_run =
-            DryRun::new(records, tenant, now, authorization.clone(), operations.len());
+            DryRun::new(records, tenant, now, authorization.clone(), features, operations.len());
         let mut references: HashMap<String, String> = HashMap::new();
         for (operation, id) in operations.iter().zip(&new_ids) {
             if let (Some(bulk_id), None) = (&operation.bulk_id, &operation.id) {

@@ -7,7 +7,7 @@ use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::secret::{Purpose, Secret};
 use janua_base::timestamp::Timestamp;
 use janua_state::authorization::{Authorization, Principal};
-use janua_state::capability::organizations::Organization;
+use janua_state::capability::organizations::{Feature, Features, Organization};
 use janua_state::capability::scim::{ScimClientRequest, ScimClientRequests};
 use janua_state::capability::single_sign_on::{
     CompleteSetup, Connection, CreateSetupLink, Domain, RevokeSetupLinks, SetupToken, TestLogin,
@@ -40,6 +40,8 @@ pub struct CreatedSetupLink {
 #[derive(Debug, Clone)]
 pub struct Setup {
     pub organization: Organization,
+    /// The features that the link may set up now.
+pub features: Features,
     /// Id of the connection, which may not exist yet.
     pub connection_id: ConnectionId,
     pub connection: Option<Connection>,
@@ -126,8 +128,10 @@ impl TenantRef {
         tests.reverse();
         let recorded = view.get::<ScimClientRequests>(id)?;
         let requests = recorded.map(|recorded| recorded.requests).unwrap_or_default();
-        Ok(Setup {
-            organization,
+let holder = Principal::SetupLink(token.hash());
+Ok(Setup {
+organization,
+features: view.features(holder, Some(id), self.0.node.default_self_service())?,
             connection_id,
             connection: view.get((id, connection_id))?,
             domains: view.domains_of(id)?,
@@ -157,6 +161,7 @@ impl TenantRef {
         setup: &Setup,
         kind: ConnectionKind,
     ) -> Result<(), RequestError> {
+setup.features.require(Feature::Sso)?;
         match &setup.connection {
             Some(present) if ConnectionKind::of(present) == kind => return Ok(()),
             Some(present) if present.is_enabled => {
@@ -176,6 +181,7 @@ impl TenantRef {
         setup: &Setup,
         page_state: String,
     ) -> Result<StartedFlow, RequestError> {
+setup.features.require(Feature::Sso)?;
         let provider = self.connection_provider(setup.connection_id).await?;
         let provider = provider.ok_or(Rejection::NotFound)?;
         let params = FlowParams {

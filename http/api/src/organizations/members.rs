@@ -60,7 +60,7 @@ pub(super) fn member_endpoints() -> Vec<Endpoint> {
             remove,
         )
         .describes("Remove a member from an organization")
-        .errors(&[Code::LastOwner]),
+        .errors(&[Code::MemberProvisioned, Code::LastOwner]),
     ]
 }
 

@@ -1,5 +1,6 @@
 //! Organizations: creation, lists, changes and deletion. Submodules have the endpoints for members and invitations.
 
+mod features;
 mod invitations;
 mod lists;
 mod members;
@@ -27,6 +28,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use self::lists::OrganizationQuery;
+use self::features::OrganizationFeature;
 pub use self::members::Member;
 use self::requests::{CreateOrganizationRequest, UpdateOrganizationRequest};
 
@@ -295,6 +297,8 @@ pub struct ServerFields {
     #[serde(serialize_with = "serialize::object")]
     #[schema(value_type = Object, example = json!({ "region": "eu" }))]
     metadata: String,
+    /// Features that members may set up, besides those of the tenant setting `organizations.selfService`.
+features: Vec<OrganizationFeature>,
     /// Maximum number of members; `null` for no limit.
     #[schema(example = 50)]
     max_members: Option<u32>,
@@ -305,6 +309,7 @@ impl ServerFields {
         Self {
             external_id: organization.external_id.clone(),
             metadata: organization.metadata.clone(),
+features: features::to_list(organization.features),
             max_members: organization.max_members,
         }
     }

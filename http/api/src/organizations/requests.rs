@@ -12,6 +12,8 @@ use janua_state::capability::organizations::{Changes, Settings, SettingsChanges}
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use super::features::{self, OrganizationFeature};
+
 /// Request to create an organization.
 #[derive(Default, Deserialize, Validate, ToSchema)]
 #[serde(rename_all = "camelCase")]
@@ -47,6 +49,9 @@ pub struct CreateOrganizationRequest {
     /// Custom data, which members can read. Only a server sets it.
     #[garde(dive)]
     metadata: Option<Metadata>,
+    /// Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them.
+#[garde(skip)]
+features: Option<Vec<OrganizationFeature>>,
     /// Maximum number of members. Only a server sets it.
     #[garde(inner(range(min = 1)))]
     #[schema(example = 50, minimum = 1, maximum = 4294967295_u32, format = Int64)]
@@ -85,6 +90,10 @@ pub struct UpdateOrganizationRequest {
     #[serde(default, deserialize_with = "json::clearable")]
     #[garde(dive)]
     metadata: Option<Metadata>,
+    /// Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them.
+#[serde(default, deserialize_with = "json::clearable")]
+#[garde(skip)]
+features: Option<Vec<OrganizationFeature>>,
     /// Maximum number of members; `null` for no limit. Only a server changes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(min = 1))))]
@@ -100,6 +109,7 @@ pub struct SettingsRequest {
     #[serde(deserialize_with = "json::clearable")]
     #[garde(dive)]
     allowed_domains: Option<Domains>,
+    /// True if members sign in by single sign-on only. Only an owner or a server changes it.
     #[serde(deserialize_with = "json::clearable")]
     #[garde(skip)]
     sso_required: Option<bool>,
@@ -112,6 +122,7 @@ pub struct SettingsRequest {
     #[schema(example = 3600, value_type = Option<u32>, minimum = 1, maximum = 31_536_000)]
     session_timeout: Option<Option<u32>>,
     /// The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address.
+    /// Only an owner or a server changes them.
     #[serde(deserialize_with = "json::clearable")]
     #[garde(dive)]
     allowed_ip_ranges: Option<IpRanges>,
@@ -150,6 +161,7 @@ impl TryFrom<CreateOrganizationRequest> for NewOrganization {
             subscription_status: body.subscription_status.value()?,
             external_id: body.external_id.value()?,
             metadata: body.metadata.value()?,
+features: body.features.map(features::from_list).unwrap_or_default(),
             max_members: body.max_members,
             settings: settings.merge_into(Settings::default()),
             owner: body.owner_id.value()?,
@@ -170,6 +182,7 @@ impl TryFrom<UpdateOrganizationRequest> for Changes {
             subscription_status: body.subscription_status.value()?,
             external_id: body.external_id.value()?,
             metadata: body.metadata.value()?,
+features: body.features.map(features::from_list),
             max_members: body.max_members,
             settings: body.settings.unwrap_or_default().try_into()?,
         })

@@ -50,7 +50,7 @@ const READ: Access = Access::ClientOr(&READ_PERMISSION);
 const WRITE: Access = Access::ClientOr(&WRITE_PERMISSION);
 
 /// Errors of changes.
-const CHANGE: &[Code] = &[
+const CHANGE: &[Code] = &[Code::FeatureNotEnabled, 
     Code::EmailAlreadyExists,
     Code::MemberAlreadyExists,
     Code::MemberLimitReached,
@@ -96,7 +96,7 @@ fn endpoints() -> Vec<Endpoint> {
             endpoint::post("/scim/v2/Bulk", WRITE, LIMIT, bulk::bulk)
                 .describes("Change several users and groups, or none of them")
                 .with_example(examples::bulk())
-                .errors(&[Code::PayloadTooLarge]),
+                .errors(&[Code::FeatureNotEnabled, Code::PayloadTooLarge]),
         ],
     ];
     let service = service.into_iter().flatten().map(|one| one.with_protocol(&ScimProtocol));

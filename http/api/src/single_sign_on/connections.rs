@@ -35,13 +35,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("List the connections of an organization to its identity providers"),
         post(LIST, WRITE, Limit::Api, create).describes(
             "Connect an identity provider; register redirectUri (OIDC) or spMetadataUrl (SAML) there",
-        ),
+        ).errors(&[Code::FeatureNotEnabled]),
         get(ONE, READ, Limit::Api, show)
             .describes("Get a connection")
             .errors(&[Code::ResourceNotFound]),
         patch(ONE, WRITE, Limit::Api, update)
             .describes("Change a connection; absent fields stay unchanged")
-            .errors(&[Code::ResourceNotFound]),
+            .errors(&[Code::FeatureNotEnabled, Code::ResourceNotFound]),
         delete(ONE, WRITE, Limit::Api, remove)
             .describes("Delete a connection; users can no longer sign in with it")
             .errors(&[Code::ResourceNotFound]),

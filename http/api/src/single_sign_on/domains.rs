@@ -25,12 +25,12 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(LIST, READ, Limit::Api, list).describes("List the domains of an organization"),
         post(LIST, WRITE, Limit::Api, create)
             .describes("Add a domain; create the TXT record of the response, then verify it")
-            .errors(&[Code::DomainTaken]),
+            .errors(&[Code::FeatureNotEnabled, Code::DomainTaken]),
         post("/organizations/{orgId}/domains/{domain}/verify", WRITE, Limit::Api, verify)
             .describes(
                 "Look up the TXT record of a domain, which proves that the organization owns it",
             )
-            .errors(&[Code::ResourceNotFound, Code::DomainNotVerified, Code::DomainTaken]),
+            .errors(&[Code::FeatureNotEnabled, Code::ResourceNotFound, Code::DomainNotVerified, Code::DomainTaken]),
         delete("/organizations/{orgId}/domains/{domain}", WRITE, Limit::Api, remove)
             .describes("Remove a domain from an organization")
             .errors(&[Code::ResourceNotFound]),

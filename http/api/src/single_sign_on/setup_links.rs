@@ -25,7 +25,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(
                 "Create a link by which a customer verifies a domain and connects an identity provider",
             )
-            .errors(&[Code::RateLimitExceeded]),
+            .errors(&[Code::FeatureNotEnabled, Code::RateLimitExceeded]),
         delete(PATH, WRITE, Limit::Revocation, revoke)
             .describes("Revoke all setup links of an organization"),
     ]

@@ -52,11 +52,11 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get the current user's profile"),
         put("/users/me", Access::Session, Limit::Api, update)
             .describes("Update the current user's profile")
-            .errors(REAUTHENTICATION),
+            .errors(REAUTHENTICATION).errors(&[Code::MemberProvisioned]),
         delete("/users/me", Access::Session, Limit::Api, remove)
             .describes("Delete the current user's account")
             .errors(REAUTHENTICATION)
-            .errors(&[Code::LastOwner]),
+            .errors(&[Code::MemberProvisioned, Code::LastOwner]),
         post("/users/me/change-password", Access::Session, Limit::Api, change_password)
             .describes("Change the current user's password")
             .errors(NEW_PASSWORD)

@@ -32,7 +32,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .describes("Hosted page: export or delete the account"),
         post(PATH, Access::Session, Limit::Api, delete)
             .describes("Hosted page: delete the account")
-            .errors(&[
+            .errors(&[Code::MemberProvisioned, 
                 Code::InsufficientPermissions,
                 Code::InvalidCredentials,
                 Code::AccountLocked,

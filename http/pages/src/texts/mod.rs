@@ -88,6 +88,7 @@ texts! {
     role_permissions role_permission_count role_permissions_hint role_permissions_invalid
     permission_resources permission_actions role_delete role_system role_everything role_created
     role_saved role_deleted name save settings_lead settings_saved settings_locked settings_domains
+    settings_owner_only settings_directory
     settings_domains_hint settings_ranges settings_ranges_hint settings_range_invalid
     settings_timeout settings_timeout_hint settings_timeout_invalid settings_mfa settings_sso
     settings_connect settings_connect_lead settings_connect_submit settings_connect_link
@@ -95,6 +96,7 @@ texts! {
     connection_failure setup_metadata_invalid
     settings_connect_open settings_connect_once setup_groups_claim_invalid setup_done_title
     setup_done_lead setup_saved_title setup_saved_lead setup_ended_title setup_ended_lead
+    setup_directory_lead
     setup_required setup_domain_invalid setup_issuer_invalid address_rejected problem_title
     stale_form not_found not_found_title unavailable broken unlisted_title unlisted_lead
     unlisted_hint bad_request fault_summary email_invalid email_missing password_missing
@@ -111,6 +113,7 @@ texts! {
     provider_entra provider_okta provider_google provider_other callback issuer client_id
     client_secret secret_kept groups_claim groups_claim_hint jit jit_on jit_off save
     connection_saved directory directory_lead directory_entra directory_okta directory_google
+    scim_title scim_lead scim_finish directory_skip unavailable_title
     scim_once scim_url scim_token scim_issue scim_requests scim_no_request test test_lead
     test_unconnected test_without_domain test_start test_accepted test_address test_failed finish
     finish_lead finish_untested protocol_choice protocol_replaces choose_saml choose_oidc saml_lead

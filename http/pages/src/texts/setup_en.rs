@@ -98,7 +98,12 @@ pub(super) static TEXTS: SetupTexts = SetupTexts {
     save: "Save and continue",
     connection_saved: "Connection saved.",
     directory: "Sync your directory (optional)",
-    directory_lead: "With SCIM, your directory creates, updates and suspends users automatically. You can skip this step.",
+    scim_title: "Set up directory sync",
+    scim_lead: "for {organization}, so that your directory manages your team’s accounts in {brand}.",
+    scim_finish: "This link stops working when you finish.",
+    directory_skip: "You can skip this step.",
+    unavailable_title: "Setup is not available",
+    directory_lead: "With SCIM, your directory creates, updates and suspends users automatically.",
     directory_entra: "In Enterprise applications, choose New application and create your own non-gallery application.\n\
         Open Provisioning and create an automatic configuration.\n\
         Paste the SCIM URL into Tenant URL and the token into Secret token. Choose Test connection.\n\

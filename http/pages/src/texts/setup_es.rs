@@ -98,7 +98,12 @@ pub(super) static TEXTS: SetupTexts = SetupTexts {
     save: "Guardar y continuar",
     connection_saved: "Conexión guardada.",
     directory: "Sincroniza tu directorio (opcional)",
-    directory_lead: "Con SCIM, tu directorio crea, actualiza y suspende usuarios automáticamente. Puedes omitir este paso.",
+    scim_title: "Configurar la sincronización del directorio",
+    scim_lead: "para {organization}: tu directorio gestionará las cuentas de tu equipo en {brand}.",
+    scim_finish: "Este enlace deja de servir cuando terminas.",
+    directory_skip: "Puedes omitir este paso.",
+    unavailable_title: "La configuración no está disponible",
+    directory_lead: "Con SCIM, tu directorio crea, actualiza y suspende usuarios automáticamente.",
     directory_entra: "En Aplicaciones empresariales, elige Nueva aplicación y crea una propia, fuera de la galería.\n\
         Abre Aprovisionamiento y crea una configuración automática.\n\
         Pega la URL de SCIM en URL de inquilino y el token en Token secreto. Elige Probar conexión.\n\

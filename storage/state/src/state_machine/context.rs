@@ -13,7 +13,7 @@ use janua_base::transaction::Transaction;
 use crate::authorization::{Authorization, Principal};
 use crate::capability::administrators::AdministratorId;
 use crate::capability::audit::{self, Relations};
-use crate::capability::organizations::Organization;
+use crate::capability::organizations::{Features, Organization};
 use crate::capability::organizations::access::SessionRequest;
 use crate::capability::sessions::{LOGGED_IN, LOGIN_FAILED, Session};
 use crate::capability::users::User;
@@ -37,6 +37,10 @@ pub struct ApplyContext<'c, 't> {
     pub(crate) address: Option<IpAddr>,
     /// The way of the mails that the command writes itself.
     pub(crate) mail_channel: Channel,
+    /// The features of all organizations, unless the tenant has its own setting.
+    pub(crate) default_self_service: Features,
+    /// Randomness of the proposal.
+    pub(crate) seed: [u8; 32],
     /// The organizations of the users whom the command has deleted. They receive its events.
     pub(crate) deleted_users: Vec<(UserId, Relations)>,
     /// The organization in which the party acts.
@@ -64,6 +68,8 @@ impl<'c, 't> ApplyContext<'c, 't> {
             principal,
             address: None,
             mail_channel: Channel::Mail,
+default_self_service: Features::default(),
+seed: [0; 32],
             deleted_users: Vec::new(),
             organization,
             events: Vec::new(),

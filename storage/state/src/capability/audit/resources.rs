@@ -134,6 +134,7 @@ fn organization(view: &View<'_>, event: &PendingEvent) -> Found {
         .with("memberCount", view.member_counts(id)?.total)
         .with("subscriptionStatus", organization.subscription_status)
         .with("externalId", organization.external_id)
+.with("features", organization.features.iter().collect::<Vec<_>>())
         .with_json("metadata", organization.metadata)
         .with("maxMembers", organization.max_members);
     Ok(Some(snapshot))

@@ -3,7 +3,7 @@
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
-use super::{
+use super::{require_owner, Features, 
     CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings,
     SlugOwner, UPDATED, event,
 };
@@ -45,10 +45,11 @@ pub struct Changes {
     pub plan: Option<String>,
     /// Status of its subscription. Only a server can change it.
     pub subscription_status: Option<String>,
-    /// Id in the tenant's application. Only a server can change it, and the next two fields.
+    /// Id in the tenant's application. Only a server can change it, and the following fields except the settings.
     pub external_id: Option<Option<String>>,
     /// A JSON object in text form, which replaces the old one.
     pub metadata: Option<String>,
+    pub features: Option<Features>,
     pub max_members: Option<Option<u32>>,
     /// Settings of the organization.
     pub settings: SettingsChanges,
@@ -102,7 +103,7 @@ impl Command for Create {
             }
         }
         organization.created = context.now;
-        organization.set_server_fields(context, (None, "{}", None))?;
+        organization.set_server_fields(context, (None, "{}", Features::default(), None))?;
         context.put::<SlugOwner>(&organization.slug, &SlugOwner(id))?;
         context.put::<Organization>(id, &organization)?;
         context.put::<MemberCounts>(id, &MemberCounts::default())?;
@@ -131,6 +132,11 @@ impl Command for Update {
             organization.settings.session_timeout_changed = Some(context.now);
             organization.settings.idle_cutoff = before.settings.idle_cutoff_at(context.now);
         }
+        // These rules can lock out an owner, who then cannot change them back.
+        let (old, new) = (&before.settings, &organization.settings);
+        if old.sso_required != new.sso_required || old.allowed_ip_ranges != new.allowed_ip_ranges {
+            require_owner(context)?;
+        }
         organization.set_server_fields(context, before.server_fields())?;
         if organization.slug != before.slug {
             if context.contains::<SlugOwner>(&organization.slug)? {
@@ -149,12 +155,12 @@ impl Command for Update {
     }
 }
 
-/// The fields that only a server sets: external id, metadata and the maximum number of members.
-type ServerFields<'a> = (Option<&'a str>, &'a str, Option<u32>);
+/// The fields that only a server sets: external id, metadata, features and the maximum number of members.
+type ServerFields<'a> = (Option<&'a str>, &'a str, Features, Option<u32>);
 
 impl Organization {
     fn server_fields(&self) -> ServerFields<'_> {
-        (self.external_id.as_deref(), &self.metadata, self.max_members)
+        (self.external_id.as_deref(), &self.metadata, self.features, self.max_members)
     }
 
     /// Rejects a user who changes these fields, and updates the index of external ids.
@@ -195,6 +201,7 @@ impl Changes {
                 .unwrap_or(organization.subscription_status),
             external_id: self.external_id.unwrap_or(organization.external_id),
             metadata: self.metadata.unwrap_or(organization.metadata),
+features: self.features.unwrap_or(organization.features),
             max_members: self.max_members.unwrap_or(organization.max_members),
             settings: self.settings.merge_into(organization.settings),
             ..organization
@@ -228,6 +235,7 @@ fn changed(before: &Organization, after: &Organization) -> Vec<&'static str> {
         ("subscriptionStatus", before.subscription_status != after.subscription_status),
         ("externalId", before.external_id != after.external_id),
         ("metadata", before.metadata != after.metadata),
+("features", before.features != after.features),
         ("maxMembers", before.max_members != after.max_members),
         ("settings.allowedDomains", old.allowed_domains != new.allowed_domains),
         ("settings.ssoRequired", old.sso_required != new.sso_required),

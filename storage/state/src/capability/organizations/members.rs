@@ -240,6 +240,15 @@ fn require_room(view: &View<'_>, user: UserId, present: usize) -> Result<(), App
     if has_room { Ok(()) } else { Err(Rejection::TooMany.into()) }
 }
 
+/// Rejects a principal that is neither a server nor an owner of the organization of the request.
+pub(crate) fn require_owner(context: &ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    let is_allowed = match context.user_session() {
+        Ok((user, _)) => member(context, context.organization()?.id, user)?.is_owner(),
+        Err(_) => context.principal.is_server(),
+    };
+    if is_allowed { Ok(()) } else { Err(Rejection::OwnerRequired.into()) }
+}
+
 /// Reads a member who exists, without the direct permissions that were deleted.
 pub(crate) fn member(
     context: &ApplyContext<'_, '_>,

@@ -5,6 +5,7 @@ pub mod authors;
 mod counts;
 mod departure;
 mod earlier_memberships;
+mod features;
 mod invitation_limits;
 mod invitations;
 mod invitees;
@@ -28,6 +29,7 @@ pub(crate) use counts::RoleHolder;
 pub(crate) use departure::require_other_owners;
 pub use earlier_memberships::{Admission, FrozenAccount};
 pub(crate) use earlier_memberships::{mark_earlier_memberships, reveal_membership};
+pub use features::{Feature, Features};
 pub use invitation_limits::InvitationLimits;
 pub use invitations::{
     AcceptInvitation, AcceptedInvitation, Invitation, InvitationToken, Invite,
@@ -37,7 +39,7 @@ pub(crate) use invitees::revoke as revoke_invitation;
 pub use invitees::{AcceptListedInvitation, Invitee};
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_changes::{AddMember, Leave, RemoveMember, SetRole, Transfer};
-pub(crate) use members::member;
+pub(crate) use members::{member, require_owner};
 pub use members::{Member, Memberships, select};
 pub use removal::Removal;
 pub use role_sources::{LoginGroup, RoleSources};
@@ -221,6 +223,8 @@ pub struct Organization<Text = String> {
     pub external_id: Option<Text>,
     /// A JSON object in text form.
     pub metadata: Text,
+    /// The features that its members may set up, besides those of the tenant's `organizations.selfService`.
+    pub features: Features,
     /// The number of members at which nobody else can join.
     pub max_members: Option<u32>,
     /// The rules for its members.

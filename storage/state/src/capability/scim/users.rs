@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::index::{self, IndexedValues};
 use super::status::set_active;
 use super::{DirectoryState, Scope, accounts, authority, group_members, roles};
-use crate::capability::organizations::Member;
+use crate::capability::organizations::{Feature, Member};
 use crate::capability::users::{Delete, EndSessions, Status, UPDATED, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::permission::Permission;
@@ -197,6 +197,7 @@ pub(super) fn update(
     if let Some(member) = &member {
         authority::require_removable(context, member)?;
     }
+if data.drops(context.require_feature(Feature::Scim))? { return set_active(context, scope, user, false).map(drop); }
     let mut record = record.unwrap_or_else(|| ScimUser::new(user, account.profile.created));
     let is_unique = index::require_unique_name(context, scope, Some(user), &data.indexed);
     if data.drops(is_unique)? && record.version > 0 {

@@ -37,12 +37,7 @@ pub(super) fn require_authority(
         _ if principal.is_server() => principal.require_scope(context, &WRITE_USERS),
         _ if change == SetupChange::TrustedDomain => Err(Rejection::ServerRequired.into()),
         Principal::SetupLink(_) => Ok(()),
-        Principal::User { user, .. }
-            if organizations::member(context, context.organization()?.id, user)?.is_owner() =>
-        {
-            Ok(())
-        }
-        _ => Err(Rejection::OwnerRequired.into()),
+_ => organizations::require_owner(context),
     }
 }
 

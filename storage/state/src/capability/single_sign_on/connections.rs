@@ -13,7 +13,7 @@ use super::{
     Protocol, TestLogin, saml,
 };
 use crate::authorization::Principal;
-use crate::capability::organizations::{self, Withdrawal};
+use crate::capability::organizations::{Feature, self, Withdrawal};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::capability::scim::Remapping;
 use crate::command::{ApplyError, Command, Rejection, Reply};
@@ -215,6 +215,7 @@ impl Command for CreateConnection {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
         require_authority(context, SetupChange::Connection)?;
+context.require_feature(Feature::Sso)?;
         let organization = context.organization()?.id;
         if context.contains::<ConnectionOwner>(self.connection.id)? {
             return Err(Rejection::AlreadyExists.into());
@@ -239,7 +240,9 @@ impl Command for UpdateConnection {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
         require_authority(context, SetupChange::Connection)?;
         let before = find(context, self.id)?;
+let disables = self.changes.is_enabled == Some(false);
         let mut connection = self.changes.merge_into(before.clone());
+if !disables || connection != (Connection { is_enabled: false, ..before.clone() }) { context.require_feature(Feature::Sso)?; }
         let has_other_issuer = connection.issuer() != before.issuer();
         // Anybody can write metadata with a known entity id. Its keys decide who can sign in.
         if has_other_issuer || connection.metadata() != before.metadata() {

@@ -13,7 +13,7 @@ use super::{
     TestLogin, TestResult,
 };
 use crate::authorization::{Authorization, Principal};
-use crate::capability::organizations::{self, Credential, InvitationLimits, withdrawal};
+use crate::capability::organizations::{Feature, Features, self, Credential, InvitationLimits, withdrawal};
 use crate::capability::{api_keys, roles};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
@@ -168,6 +168,7 @@ impl Command for CreateSetupLink {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<SetupLink, ApplyError> {
         require_no_link(context)?;
         require_authority(context, SetupChange::Connection)?;
+context.require_feature(Features::WITH_DOMAINS)?;
         api_keys::require_permanent_key(context)?;
         let organization = context.organization()?.id;
         // The holder of the link can issue a SCIM token.
@@ -217,6 +218,8 @@ impl Command for CompleteSetup {
         let Principal::SetupLink(token) = context.principal else {
             return Err(Rejection::InvalidToken.into());
         };
+let features = context.features()?;
+features.require(Features::WITH_DOMAINS)?;
         let (found, payload) = OneTimeToken::find::<SetupToken>(context, token)?;
         found.consume(context, token)?;
         let key = (payload.organization, payload.connection);
@@ -225,7 +228,7 @@ impl Command for CompleteSetup {
         let Some(mut connection) = context.get::<Connection>(key)? else { return Ok(false) };
         let tests = context.list::<TestLogin>(key)?;
         let has_succeeded = tests.iter().any(|test| matches!(test.result, TestResult::Accepted(_)));
-        if !connection.is_enabled && has_succeeded {
+        if !connection.is_enabled && has_succeeded && features.allows(Feature::Sso) {
             connection.is_enabled = true;
             connection.put(context)?;
             context.record(connection.event(CONNECTION_UPDATED));
