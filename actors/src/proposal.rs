@@ -281,7 +281,7 @@ impl LocalNode {
             proposed: self.clock.now(),
             seed: self.clock.random(),
             mail_channel: self.mail.channel(),
-default_self_service: self.default_self_service(),
+            default_self_service: self.default_self_service(),
             origin: context.origin(),
             authorization: context.authorization.clone(),
             idempotency_keys: Vec::new(),

@@ -38,6 +38,8 @@ pub(crate) enum MailKind {
     AttachmentsEnded,
     /// Notice to an owner that a SCIM token has ended with the authority of its author.
     ScimTokenEnded,
+    /// Notice to an owner with the webhooks and connections of a former member.
+    AuthorLeft,
     /// Notice that a server has removed the second factor.
     MfaReset,
     /// Setup link of a new administrator.

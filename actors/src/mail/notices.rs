@@ -19,6 +19,7 @@ impl TenantRef {
         let (kind, page) = match notice.kind {
             NoticeKind::AttachmentsEnded => (MailKind::AttachmentsEnded, "/ui/organizations"),
             NoticeKind::ScimTokenEnded => (MailKind::ScimTokenEnded, "/ui/organizations"),
+            NoticeKind::AuthorLeft => (MailKind::AuthorLeft, "/ui/organizations"),
             NoticeKind::CertificateExpiring => (MailKind::CertificateExpiring, "/ui/organizations"),
             NoticeKind::MfaReset => (MailKind::MfaReset, "/ui/account"),
         };

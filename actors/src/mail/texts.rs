@@ -166,6 +166,12 @@ const fn english(kind: MailKind) -> Texts {
             button: "View your organizations",
             otherwise: "Issue a new token and enter it in your directory.",
         },
+        MailKind::AuthorLeft => Texts {
+            subject: "Review the webhooks and connections of a former member on ",
+            lead: "A member has left your organization. The webhooks and connections that this person set up remain. A webhook receives your events, and a connection signs your members in.",
+            button: "View your organizations",
+            otherwise: "Disable or delete each one that your organization does not control.",
+        },
         MailKind::CertificateExpiring => Texts {
             subject: "A single sign-on certificate expires soon on ",
             lead: "The SAML certificate of your organization’s identity provider expires soon. Many identity providers then stop signing users in.",
@@ -254,6 +260,12 @@ const fn spanish(kind: MailKind) -> Texts {
             lead: "El miembro que emitió un token de SCIM de tu organización ya no tiene permiso para ello. Un directorio con este token ya no puede añadir ni desactivar usuarios.",
             button: "Ver tus organizaciones",
             otherwise: "Emite un token nuevo e introdúcelo en tu directorio.",
+        },
+        MailKind::AuthorLeft => Texts {
+            subject: "Revisa los webhooks y las conexiones de un antiguo miembro en ",
+            lead: "Un miembro ha dejado tu organización. Los webhooks y las conexiones que configuró se mantienen. Un webhook recibe tus eventos y una conexión inicia las sesiones de tus miembros.",
+            button: "Ver tus organizaciones",
+            otherwise: "Desactiva o elimina lo que tu organización no controle.",
         },
         MailKind::CertificateExpiring => Texts {
             subject: "Un certificado de inicio de sesión único caduca pronto en ",

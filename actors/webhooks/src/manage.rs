@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use janua_state::capability::organizations::Feature;
 use janua_base::ids::EventId;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::audit;
 use janua_state::capability::limits::{Exhausted, Level};
+use janua_state::capability::organizations::Feature;
 use janua_state::command::Rejection;
 use janua_state::event::Event;
 use janua_state::event_type::{EventType, matches};
@@ -142,7 +142,9 @@ impl Webhooks {
     ) -> Result<Webhook, RequestError> {
         let updated = self.tenant.propose_with(context, async {
             // A request that disables the webhook may repeat its URL.
-if let Some(url) = &changes.url && (changes.is_active != Some(false) || *url != self.get(context, id).await?.url) {
+            if let Some(url) = &changes.url
+                && (changes.is_active != Some(false) || *url != self.get(context, id).await?.url)
+            {
                 self.check_url(context, url).await?;
             }
             check_events(changes.events.as_deref().unwrap_or_default())?;
@@ -324,7 +326,7 @@ if let Some(url) = &changes.url && (changes.is_active != Some(false) || *url != 
     }
 
     async fn check_url(&self, context: &Context, url: &str) -> Result<(), RequestError> {
-self.tenant.features(context).await?.require(Feature::Webhooks)?;
+        self.tenant.features(context).await?.require(Feature::Webhooks)?;
         let party = self.tenant.party(context.authorization.organization);
         let _slot = self.tenant.node().outbound.slot(party).await?;
         let checked = self.tenant.node().outbound.check_endpoint(url).await;

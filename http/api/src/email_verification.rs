@@ -34,7 +34,8 @@ fn endpoints() -> Vec<Endpoint> {
                  with requireVerifiedEmail, the password or an access token is required",
             )
             .tenant_from_body()
-            .errors(&[Code::MemberProvisioned, 
+            .errors(&[
+                Code::MemberProvisioned,
                 Code::AuthenticationRequired,
                 Code::TokenUsed,
                 Code::InvalidCredentials,

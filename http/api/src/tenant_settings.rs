@@ -3,10 +3,10 @@
 //! Names and types are derived from `Settings`, so a new setting is documented automatically. This
 //! module adds only constraints that a type does not express.
 
-use janua_state::capability::organizations::Feature;
 use janua_actors::settings::{MAX_ACCESS_TTL, Settings, UpstreamProvider};
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
+use janua_state::capability::organizations::Feature;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema};
@@ -99,7 +99,7 @@ fn values(at: &str) -> Option<Vec<Value>> {
     match at {
         "registration" => Some(["open", "invite", "closed"].map(Value::from).into()),
         "organizations.creation" => Some(["anyone", "servers"].map(Value::from).into()),
-"organizations.selfService" => Some(Feature::ALL.map(|one| Value::from(one.name())).into()),
+        "organizations.selfService" => Some(Feature::ALL.map(|one| Value::from(one.name())).into()),
         "tokens.signingAlgorithm" => {
             Some(["ES256", "EdDSA", "RS256", "HS256"].map(Value::from).into())
         }
@@ -162,7 +162,10 @@ impl Shape {
             }
             Value::Object(fields) => self.object(at, fields),
             Value::Array(_) => {
-                let text = ObjectBuilder::new().schema_type(Type::String).enum_values(values(at)).examples(example(at));
+                let text = ObjectBuilder::new()
+                    .schema_type(Type::String)
+                    .enum_values(values(at))
+                    .examples(example(at));
                 ArrayBuilder::new().schema_type(self.kind(Type::Array)).items(text).build().into()
             }
             Value::Bool(_) => self.plain(Type::Boolean).enum_values(values(at)).build().into(),

@@ -118,7 +118,9 @@ async fn done(call: Call, _: Empty) -> Result<Raw, Error> {
         },
         Some("setup") => Notice::new(frame, t.setup_done_title, [t.setup_done_lead]),
         Some("setup-saved") => Notice::new(frame, t.setup_saved_title, [t.setup_saved_lead]),
-Some("setup-directory") => Notice::new(frame, t.setup_saved_title, [t.setup_directory_lead]),
+        Some("setup-directory") => {
+            Notice::new(frame, t.setup_saved_title, [t.setup_directory_lead])
+        }
         Some("expired") => {
             Notice::new(frame, t.mfa_expired_title, [t.mfa_expired_lead]).with(sign_in())
         }

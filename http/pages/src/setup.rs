@@ -11,7 +11,6 @@ mod update;
 use askama::Template;
 use garde::Validate;
 use http::StatusCode;
-use janua_state::capability::organizations::{Feature, Features};
 use janua_actors::capability::scim::{GRACE, SERVICE_PATH};
 use janua_actors::capability::single_sign_on::{
     ConnectionKind, ServiceProviderUrls, Setup, txt_name, without_scheme,
@@ -25,6 +24,7 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::{Raw, Response};
+use janua_state::capability::organizations::{Feature, Features};
 use janua_state::capability::single_sign_on::{Connection, Domain};
 use janua_state::command::Rejection;
 use serde::Deserialize;
@@ -32,7 +32,6 @@ use utoipa::ToSchema;
 
 use self::rows::{DomainRow, RequestRow, TestRow};
 use self::steps::{Progress, Step};
-use crate::form_errors;
 use super::connection::ConnectionRow;
 use super::cookies::Cookie;
 use super::frame::Frame;
@@ -41,6 +40,7 @@ use super::notice::Notice;
 use super::page::Page;
 use super::texts::{SetupTexts, fill};
 use super::upstream::redirect_to_provider;
+use crate::form_errors;
 
 /// Lifetime of the cookie with the token, in seconds.
 const COOKIE_TTL: u64 = 3600;
@@ -49,11 +49,13 @@ const COOKIE_TTL: u64 = 3600;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         get(SETUP_PAGE, Access::Public, Limit::Api, show)
-            .describes("Hosted page: set up the single sign-on of an organization, with the token of a setup link").errors(&[Code::FeatureNotEnabled]),
+            .describes("Hosted page: set up the single sign-on of an organization, with the token of a setup link")
+            .errors(&[Code::FeatureNotEnabled]),
         post(SETUP_PAGE, Access::Public, Limit::Authentication, act)
             .describes("Hosted page: verify a domain, connect an identity provider, test it")
             .takes_document()
-            .errors(&[Code::FeatureNotEnabled, 
+            .errors(&[
+                Code::FeatureNotEnabled,
                 Code::InsufficientPermissions,
                 Code::ResourceNotFound,
                 Code::DomainNotVerified,
@@ -67,10 +69,10 @@ pub fn endpoints() -> Vec<Endpoint> {
 struct SetupPage<'a> {
     page: &'a Frame,
     t: &'static SetupTexts,
-title: &'static str,
-offers_sso: bool,
-offers_scim: bool,
-steps: Vec<Progress>,
+    title: &'static str,
+    offers_sso: bool,
+    offers_scim: bool,
+    steps: Vec<Progress>,
     /// Name of the visible step.
     step: &'static str,
     token: &'a str,
@@ -193,8 +195,14 @@ async fn act(call: Call, Form(form): Form<SetupForm>) -> Result<Raw, Error> {
         }
         "finish" => {
             let is_enabled = page.owner.complete_setup(&context).await?;
-            let done = if !setup.features.allows(Feature::Sso) { "/ui/done/setup-directory" } else if is_enabled { "/ui/done/setup" } else { "/ui/done/setup-saved" };
-let mut response = page.go_to(done)?;
+            let done = if !setup.features.allows(Feature::Sso) {
+                "/ui/done/setup-directory"
+            } else if is_enabled {
+                "/ui/done/setup"
+            } else {
+                "/ui/done/setup-saved"
+            };
+            let mut response = page.go_to(done)?;
             Cookie::Setup.clear(&call.app, &mut response);
             return Ok(Raw(response));
         }
@@ -284,12 +292,13 @@ fn render(
     view: View,
 ) -> Result<Raw, Error> {
     let (frame, t) = (&page.frame, SetupTexts::of(page.frame.language));
-if !setup.features.allows(Features::WITH_DOMAINS) {
-let text = form_errors::text(&Code::FeatureNotEnabled.into(), frame).unwrap_or_default();
-return page.show(StatusCode::FORBIDDEN, &Notice::new(frame, t.unavailable_title, [&*text]));
-}
-let offers_sso = setup.features.allows(Feature::Sso);
-let (title, lead) = if offers_sso { (t.title, t.lead) } else { (t.scim_title, t.scim_lead) };
+    if !setup.features.allows(Features::WITH_DOMAINS) {
+        let text = form_errors::text(&Code::FeatureNotEnabled.into(), frame).unwrap_or_default();
+        return page
+            .show(StatusCode::FORBIDDEN, &Notice::new(frame, t.unavailable_title, [&*text]));
+    }
+    let offers_sso = setup.features.allows(Feature::Sso);
+    let (title, lead) = if offers_sso { (t.title, t.lead) } else { (t.scim_title, t.scim_lead) };
     let done = view.done.and_then(|action| match action.as_str() {
         "add-domain" => Some(t.domain_added),
         "verify-domain" => Some(t.domain_verified),
@@ -312,9 +321,9 @@ let (title, lead) = if offers_sso { (t.title, t.lead) } else { (t.scim_title, t.
         t,
         steps: steps::progress(setup, t),
         step: view.step.or_offered(setup).name(),
-title,
-offers_sso,
-offers_scim: setup.features.allows(Feature::Scim),
+        title,
+        offers_sso,
+        offers_scim: setup.features.allows(Feature::Scim),
         token: &form.token,
         lead: fill(&frame.branded(lead), "organization", &setup.organization.name),
         done,

@@ -42,7 +42,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("Hosted page: confirm an address, with the token of the mailed link"),
         post(PATH, Access::Public, Limit::Authentication, verify)
             .describes("Hosted page: the address is confirmed")
-            .errors(&[Code::MemberProvisioned, 
+            .errors(&[
+                Code::MemberProvisioned,
                 Code::AuthenticationRequired,
                 Code::InsufficientPermissions,
                 Code::TokenUsed,

@@ -69,8 +69,8 @@ catalogue! {
     FeatureNotEnabled(FeatureNotEnabled) = row(S::FORBIDDEN, "feature_not_enabled",
         "The organization does not have this feature; a server can add it to the field features")
         .form(None,
-            "This feature is not enabled for your organization. Contact {brand} to enable it.",
-            "Esta función no está activada para tu organización. Contacta con {brand} para activarla.");
+            "This feature is not enabled for your organization. Ask the support team to enable it.",
+            "Esta función no está activada para tu organización. Pide al equipo de soporte que la active.");
     /// The session has no second factor, and the action requires one.
     MfaRequired(MfaRequired) = row(S::FORBIDDEN, "mfa_required",
         "This action requires a second factor; sign in with one first")
@@ -254,11 +254,11 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         Rejection::MissingPermission(permission) => {
             return Some(format!("The caller needs the permission {permission}").into());
         }
-Rejection::FeatureNotEnabled(any_of) => {
-let names: Vec<_> = any_of.iter().map(|feature| feature.name()).collect();
-let rule = format!("The organization needs the feature {}", names.join(" or "));
-return Some(format!("{rule}; a server can add it to the field features").into());
-}
+        Rejection::FeatureNotEnabled(any_of) => {
+            let names: Vec<_> = any_of.iter().map(|feature| feature.name()).collect();
+            let rule = format!("The organization needs the feature {}", names.join(" or "));
+            return Some(format!("{rule}; a server can add it to the field features").into());
+        }
         Rejection::TooManyChanges => {
             let limit = format!("A request changes at most {MAX_CHANGES} records and events");
             return Some(format!("{limit}; send the changes in several requests").into());

@@ -54,7 +54,8 @@ fn endpoints() -> Vec<Endpoint> {
         get("/webhooks", READ, Limit::Api, list).describes("List the webhooks"),
         post("/webhooks", WRITE, Limit::Api, create)
             .describes("Create a webhook. A generated secret is returned only once.")
-            .with_recent_login(true).errors(&[Code::FeatureNotEnabled]),
+            .with_recent_login(true)
+            .errors(&[Code::FeatureNotEnabled]),
         post("/webhooks/verify", READ, Limit::Api, verify)
             .describes("Verify the signature of a received delivery")
             .errors(&[Code::ResourceNotFound, VERIFICATION_FAILED])
@@ -65,11 +66,13 @@ fn endpoints() -> Vec<Endpoint> {
         put("/webhooks/{webhookId}", WRITE, Limit::Api, update)
             .describes("Change a webhook; absent fields stay unchanged")
             .with_recent_login(true)
-            .errors(not_found).errors(&[Code::FeatureNotEnabled]),
+            .errors(not_found)
+            .errors(&[Code::FeatureNotEnabled]),
         patch("/webhooks/{webhookId}", WRITE, Limit::Api, update)
             .describes("Change a webhook")
             .with_recent_login(true)
-            .errors(not_found).errors(&[Code::FeatureNotEnabled]),
+            .errors(not_found)
+            .errors(&[Code::FeatureNotEnabled]),
         delete("/webhooks/{webhookId}", WRITE, Limit::Api, remove)
             .describes("Delete a webhook with its deliveries")
             .errors(not_found),
@@ -79,7 +82,8 @@ fn endpoints() -> Vec<Endpoint> {
         post("/webhooks/{webhookId}/rotate-secret", WRITE, Limit::Api, rotate_secret)
             .describes("Replace the secret; deliveries are signed with both for 24 hours")
             .with_recent_login(true)
-            .errors(not_found).errors(&[Code::FeatureNotEnabled]),
+            .errors(not_found)
+            .errors(&[Code::FeatureNotEnabled]),
         get("/webhooks/{webhookId}/deliveries", READ, Limit::Api, deliveries)
             .describes("List the failed deliveries and the last successful ones, newest first")
             .errors(not_found),

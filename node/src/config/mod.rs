@@ -15,9 +15,9 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 use ipnet::IpNet;
-use janua_state::capability::organizations::Feature;
 use janua_base::rate::Rate;
 use janua_base::version;
+use janua_state::capability::organizations::Feature;
 use serde::Serialize;
 
 pub use self::check::warnings;

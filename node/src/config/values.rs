@@ -7,8 +7,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use ipnet::IpNet;
-use janua_state::capability::organizations::Feature;
 use janua_base::rate::Rate;
+use janua_state::capability::organizations::Feature;
 use serde::{Serialize, Serializer};
 use toml::Value;
 

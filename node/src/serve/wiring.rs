@@ -8,7 +8,7 @@ use janua_actors::backup::Schedule;
 use janua_actors::capability::administrators::ConsoleOptions;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
-use janua_actors::settings::{Organizations, AlgorithmName, Mail, Settings, Tokens, Webauthn};
+use janua_actors::settings::{AlgorithmName, Mail, Organizations, Settings, Tokens, Webauthn};
 use janua_base::encryption::{Key, mac};
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
@@ -90,7 +90,10 @@ pub fn actor_options(config: &Config) -> Result<Actors, Error> {
     let tokens = &config.tokens;
     let connections: u32 = saturate(config.http.max_connections);
     let defaults = Settings {
-organizations: Organizations { self_service: config.tenancy.organization_self_service.clone(), ..Organizations::default() },
+        organizations: Organizations {
+            self_service: config.tenancy.organization_self_service.clone(),
+            ..Organizations::default()
+        },
         tokens: Tokens {
             access_ttl: tokens.access_ttl.0.as_secs(),
             session_ttl: tokens.session_ttl.0.as_secs(),

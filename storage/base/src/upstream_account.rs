@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::email::EmailAddress;
 use crate::ids::ConnectionId;
 use crate::secret::SecretHash;
 use crate::timestamp::Timestamp;
@@ -44,6 +45,11 @@ impl Account {
             hash.update(part);
         }
         SecretHash(hash.finalize().into())
+    }
+
+    /// The normalized email address that serves as the subject; `None` if the subject is a permanent id.
+    pub fn subject_address(&self) -> Option<String> {
+        EmailAddress::asserted(&self.subject).map(|address| address.as_str().to_owned())
     }
 
     /// The connection of an organization that is the provider, if it is one.

@@ -102,7 +102,7 @@ impl Inner {
             proposed,
             seed,
             mail_channel: Channel::Mail,
-default_self_service: Default::default(),
+            default_self_service: Default::default(),
             origin: Origin::default(),
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),

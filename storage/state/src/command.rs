@@ -11,9 +11,9 @@ use janua_base::version::OLDEST;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::organizations::Features;
 use crate::authorization::Authorization;
 use crate::capability::limits::Level;
+use crate::capability::organizations::Features;
 use crate::event::Origin;
 use crate::idempotency::IdempotencyKey;
 use crate::outbox::Channel;

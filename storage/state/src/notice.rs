@@ -34,6 +34,8 @@ pub enum NoticeKind {
     AttachmentsEnded,
     /// The SCIM token of an organization has ended with the authority of its author.
     ScimTokenEnded,
+    /// A member who has set up webhooks or connections has left the organization.
+    AuthorLeft,
     /// A server has removed the second factor of the account.
     MfaReset,
     /// The last certificate of a SAML connection expires soon.
@@ -48,7 +50,7 @@ pub enum Item {
     SetupLink,
     /// The token of a directory.
     ScimToken,
-    /// A thing of an extension, as its line of the mail in each language.
+    /// Any other thing, as its line of the mail in each language.
     Text {
         english: String,
         spanish: String,
@@ -117,6 +119,10 @@ impl Notice {
         let limited = match (self.kind, &*self.sections) {
             (NoticeKind::ScimTokenEnded, [one]) => {
                 Some(format!("{} {}", one.organization, self.to))
+            }
+            // A separate count, so that the member cannot use it up with SCIM tokens before leaving.
+            (NoticeKind::AuthorLeft, [one]) => {
+                Some(format!("left {} {}", one.organization, self.to))
             }
             // A stranger can register an address, and create many organizations with expiring certificates.
             (NoticeKind::CertificateExpiring, _) => Some(self.to.clone()),

@@ -5,13 +5,14 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::audit::Snapshot;
-use janua_state::capability::organizations::{Feature, self, Withdrawal};
+use janua_state::capability::organizations::{self, Feature, Member, Withdrawal};
 use janua_state::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::event::{Event, PendingEvent};
 use janua_state::event_type::{EventType, matches};
 use janua_state::notice::Item;
 use janua_state::record::{self, Bound, Record};
 use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
 use crate::delivery::{self, Cursor};
@@ -238,6 +239,17 @@ impl Webhook {
     }
 }
 
+/// Lists the webhooks that a member has set up.
+pub(crate) fn list_authored(view: &View<'_>, author: &Member) -> Result<Vec<Item>, StorageError> {
+    let all = Webhook::of(view, Some(author.organization))?;
+    let authored = all.iter().filter(|one| one.author == Some(author.user));
+    let items = authored.map(|one| Item::Text {
+        english: format!("webhook {}, set up by {}", one.id, author.user),
+        spanish: format!("webhook {}, configurado por {}", one.id, author.user),
+    });
+    Ok(items.collect())
+}
+
 /// Disables the webhooks that a stranger may have created.
 pub(crate) fn disable_authored(
     context: &mut ApplyContext<'_, '_>,
@@ -264,7 +276,7 @@ impl Command for Create {
     type Reply = Webhook;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
-context.require_feature(Feature::Webhooks)?;
+        context.require_feature(Feature::Webhooks)?;
         let organization = context.organization_id();
         let owner = owner_key(organization);
         let siblings = record::range::<WebhookOwner>(context.tenant, owner);
@@ -301,7 +313,7 @@ impl Command for Update {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
-let disabled = Webhook { is_active: false, ..webhook.clone() };
+        let disabled = Webhook { is_active: false, ..webhook.clone() };
         let Changes { url, events, description, secret, headers, is_active, ordering } =
             self.changes;
         // Otherwise the principal could redirect or widen the replay of somebody else.
@@ -323,8 +335,9 @@ let disabled = Webhook { is_active: false, ..webhook.clone() };
         let was_active = webhook.is_active;
         webhook.is_active = is_active.unwrap_or(was_active);
         webhook.disabled = webhook.disabled.filter(|_| !webhook.is_active);
-if is_active != Some(false) || webhook != disabled {context.require_feature(Feature::Webhooks)?;
-}
+        if is_active != Some(false) || webhook != disabled {
+            context.require_feature(Feature::Webhooks)?;
+        }
         webhook.record(context, UPDATED);
         match (was_active, webhook.is_active) {
             (false, true) => webhook.start(context)?,
@@ -342,7 +355,7 @@ impl Command for RotateSecret {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
-context.require_feature(Feature::Webhooks)?;
+        context.require_feature(Feature::Webhooks)?;
         let expires = Timestamp(context.now.0.saturating_add(self.grace_ms));
         let secret = std::mem::replace(&mut webhook.secret, self.secret);
         webhook.previous_secret = Some(PreviousSecret { secret, expires });

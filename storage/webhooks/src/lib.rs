@@ -57,7 +57,11 @@ pub static CAPABILITY: Capability = Capability {
             "Create, change and delete webhooks",
         ),
     ],
-    hooks: Hooks { disable_authored: Some(endpoint::disable_authored), ..Hooks::NONE },
+    hooks: Hooks {
+        disable_authored: Some(endpoint::disable_authored),
+        list_authored: Some(endpoint::list_authored),
+        ..Hooks::NONE
+    },
     ..Capability::EMPTY
 };
 

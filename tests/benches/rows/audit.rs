@@ -114,7 +114,7 @@ fn export() -> String {
             proposed: Timestamp(1_736_937_000_000 + u64::from(number) * 1000),
             seed: [number as u8; 32],
             mail_channel: Channel::Mail,
-default_self_service: Default::default(),
+            default_self_service: Default::default(),
             origin: Origin { ip_address: Some("192.0.2.1".into()), user_agent: Some(agent.into()) },
             authorization: Principal::Anonymous.into(),
             idempotency_keys: Vec::new(),

@@ -2,8 +2,8 @@
 
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
-use janua_state::capability::organizations::{Features, 
-    Changes, Create, Delete, Leave, Organization, Settings, Transfer, Update,
+use janua_state::capability::organizations::{
+    Changes, Create, Delete, Features, Leave, Organization, Settings, Transfer, Update,
 };
 use janua_state::capability::roles::{RoleId, SystemRole};
 use janua_state::command::Rejection;
@@ -43,7 +43,7 @@ pub struct NewOrganization {
     pub external_id: Option<String>,
     /// A JSON object in text form.
     pub metadata: Option<String>,
-pub features: Features,
+    pub features: Features,
     pub max_members: Option<u32>,
     /// The rules for its members.
     pub settings: Settings,
@@ -78,7 +78,7 @@ impl TenantRef {
                 .unwrap_or_else(|| SUBSCRIPTION_STATUS.into()),
             external_id: new.external_id,
             metadata: new.metadata.unwrap_or_else(|| "{}".into()),
-features: new.features,
+            features: new.features,
             max_members: new.max_members,
             settings: new.settings,
             // The time of the entry replaces it.

@@ -10,7 +10,6 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_state::capability::organizations::Feature;
 use janua_base::ids::UserId;
 use janua_base::records::Records;
 use janua_scim::budget::{self, Budget, Size};
@@ -19,6 +18,7 @@ use janua_scim::patch::{self, Operator, PatchOperation};
 use janua_scim::path::{self, Attributes};
 use janua_scim::schema::ResourceType;
 use janua_state::authorization::Authorization;
+use janua_state::capability::organizations::Feature;
 use janua_state::capability::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
 use janua_state::command::Rejection;
 use serde_json::Value;
@@ -197,8 +197,12 @@ impl ScimService {
         context: &Context,
         operations: Vec<Operation>,
     ) -> Result<BulkOutcome, RequestError> {
-let ends_access = |one: &Operation| matches!(one.action, Action::Delete) || (one.id.is_some() && one.action.deactivates());
-if !operations.iter().all(ends_access) { self.tenant.features(context).await?.require(Feature::Scim)?; }
+        let ends_access = |one: &Operation| {
+            matches!(one.action, Action::Delete) || (one.id.is_some() && one.action.deactivates())
+        };
+        if !operations.iter().all(ends_access) {
+            self.tenant.features(context).await?.require(Feature::Scim)?;
+        }
         let order = bulk::order(&operations);
         let mut unordered: Vec<_> = operations.into_iter().map(Some).collect();
         let mut operations: Vec<_> =
@@ -312,7 +316,7 @@ if !operations.iter().all(ends_access) { self.tenant.features(context).await?.re
         });
         let new_ids: Vec<_> = new_ids.collect();
         let (tenant, now) = (self.tenant.number(), clock.now());
-let features = self.tenant.0.node.default_self_service();
+        let features = self.tenant.0.node.default_self_service();
         let mut dry_run =
             DryRun::new(records, tenant, now, authorization.clone(), features, operations.len());
         let mut references: HashMap<String, String> = HashMap::new();

@@ -2,10 +2,10 @@
 
 use std::ops::ControlFlow;
 
-use janua_state::capability::organizations::Feature;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::secret::Secret;
 use janua_services::upstream::{ConnectionOptions, ConnectionSettings, Provider};
+use janua_state::capability::organizations::Feature;
 use janua_state::capability::scim::{ContinueRemapping, Remapping};
 use janua_state::capability::single_sign_on::{
     Connection, CreateConnection, DeleteConnection, Protocol, SetupChange, UpdateConnection,
@@ -69,7 +69,7 @@ impl TenantRef {
         let organization = context.organization()?;
         let created = self.propose_with(context, async {
             self.require_authority(context, SetupChange::Connection).await?;
-self.features(context).await?.require(Feature::Sso)?;
+            self.features(context).await?.require(Feature::Sso)?;
             let kind = update.kind.unwrap_or(ConnectionKind::Oidc);
             update.require_kind(kind)?;
             let mut before = Connection::new(id, organization, self.0.node.clock.now());
@@ -96,9 +96,11 @@ self.features(context).await?.require(Feature::Sso)?;
         let updated = self.propose_with(context, async {
             self.require_authority(context, SetupChange::Connection).await?;
             let before = self.connection(organization, id).await?;
-let calls_provider = update.metadata.is_some() || update.issuer.as_ref().is_some_and(|issuer| issuer != before.issuer());
-if calls_provider || update.enabled != Some(false) {self.features(context).await?.require(Feature::Sso)?;
-}
+            let calls_provider = update.metadata.is_some()
+                || update.issuer.as_ref().is_some_and(|issuer| issuer != before.issuer());
+            if calls_provider || update.enabled != Some(false) {
+                self.features(context).await?.require(Feature::Sso)?;
+            }
             update.require_kind(ConnectionKind::of(&before))?;
             let changes = self.changes(&before, update).await?;
             PreparedCommand::new(&UpdateConnection { id, changes })

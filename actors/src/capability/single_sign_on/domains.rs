@@ -4,10 +4,10 @@ use std::ops::ControlFlow;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use janua_state::capability::organizations::Features;
 use janua_base::email::{EmailDomain, ascii_domain};
 use janua_base::ids::OrganizationId;
 use janua_services::dns;
+use janua_state::capability::organizations::Features;
 use janua_state::capability::single_sign_on::{
     AddDomain, Domain, RemoveDomain, SetupChange, VerifyDomain,
 };
@@ -76,7 +76,7 @@ impl TenantRef {
         let domain = normalize(domain).map_err(|_| Rejection::NotFound)?;
         let verified = self.propose_with(context, async {
             self.require_authority(context, SetupChange::Other).await?;
-self.features(context).await?.require(Features::WITH_DOMAINS)?;
+            self.features(context).await?.require(Features::WITH_DOMAINS)?;
             let records = self.0.shard.read().await?;
             let found = self.0.view(&records).get::<Domain>((organization, &domain))?;
             drop(records);

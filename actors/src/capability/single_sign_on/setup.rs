@@ -41,7 +41,7 @@ pub struct CreatedSetupLink {
 pub struct Setup {
     pub organization: Organization,
     /// The features that the link may set up now.
-pub features: Features,
+    pub features: Features,
     /// Id of the connection, which may not exist yet.
     pub connection_id: ConnectionId,
     pub connection: Option<Connection>,
@@ -128,10 +128,10 @@ impl TenantRef {
         tests.reverse();
         let recorded = view.get::<ScimClientRequests>(id)?;
         let requests = recorded.map(|recorded| recorded.requests).unwrap_or_default();
-let holder = Principal::SetupLink(token.hash());
-Ok(Setup {
-organization,
-features: view.features(holder, Some(id), self.0.node.default_self_service())?,
+        let holder = Principal::SetupLink(token.hash());
+        Ok(Setup {
+            organization,
+            features: view.features(holder, Some(id), self.0.node.default_self_service())?,
             connection_id,
             connection: view.get((id, connection_id))?,
             domains: view.domains_of(id)?,
@@ -161,7 +161,7 @@ features: view.features(holder, Some(id), self.0.node.default_self_service())?,
         setup: &Setup,
         kind: ConnectionKind,
     ) -> Result<(), RequestError> {
-setup.features.require(Feature::Sso)?;
+        setup.features.require(Feature::Sso)?;
         match &setup.connection {
             Some(present) if ConnectionKind::of(present) == kind => return Ok(()),
             Some(present) if present.is_enabled => {
@@ -181,7 +181,7 @@ setup.features.require(Feature::Sso)?;
         setup: &Setup,
         page_state: String,
     ) -> Result<StartedFlow, RequestError> {
-setup.features.require(Feature::Sso)?;
+        setup.features.require(Feature::Sso)?;
         let provider = self.connection_provider(setup.connection_id).await?;
         let provider = provider.ok_or(Rejection::NotFound)?;
         let params = FlowParams {

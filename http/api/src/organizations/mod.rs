@@ -27,8 +27,8 @@ use janua_state::permission::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use self::lists::OrganizationQuery;
 use self::features::OrganizationFeature;
+use self::lists::OrganizationQuery;
 pub use self::members::Member;
 use self::requests::{CreateOrganizationRequest, UpdateOrganizationRequest};
 
@@ -298,7 +298,7 @@ pub struct ServerFields {
     #[schema(value_type = Object, example = json!({ "region": "eu" }))]
     metadata: String,
     /// Features that members may set up, besides those of the tenant setting `organizations.selfService`.
-features: Vec<OrganizationFeature>,
+    features: Vec<OrganizationFeature>,
     /// Maximum number of members; `null` for no limit.
     #[schema(example = 50)]
     max_members: Option<u32>,
@@ -309,7 +309,7 @@ impl ServerFields {
         Self {
             external_id: organization.external_id.clone(),
             metadata: organization.metadata.clone(),
-features: features::to_list(organization.features),
+            features: features::to_list(organization.features),
             max_members: organization.max_members,
         }
     }

@@ -50,8 +50,8 @@ pub struct CreateOrganizationRequest {
     #[garde(dive)]
     metadata: Option<Metadata>,
     /// Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them.
-#[garde(skip)]
-features: Option<Vec<OrganizationFeature>>,
+    #[garde(skip)]
+    features: Option<Vec<OrganizationFeature>>,
     /// Maximum number of members. Only a server sets it.
     #[garde(inner(range(min = 1)))]
     #[schema(example = 50, minimum = 1, maximum = 4294967295_u32, format = Int64)]
@@ -91,9 +91,9 @@ pub struct UpdateOrganizationRequest {
     #[garde(dive)]
     metadata: Option<Metadata>,
     /// Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them.
-#[serde(default, deserialize_with = "json::clearable")]
-#[garde(skip)]
-features: Option<Vec<OrganizationFeature>>,
+    #[serde(default, deserialize_with = "json::clearable")]
+    #[garde(skip)]
+    features: Option<Vec<OrganizationFeature>>,
     /// Maximum number of members; `null` for no limit. Only a server changes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(min = 1))))]
@@ -161,7 +161,7 @@ impl TryFrom<CreateOrganizationRequest> for NewOrganization {
             subscription_status: body.subscription_status.value()?,
             external_id: body.external_id.value()?,
             metadata: body.metadata.value()?,
-features: body.features.map(features::from_list).unwrap_or_default(),
+            features: body.features.map(features::from_list).unwrap_or_default(),
             max_members: body.max_members,
             settings: settings.merge_into(Settings::default()),
             owner: body.owner_id.value()?,
@@ -182,7 +182,7 @@ impl TryFrom<UpdateOrganizationRequest> for Changes {
             subscription_status: body.subscription_status.value()?,
             external_id: body.external_id.value()?,
             metadata: body.metadata.value()?,
-features: body.features.map(features::from_list),
+            features: body.features.map(features::from_list),
             max_members: body.max_members,
             settings: body.settings.unwrap_or_default().try_into()?,
         })

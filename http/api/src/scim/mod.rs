@@ -50,7 +50,8 @@ const READ: Access = Access::ClientOr(&READ_PERMISSION);
 const WRITE: Access = Access::ClientOr(&WRITE_PERMISSION);
 
 /// Errors of changes.
-const CHANGE: &[Code] = &[Code::FeatureNotEnabled, 
+const CHANGE: &[Code] = &[
+    Code::FeatureNotEnabled,
     Code::EmailAlreadyExists,
     Code::MemberAlreadyExists,
     Code::MemberLimitReached,

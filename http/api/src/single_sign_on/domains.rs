@@ -30,7 +30,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(
                 "Look up the TXT record of a domain, which proves that the organization owns it",
             )
-            .errors(&[Code::FeatureNotEnabled, Code::ResourceNotFound, Code::DomainNotVerified, Code::DomainTaken]),
+            .errors(&[
+                Code::FeatureNotEnabled,
+                Code::ResourceNotFound,
+                Code::DomainNotVerified,
+                Code::DomainTaken,
+            ]),
         delete("/organizations/{orgId}/domains/{domain}", WRITE, Limit::Api, remove)
             .describes("Remove a domain from an organization")
             .errors(&[Code::ResourceNotFound]),

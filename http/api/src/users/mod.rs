@@ -52,7 +52,8 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get the current user's profile"),
         put("/users/me", Access::Session, Limit::Api, update)
             .describes("Update the current user's profile")
-            .errors(REAUTHENTICATION).errors(&[Code::MemberProvisioned]),
+            .errors(REAUTHENTICATION)
+            .errors(&[Code::MemberProvisioned]),
         delete("/users/me", Access::Session, Limit::Api, remove)
             .describes("Delete the current user's account")
             .errors(REAUTHENTICATION)

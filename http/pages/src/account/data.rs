@@ -32,7 +32,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .describes("Hosted page: export or delete the account"),
         post(PATH, Access::Session, Limit::Api, delete)
             .describes("Hosted page: delete the account")
-            .errors(&[Code::MemberProvisioned, 
+            .errors(&[
+                Code::MemberProvisioned,
                 Code::InsufficientPermissions,
                 Code::InvalidCredentials,
                 Code::AccountLocked,

@@ -30,7 +30,11 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .describes("Hosted page: names, picture, phone number and email address"),
         post(PATH, Access::Session, Limit::Api, act)
             .describes("Hosted page: change the profile, or verify an address or a number")
-            .errors(&[Code::MemberProvisioned, Code::InsufficientPermissions, Code::InvalidMfaCode]),
+            .errors(&[
+                Code::MemberProvisioned,
+                Code::InsufficientPermissions,
+                Code::InvalidMfaCode,
+            ]),
     ]
 }
 

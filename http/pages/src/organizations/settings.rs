@@ -8,7 +8,9 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Detail, Error};
 use janua_http::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
 use janua_http::output::{Raw, Response};
-use janua_state::capability::organizations::{Feature, Features, Changes, Settings, SettingsChanges};
+use janua_state::capability::organizations::{
+    Changes, Feature, Features, Settings, SettingsChanges,
+};
 use janua_state::pagination::PageRequest;
 use janua_state::permission::Permission;
 use serde::Deserialize;
@@ -37,7 +39,8 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             Limit::Api,
             submit_form::<SettingsForm>,
         ))
-        .describes("Hosted page: change or delete an organization, or create a setup link").errors(&[Code::FeatureNotEnabled]),
+        .describes("Hosted page: change or delete an organization, or create a setup link")
+        .errors(&[Code::FeatureNotEnabled]),
     ]
 }
 
@@ -50,18 +53,18 @@ struct OrganizationSettings<'a> {
     organization: String,
     done: Option<&'static str>,
     changes_settings: bool,
-is_owner: bool,
-/// True if the organization has a feature that a setup link sets up.
-creates_links: bool,
-/// True if the section for setup links concerns only the directory.
-is_directory_only: bool,
+    is_owner: bool,
+    /// True if the organization has a feature that a setup link sets up.
+    creates_links: bool,
+    /// True if the section for setup links concerns only the directory.
+    is_directory_only: bool,
     connections: Vec<ConnectionRow>,
     deletes: bool,
     /// URL of a new setup link, which the page shows once.
     setup_link: Option<Secret>,
     fields: &'a SettingsForm,
-/// The stored settings, for the disabled fields.
-present: SettingsForm,
+    /// The stored settings, for the disabled fields.
+    present: SettingsForm,
 }
 
 /// Fields of the forms on the page.
@@ -146,7 +149,7 @@ async fn save(selected: &Selected, form: &SettingsForm) -> Result<(), Error> {
         form.session_timeout.trim() != SettingsForm::of(selected).session_timeout;
     let session_timeout = is_timeout_changed.then(|| timeout(&form.session_timeout)).transpose()?;
     // Browsers do not send the fields that are disabled for members other than owners.
-let is_sent = |value: &str| selected.is_owner || !value.is_empty();
+    let is_sent = |value: &str| selected.is_owner || !value.is_empty();
     let changes = Changes {
         name: Some(name.value()?),
         settings: SettingsChanges {
@@ -181,7 +184,7 @@ impl<'a> OrganizationSettings<'a> {
     async fn of(selected: &'a Selected, fields: &'a SettingsForm) -> Result<Self, Error> {
         let Selected { page, organization, .. } = selected;
         let connections = page.owner.connections(organization.id, &PageRequest::all()).await?.items;
-let features = page.owner.features(&selected.context(CONNECT)).await?;
+        let features = page.owner.features(&selected.context(CONNECT)).await?;
         Ok(Self {
             page: &selected.page.frame,
             tabs: selected.tabs(PATH),
@@ -190,13 +193,13 @@ let features = page.owner.features(&selected.context(CONNECT)).await?;
             done: selected.done().map(|_| selected.page.frame.t.settings_saved),
             changes_settings: selected.allows(WRITE),
             is_owner: selected.is_owner,
-creates_links: features.allows(Features::WITH_DOMAINS),
-is_directory_only: !features.allows(Feature::Sso) && connections.is_empty(),
+            creates_links: features.allows(Features::WITH_DOMAINS),
+            is_directory_only: !features.allows(Feature::Sso) && connections.is_empty(),
             connections: connections.iter().map(|one| ConnectionRow::of(page, one)).collect(),
             deletes: selected.allows(DELETE),
             setup_link: None,
             fields,
-present: SettingsForm::of(selected),
+            present: SettingsForm::of(selected),
         })
     }
 }

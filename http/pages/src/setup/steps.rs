@@ -2,8 +2,8 @@
 //!
 //! The page contains the forms of all steps and shows one. The script can then change the step without losing input.
 
-use janua_state::capability::organizations::Feature;
 use janua_actors::capability::single_sign_on::Setup;
+use janua_state::capability::organizations::Feature;
 use janua_state::capability::single_sign_on::TestResult;
 
 use crate::texts::SetupTexts;
@@ -46,23 +46,23 @@ impl Step {
         named.or(open).unwrap_or(Self::Test)
     }
 
-/// True if the link has the feature of the step.
-fn is_offered(self, setup: &Setup) -> bool {
-match self {
-Self::Domain => true,
-Self::Provider | Self::Test => setup.features.allows(Feature::Sso),
-Self::Directory => setup.features.allows(Feature::Scim),
-}
-}
+    /// True if the link has the feature of the step.
+    fn is_offered(self, setup: &Setup) -> bool {
+        match self {
+            Self::Domain => true,
+            Self::Provider | Self::Test => setup.features.allows(Feature::Sso),
+            Self::Directory => setup.features.allows(Feature::Scim),
+        }
+    }
 
-/// Returns this step if the page offers it, else the next one of the other feature.
-pub(super) fn or_offered(self, setup: &Setup) -> Self {
-match self {
-_ if self.is_offered(setup) => self,
-Self::Directory => Self::Test,
-_ => Self::Directory,
-}
-}
+    /// Returns this step if the page offers it, else the next one of the other feature.
+    pub(super) fn or_offered(self, setup: &Setup) -> Self {
+        match self {
+            _ if self.is_offered(setup) => self,
+            Self::Directory => Self::Test,
+            _ => Self::Directory,
+        }
+    }
 
     /// Returns the step whose form has this action.
     pub(super) fn of_action(action: &str) -> Self {
@@ -90,14 +90,16 @@ _ => Self::Directory,
 /// Returns the state of each offered step.
 pub(super) fn progress(setup: &Setup, t: &SetupTexts) -> Vec<Progress> {
     let offered = Step::ALL.into_iter().filter(|step| step.is_offered(setup));
-offered.map(|step| Progress {
-        name: step.name(),
-        title: match step {
-            Step::Domain => t.step_domain,
-            Step::Provider => t.step_provider,
-            Step::Directory => t.step_directory,
-            Step::Test => t.step_test,
-        },
-        is_complete: step.is_complete(setup),
-    }).collect()
+    offered
+        .map(|step| Progress {
+            name: step.name(),
+            title: match step {
+                Step::Domain => t.step_domain,
+                Step::Provider => t.step_provider,
+                Step::Directory => t.step_directory,
+                Step::Test => t.step_test,
+            },
+            is_complete: step.is_complete(setup),
+        })
+        .collect()
 }

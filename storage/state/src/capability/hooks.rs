@@ -13,6 +13,7 @@ use super::users::{self, User};
 use crate::command::ApplyError;
 use crate::notice::Item;
 use crate::state_machine::ApplyContext;
+use crate::view::View;
 
 /// The hooks of one capability.
 ///
@@ -33,6 +34,8 @@ pub struct Hooks {
     /// Disables the things that such a stranger has set up in an organization, and lists them for the owner's mail.
     /// Returns false if the entry has no room for all of them. It then runs again in a later entry.
     pub disable_authored: Option<DisableAuthored>,
+    /// Lists the things that a member has set up and that outlast the membership, for a mail to the owners.
+    pub list_authored: Option<ListAuthored>,
 }
 
 type EraseUser = fn(&mut ApplyContext<'_, '_>, &User) -> Result<(), ApplyError>;
@@ -40,6 +43,7 @@ type RevokeAccess = fn(&mut ApplyContext<'_, '_>, &mut User) -> Result<(), Apply
 type UpdateUser = fn(&mut ApplyContext<'_, '_>, UserId) -> Result<(), StorageError>;
 type EndSession = fn(&mut ApplyContext<'_, '_>, &Session, EndReason) -> Result<(), StorageError>;
 type EndMembership = fn(&mut ApplyContext<'_, '_>, &Member) -> Result<(), ApplyError>;
+type ListAuthored = fn(&View<'_>, &Member) -> Result<Vec<Item>, StorageError>;
 type DisableAuthored =
     fn(&mut ApplyContext<'_, '_>, &Withdrawal, &mut Vec<Item>) -> Result<bool, StorageError>;
 
@@ -52,6 +56,7 @@ impl Hooks {
         end_session: None,
         end_membership: None,
         disable_authored: None,
+        list_authored: None,
     };
 }
 
@@ -86,6 +91,14 @@ impl ApplyContext<'_, '_> {
 
     pub(crate) fn end_membership(&mut self, member: &Member) -> Result<(), ApplyError> {
         declared(|hooks| hooks.end_membership).try_for_each(|hook| hook(self, member))
+    }
+
+    pub(crate) fn list_authored(&self, author: &Member) -> Result<Vec<Item>, StorageError> {
+        let mut items = Vec::new();
+        for hook in declared(|hooks| hooks.list_authored) {
+            items.extend(hook(&self.view(), author)?);
+        }
+        Ok(items)
     }
 
     /// Returns true if all capabilities have finished.

@@ -13,8 +13,8 @@ use janua_base::transaction::Transaction;
 use crate::authorization::{Authorization, Principal};
 use crate::capability::administrators::AdministratorId;
 use crate::capability::audit::{self, Relations};
-use crate::capability::organizations::{Features, Organization};
 use crate::capability::organizations::access::SessionRequest;
+use crate::capability::organizations::{Features, Organization};
 use crate::capability::sessions::{LOGGED_IN, LOGIN_FAILED, Session};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
@@ -68,8 +68,8 @@ impl<'c, 't> ApplyContext<'c, 't> {
             principal,
             address: None,
             mail_channel: Channel::Mail,
-default_self_service: Features::default(),
-seed: [0; 32],
+            default_self_service: Features::default(),
+            seed: [0; 32],
             deleted_users: Vec::new(),
             organization,
             events: Vec::new(),

@@ -35,7 +35,7 @@ pub fn apply(
         tenant,
         seed,
         mail_channel,
-default_self_service,
+        default_self_service,
         origin,
         authorization,
         idempotency_keys,
@@ -45,8 +45,8 @@ default_self_service,
     } = proposal;
     let mut context = ApplyContext::new(transaction, tenant, now, &authorization);
     context.mail_channel = mail_channel;
-context.default_self_service = default_self_service;
-context.seed = seed;
+    context.default_self_service = default_self_service;
+    context.seed = seed;
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
     }

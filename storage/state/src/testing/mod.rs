@@ -22,10 +22,10 @@ use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::{Changes, Transaction};
 
-use crate::capability::organizations::Features;
 use crate::authorization::{Authorization, Principal};
 use crate::capability::audit;
 use crate::capability::mfa::{LoginOutcome, NewLogin};
+use crate::capability::organizations::Features;
 use crate::capability::passwords::{self, LockoutPolicy, RecordFailedLogin};
 use crate::capability::sessions::{
     AccessGrant, NewSession, Refresh, RefreshedSession, Session, StartedSession,
@@ -64,7 +64,7 @@ pub struct World {
     pub records: BTreeMap<Vec<u8>, Vec<u8>>,
     pub now: Timestamp,
     pub origin: Origin,
-pub default_self_service: Features,
+    pub default_self_service: Features,
     pub idempotency_keys: Vec<IdempotencyKey>,
     /// The kinds of records of an extension whose changes need no event.
     pub bookkeeping: &'static [u8],
@@ -84,7 +84,7 @@ impl World {
             records: BTreeMap::new(),
             now: START,
             origin: Origin::default(),
-default_self_service: Features::all(),
+            default_self_service: Features::all(),
             idempotency_keys: Vec::new(),
             bookkeeping: &[],
             successors: BTreeMap::new(),
@@ -125,7 +125,7 @@ default_self_service: Features::all(),
             proposed: self.now,
             seed: [self.records.len() as u8; 32],
             mail_channel: Channel::Mail,
-default_self_service: self.default_self_service,
+            default_self_service: self.default_self_service,
             origin: self.origin.clone(),
             authorization,
             idempotency_keys: self.idempotency_keys.clone(),

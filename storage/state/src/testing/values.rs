@@ -150,7 +150,7 @@ pub fn new_organization(id: OrganizationId, number: impl std::fmt::Display) -> O
         subscription_status: "active".into(),
         external_id: None,
         metadata: "{}".into(),
-features: Default::default(),
+        features: Default::default(),
         max_members: None,
         settings: Settings::default(),
         created: START,

@@ -62,10 +62,10 @@ fn status(is_suspended: bool) -> &'static str {
 fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
     let Some(id) = event.user else { return Ok(None) };
     let Some(user) = view.get::<User>(id)? else { return Ok(None) };
-    let owner = user.external_id_owner();
+    let snapshot = Snapshot::default().with_external_id(&user, |_| true);
     let user = ManagedUser::new(view, user, now)?;
     let profile = user.profile;
-    let snapshot = Snapshot::default()
+    let snapshot = snapshot
         .with("email", profile.email)
         .with("firstName", profile.first_name)
         .with("lastName", profile.last_name)
@@ -85,8 +85,7 @@ fn user(view: &View<'_>, event: &PendingEvent, now: Timestamp) -> Found {
         .with("deviceCount", user.devices)
         .with("identityCount", user.providers.len())
         .with("providers", &user.providers)
-        .with("passkeyCount", user.passkeys)
-        .with_external_id(user.external_id.as_deref(), owner);
+        .with("passkeyCount", user.passkeys);
     Ok(Some(match profile.pending_email {
         Some(pending) => snapshot.with("pendingEmail", pending.address),
         None => snapshot,
@@ -134,7 +133,7 @@ fn organization(view: &View<'_>, event: &PendingEvent) -> Found {
         .with("memberCount", view.member_counts(id)?.total)
         .with("subscriptionStatus", organization.subscription_status)
         .with("externalId", organization.external_id)
-.with("features", organization.features.iter().collect::<Vec<_>>())
+        .with("features", organization.features.iter().collect::<Vec<_>>())
         .with_json("metadata", organization.metadata)
         .with("maxMembers", organization.max_members);
     Ok(Some(snapshot))

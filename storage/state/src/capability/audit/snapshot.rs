@@ -6,6 +6,8 @@
 use janua_base::ids::OrganizationId;
 use serde::{Deserialize, Serialize};
 
+use crate::capability::users::User;
+
 /// The fields of an account that the list of members has.
 pub(super) const LISTED_FIELDS: [&str; 6] =
     ["email", "firstName", "lastName", "avatar", "status", "lastActiveAt"];
@@ -17,8 +19,8 @@ pub struct Snapshot {
     pub(super) fields: Vec<(String, String)>,
     /// The organizations that may not read the whole account.
     pub(super) restrictions: Vec<(OrganizationId, Restriction)>,
-    /// The organization whose directory has chosen `externalId`. No other one reads it.
-    external_id_owner: Option<OrganizationId>,
+    /// The id that the directory of an organization has chosen. Only that organization reads it, as `externalId`.
+    directory_id: Option<(OrganizationId, String)>,
 }
 
 /// The part of an account that an organization reads if it does not manage the user. Append-only.
@@ -45,29 +47,34 @@ impl Snapshot {
         self
     }
 
-    /// Adds the `externalId` of an account.
-    pub(crate) fn with_external_id(self, id: Option<&str>, owner: Option<OrganizationId>) -> Self {
-        Self { external_id_owner: owner, ..self }.with("externalId", id)
+    /// Adds the `externalId` of an account, if it meets a condition.
+    pub(crate) fn with_external_id(self, user: &User, is_kept: fn(&str) -> bool) -> Self {
+        let kept = user.id_in_organization().filter(|(_, id)| is_kept(id));
+        let directory_id = kept.map(|(organization, id)| (organization, id.to_owned()));
+        Self { directory_id, ..self }
+            .with("externalId", user.shown_external_id().filter(|id| is_kept(id)))
     }
 
     /// Replaces every value by null.
     pub(super) fn erase(&mut self) {
+        self.directory_id = None;
         self.fields.iter_mut().for_each(|(_, value)| *value = "null".into());
     }
 
     pub(super) fn is_erased(&self) -> bool {
-        self.fields.iter().all(|(_, value)| value == "null")
+        self.directory_id.is_none() && self.fields.iter().all(|(_, value)| value == "null")
     }
 
     /// Removes the fields that an organization may not read.
     pub(super) fn restrict_to(&mut self, reader: OrganizationId, is_guest: bool) {
         self.fields.retain(|(name, _)| name != "appMetadata");
-        if self.external_id_owner.is_some_and(|owner| owner != reader) {
+        self.directory_id.take_if(|(owner, _)| *owner != reader);
+        if let Some((_, id)) = &self.directory_id {
             let ids = self.fields.iter_mut().filter(|(name, _)| name == "externalId");
-            ids.for_each(|(_, value)| *value = "null".into());
+            ids.for_each(|(_, value)| *value = serde_json::json!(id).to_string());
         }
         // Only a deletion has no stored restriction for a guest, and it has no other field.
-        let is_guest = is_guest && self.external_id_owner != Some(reader);
+        let is_guest = is_guest && self.directory_id.is_none();
         let stored = self.restrictions.iter().find(|(id, _)| *id == reader).map(|(_, one)| *one);
         let Some(restriction) = stored.or(is_guest.then_some(Restriction::Guest)) else { return };
         self.fields.retain_mut(|(name, value)| {

@@ -57,6 +57,7 @@ impl Command for RequestChange {
         if user.profile.email == self.email {
             return Ok(user.profile);
         }
+        context.view().require_no_directory(&user.profile)?;
         self.limit.take(context, &self.email)?;
         outbox::require_space(context)?;
         let expires = Timestamp(context.now.0.saturating_add(self.mail.mail.ttl_ms));
@@ -115,7 +116,7 @@ pub(super) fn undo(
         && other != user.profile.id
         && let Some(other) = context.get::<User>(other)?
     {
-        if other.owner_verified {
+        if other.owner_verified || context.view().directory_of(&other.profile)?.is_some() {
             return Err(Rejection::InvalidToken.into());
         }
         users::delete(context, other)?;
@@ -134,6 +135,8 @@ fn replace(
     user: &mut User,
     email: String,
 ) -> Result<(), ApplyError> {
+    context.view().require_no_directory(&user.profile)?;
+    organizations::demotions::retain_for_address(context, &user.profile)?;
     let before = user.profile.clone();
     users::change_email(context, user, email)?;
     user.verify_email();

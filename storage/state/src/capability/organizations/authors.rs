@@ -9,14 +9,15 @@ use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use super::members::OWNER;
-use super::withdrawal::Withdrawal;
-use super::{Invitation, InvitationId, Member};
+use super::withdrawal::{Withdrawal, notify_owners};
+use super::{Invitation, InvitationId, Member, Organization};
 use crate::authorization::Principal;
 use crate::capability::roles::Grants;
 use crate::capability::scim::ScimToken;
 use crate::capability::single_sign_on::SetupLink;
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Rejection};
+use crate::notice::NoticeKind;
 use crate::permission::{Permission, Permissions};
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -76,6 +77,21 @@ pub(crate) fn scopes(context: &ApplyContext<'_, '_>) -> Result<Permissions, Appl
         Principal::SetupLink(token) => setup_link(context, token)?.scopes,
         _ => Permissions::all(),
     })
+}
+
+/// Mails the owners a list of the things that a former member has set up and that continue, such as connections.
+pub(super) fn report_remaining(
+    context: &mut ApplyContext<'_, '_>,
+    former: &Member,
+) -> Result<(), StorageError> {
+    let Some(organization) = context.get::<Organization>(former.organization)? else {
+        return Ok(());
+    };
+    let items = context.list_authored(former)?;
+    if items.is_empty() {
+        return Ok(());
+    }
+    notify_owners(context, &organization, (NoticeKind::AuthorLeft, &items), None)
 }
 
 fn setup_link(context: &ApplyContext<'_, '_>, token: SecretHash) -> Result<SetupLink, ApplyError> {

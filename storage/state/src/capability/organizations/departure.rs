@@ -39,6 +39,7 @@ impl Record for Departure {
             let Some(member) = context.get::<Member>((id, user))? else { continue };
             search::remove(context, id, &self.profile)?;
             member.delete(context)?;
+            member.retain_demotion(context, &[self.profile.email.as_bytes()])?;
             context.record(event(MEMBER_REMOVED, user, id).without_origin());
             if let Some(organization) = context.get::<Organization>(id)?
                 && context.view().member_counts(id)?.total == 0

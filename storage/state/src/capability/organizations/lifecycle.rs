@@ -3,9 +3,9 @@
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
-use super::{require_owner, Features, 
-    CREATED, DELETED, ExternalIdOwner, Member, MemberCounts, Organization, Removal, Settings,
-    SlugOwner, UPDATED, event,
+use super::{
+    CREATED, DELETED, ExternalIdOwner, Features, Member, MemberCounts, Organization, Removal,
+    Settings, SlugOwner, UPDATED, event, require_owner,
 };
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::scim;
@@ -201,7 +201,7 @@ impl Changes {
                 .unwrap_or(organization.subscription_status),
             external_id: self.external_id.unwrap_or(organization.external_id),
             metadata: self.metadata.unwrap_or(organization.metadata),
-features: self.features.unwrap_or(organization.features),
+            features: self.features.unwrap_or(organization.features),
             max_members: self.max_members.unwrap_or(organization.max_members),
             settings: self.settings.merge_into(organization.settings),
             ..organization
@@ -235,7 +235,7 @@ fn changed(before: &Organization, after: &Organization) -> Vec<&'static str> {
         ("subscriptionStatus", before.subscription_status != after.subscription_status),
         ("externalId", before.external_id != after.external_id),
         ("metadata", before.metadata != after.metadata),
-("features", before.features != after.features),
+        ("features", before.features != after.features),
         ("maxMembers", before.max_members != after.max_members),
         ("settings.allowedDomains", old.allowed_domains != new.allowed_domains),
         ("settings.ssoRequired", old.sso_required != new.sso_required),

@@ -8,7 +8,6 @@ use super::counts::RoleHolder;
 use super::members::{OWNER, member};
 use super::{Member, Organization, access, find};
 use crate::capability::roles::{self, RoleId, SystemRole};
-use crate::capability::scim::{ScimUser, Scope};
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::permission::Permissions;
@@ -110,6 +109,9 @@ impl Command for RemoveMember {
         let id = context.organization()?.id;
         let member = member(context, id, self.user)?;
         roles::require_grantable(context, id, member.roles(), &member.permissions)?;
+        if context.user_session().is_ok_and(|(user, _)| user == self.user) {
+            require_may_leave(context, id)?;
+        }
         member.end(context)
     }
 }
@@ -127,15 +129,21 @@ impl Command for Leave {
         }
         let organization = find(context, id)?;
         let member = context.get::<Member>((id, user))?.ok_or(Rejection::OrganizationNotFound)?;
-        let is_provisioned = context.contains::<ScimUser>((Scope::Organization(id), user))?;
-        if is_provisioned && view.manages_user(id, user)? {
-            return Err(Rejection::ProvisionedMember.into());
-        }
+        require_may_leave(context, id)?;
         if is_locked_out(context, &organization, &member)? {
             return member.end_regardless(context);
         }
         member.end(context)
     }
+}
+
+/// Rejects a current user whom the directory of the organization manages.
+fn require_may_leave(
+    context: &ApplyContext<'_, '_>,
+    organization: OrganizationId,
+) -> Result<(), ApplyError> {
+    let directory = context.view().directory_of(&context.user()?.profile)?;
+    if directory == Some(organization) { Err(Rejection::ProvisionedMember.into()) } else { Ok(()) }
 }
 
 /// True if the rules of an organization reject the current session.

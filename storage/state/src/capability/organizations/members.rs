@@ -14,10 +14,12 @@ use serde::{Deserialize, Serialize};
 
 use super::counts::{MemberCounts, RoleHolder};
 use super::earlier_memberships::{self, Admission};
-use super::invitees;
 use super::lifecycle::MAX_PER_USER;
 use super::role_sources::RoleSources;
-use super::{MEMBER_ADDED, MEMBER_REMOVED, Organization, ROLE_CHANGED, event, search, withdrawal};
+use super::{
+    MEMBER_ADDED, MEMBER_REMOVED, Organization, ROLE_CHANGED, authors, demotions, event, invitees,
+    search, withdrawal,
+};
 use crate::capability::roles::{Role, RoleId, SystemRole};
 use crate::capability::users::{Profile, User};
 use crate::capability::{sessions, upstream};
@@ -142,7 +144,7 @@ impl Member {
             self.admission = Admission::ByServer;
         }
         self.resume_suspension(context)?;
-        self.resume_demotion(context)?;
+        self.resume_demotion(context, profile)?;
         self.save(context, None)?;
         let added = event(MEMBER_ADDED, self.user, self.organization);
         context.record(added.with("role", self.role.name().as_str()));
@@ -177,6 +179,7 @@ impl Member {
         }
         earlier_memberships::forget_account(context, self)?;
         self.count(context, Some(self), None)?;
+        authors::report_remaining(context, self)?;
         Ok(withdrawal::after_member_change(context, self, None)?)
     }
 
@@ -213,10 +216,12 @@ impl Member {
         let has_origin = !context.view().is_hidden(self)?;
         self.delete(context)?;
         self.retain_suspension(context)?;
-        self.retain_demotion(context)?;
         let removed = event(MEMBER_REMOVED, self.user, self.organization);
         context.record(PendingEvent { has_origin, ..removed });
         if let Some(user) = context.get::<User>(self.user)? {
+            if context.user_session().is_ok_and(|(current, _)| current == self.user) {
+                self.retain_demotion(context, &demotions::identifiers(&user.profile))?;
+            }
             // The member may have moved to an invited address. The organization does not learn that of a hidden one.
             if has_origin && user.owner_verified {
                 invitees::revoke(context, &user.profile.email, self.organization)?;

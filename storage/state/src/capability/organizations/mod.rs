@@ -3,6 +3,7 @@
 pub mod access;
 pub mod authors;
 mod counts;
+pub(crate) mod demotions;
 mod departure;
 mod earlier_memberships;
 mod features;
@@ -39,8 +40,8 @@ pub(crate) use invitees::revoke as revoke_invitation;
 pub use invitees::{AcceptListedInvitation, Invitee};
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_changes::{AddMember, Leave, RemoveMember, SetRole, Transfer};
-pub(crate) use members::{member, require_owner};
 pub use members::{Member, Memberships, select};
+pub(crate) use members::{member, require_owner};
 pub use removal::Removal;
 pub use role_sources::{LoginGroup, RoleSources};
 pub use search::{ListFilter, SearchEntry};
@@ -86,7 +87,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<RoleHolder>(),
         RecordType::of::<SearchEntry>(),
         RecordType::of::<FrozenAccount>(),
-        RecordType::of::<role_sources::RetainedDemotion>(),
+        RecordType::of::<demotions::RetainedDemotion>(),
+        RecordType::of::<demotions::DemotionKey>(),
         RecordType::of::<Invitation>(),
         RecordType::of::<Invitee>(),
         RecordType::of::<authors::AuthoredInvitation>(),

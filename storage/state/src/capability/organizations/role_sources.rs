@@ -3,14 +3,12 @@
 //! Invariant: each writer changes only its own source, and [`Member::with_sources`] alone computes the roles. A login
 //! therefore takes no role away that a directory or a person has given.
 
-use janua_base::error::StorageError;
-use janua_base::ids::{ConnectionId, OrganizationId, UserId};
+use janua_base::ids::ConnectionId;
 use serde::{Deserialize, Serialize};
 
 use super::Member;
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::command::{ApplyError, Rejection};
-use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// The roles of a member by their source.
@@ -40,23 +38,6 @@ pub struct LoginGroup {
     pub role: RoleId,
 }
 
-/// The demotion of a member who has left an organization with single sign-on.
-///
-/// Invariant: leaving undoes no demotion, although a login makes the user a member again.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RetainedDemotion {
-    by_hand: Option<RoleId>,
-    /// The groups whose roles were taken away.
-    overruled: Vec<LoginGroup>,
-}
-
-impl Record for RetainedDemotion {
-    const KIND: u8 = 126;
-    const BOUND: Bound = Bound::Quota;
-    const OF_ORGANIZATION: bool = true;
-    type Key<'a> = (OrganizationId, UserId);
-}
-
 impl RoleSources {
     /// The roles of all groups, also of those that do not count.
     fn of_groups(&self) -> impl Iterator<Item = RoleId> {
@@ -77,7 +58,7 @@ impl RoleSources {
 }
 
 /// The order of main roles. A custom role is between `member` and `admin`.
-fn rank(role: RoleId) -> (SystemRole, bool) {
+pub(super) fn rank(role: RoleId) -> (SystemRole, bool) {
     match role {
         RoleId::System(role) => (role, false),
         RoleId::Custom(_) => (SystemRole::Member, true),
@@ -138,47 +119,6 @@ impl Member {
             sources.by_hand = Some(RoleId::System(SystemRole::Viewer));
         }
         self.with_sources(sources)
-    }
-
-    /// Keeps the demotion of a member who ends the own membership.
-    pub(super) fn retain_demotion(
-        &self,
-        context: &mut ApplyContext<'_, '_>,
-    ) -> Result<(), StorageError> {
-        let (by_hand, mut overruled) = (self.sources.by_hand, self.sources.logins.clone());
-        overruled.retain(|group| self.sources.overruled.contains(&group.role));
-        if (by_hand.is_some() || !overruled.is_empty())
-            && context.user_session().is_ok_and(|(user, _)| user == self.user)
-            && !context.view().connections_of(self.organization)?.is_empty()
-        {
-            let retained = RetainedDemotion { by_hand, overruled };
-            context.put::<RetainedDemotion>((self.organization, self.user), &retained)?;
-        }
-        Ok(())
-    }
-
-    /// Continues the demotion of an earlier membership. The role from then returns only instead of a higher one.
-    pub(super) fn resume_demotion(
-        &mut self,
-        context: &mut ApplyContext<'_, '_>,
-    ) -> Result<(), StorageError> {
-        let key = (self.organization, self.user);
-        let Some(retained) = context.get::<RetainedDemotion>(key)? else { return Ok(()) };
-        context.delete::<RetainedDemotion>(key);
-        let mut sources = self.sources.clone();
-        if let Some(role) = retained.by_hand.filter(|role| rank(*role) < rank(self.role))
-            && sources.by_hand.or(sources.invitation).is_none()
-        {
-            let exists = context.view().has_role(self.organization, role)?;
-            sources.by_hand = Some(if exists { role } else { RoleId::System(SystemRole::Viewer) });
-        }
-        sources.overruled.extend(retained.overruled.iter().map(|group| group.role));
-        sources.logins.extend(
-            retained.overruled.into_iter().filter(|one| !self.sources.logins.contains(one)),
-        );
-        sources.logins.sort_by_key(|group| group.connection);
-        *self = self.with_sources(sources);
-        Ok(())
     }
 
     /// Stores other roles of groups. `default` is the present default role, if there is one.

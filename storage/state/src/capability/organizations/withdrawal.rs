@@ -31,7 +31,7 @@ const READ_AT_ONCE: usize = 100;
 const MAX_NOTIFIED_OWNERS: usize = 20;
 
 /// The notice that the directory of an organization no longer has access.
-const TOKEN_ENDED: (NoticeKind, Item) = (NoticeKind::ScimTokenEnded, Item::ScimToken);
+const TOKEN_ENDED: (NoticeKind, &[Item]) = (NoticeKind::ScimTokenEnded, &[Item::ScimToken]);
 
 /// The things that a withdrawal ends. Each variant includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -282,11 +282,11 @@ impl Withdrawal {
     }
 }
 
-/// Mails a notice with one item to the active owners.
+/// Mails a notice to the active owners.
 pub(crate) fn notify_owners(
     context: &mut ApplyContext<'_, '_>,
     organization: &Organization,
-    (kind, item): (NoticeKind, Item),
+    (kind, items): (NoticeKind, &[Item]),
     except: Option<UserId>,
 ) -> Result<(), StorageError> {
     let owners = (organization.id, OWNER);
@@ -296,7 +296,7 @@ pub(crate) fn notify_owners(
         let is_active = !member.is_suspended && owner.status == Status::Active;
         if is_active && except != Some(id) && !context.view().is_hidden(&member)? {
             let mut notice = Notice::new(kind, &owner.profile.email);
-            notice.list(organization, vec![item.clone()]);
+            notice.list(organization, items.to_vec());
             notice.send(context)?;
         }
     }

@@ -146,7 +146,7 @@ pub(super) fn update(
 
 /// Keeps the `externalId` of a directory in an account that it reaches. Returns true if that is a change.
 ///
-/// The id of another directory stays, unless this one has verified the domain.
+/// The directory of the tenant comes first, then the one with the verified domain, then the earliest one.
 pub(super) fn keep_directory_id(
     context: &mut ApplyContext<'_, '_>,
     scope: Scope,
@@ -156,9 +156,21 @@ pub(super) fn keep_directory_id(
     let Some(mut account) = context.get::<User>(user)? else { return Ok(false) };
     let id = data.indexed.first(IndexedAttribute::UserExternalId);
     let id = id.filter(|id| id.len() <= MAX_DIRECTORY_ID).map(|id| (scope, id.to_owned()));
-    let is_change = id != account.directory_id
-        && (account.directory_id.as_ref().is_none_or(|(owner, _)| *owner == scope)
-            || id.is_some() && authority::owns_domain(context, scope, &account.profile.email)?);
+    let has_priority = match account
+        .directory_id
+        .as_ref()
+        .map(|(owner, _)| *owner)
+        .filter(|owner| *owner != scope)
+    {
+        None => true,
+        Some(Scope::Tenant) => false,
+        Some(_) => {
+            id.is_some()
+                && (scope == Scope::Tenant
+                    || authority::owns_domain(context, scope, &account.profile.email)?)
+        }
+    };
+    let is_change = has_priority && id != account.directory_id;
     if is_change {
         account.directory_id = id;
         account.save(context)?;

@@ -5,10 +5,10 @@ use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 
-use crate::capability::organizations::Features;
 use super::group_members::Pace;
 use super::{Change, Scope};
 use crate::authorization::Authorization;
+use crate::capability::organizations::Features;
 use crate::command::ApplyError;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -21,7 +21,7 @@ pub struct DryRun<'r> {
     tenant: TenantNumber,
     now: Timestamp,
     authorization: Authorization,
-default_self_service: Features,
+    default_self_service: Features,
     pace: Pace,
     /// The cost of the changes so far.
     cost: usize,
@@ -34,11 +34,19 @@ impl<'r> DryRun<'r> {
         tenant: TenantNumber,
         now: Timestamp,
         authorization: Authorization,
-default_self_service: Features,
+        default_self_service: Features,
         changes: usize,
     ) -> Self {
         let pace = Pace::of(changes);
-        Self { transaction: Transaction::new(records), tenant, now, authorization, default_self_service, pace, cost: 0 }
+        Self {
+            transaction: Transaction::new(records),
+            tenant,
+            now,
+            authorization,
+            default_self_service,
+            pace,
+            cost: 0,
+        }
     }
 
     /// The records with all changes so far.
@@ -53,10 +61,11 @@ default_self_service: Features,
 
     /// Applies a change, and returns the id of its resource.
     pub fn apply(&mut self, change: Change) -> Result<[u8; 16], ApplyError> {
-        let Self { transaction, tenant, now, authorization, default_self_service, pace, cost } = self;
+        let Self { transaction, tenant, now, authorization, default_self_service, pace, cost } =
+            self;
         let mut context = ApplyContext::new(transaction, *tenant, *now, authorization);
         context.earlier_cost = *cost;
-context.default_self_service = *default_self_service;
+        context.default_self_service = *default_self_service;
         let result = change.apply(&mut context, *pace);
         *cost = context.cost();
         match &result {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::TOKEN_REVOKED;
 use crate::capability::api_keys;
-use crate::capability::organizations::{Feature, self, Credential, Member, withdrawal};
+use crate::capability::organizations::{self, Credential, Feature, Member, withdrawal};
 use crate::capability::roles::Grants;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::permission::{Permission, Permissions};
@@ -175,7 +175,7 @@ impl Command for IssueToken {
     type Reply = IssuedToken;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<IssuedToken, ApplyError> {
-context.require_feature(Feature::Scim)?;
+        context.require_feature(Feature::Scim)?;
         api_keys::require_permanent_key(context)?;
         let organization = context.organization()?.id;
         let present = context.get::<CurrentScimToken>(organization)?;

@@ -1,7 +1,7 @@
 //! Users in a directory, and the effect of its changes on their accounts.
 
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
+use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ use super::index::{self, IndexedValues};
 use super::status::set_active;
 use super::{DirectoryState, Scope, accounts, authority, group_members, roles};
 use crate::capability::organizations::{Feature, Member};
-use crate::capability::users::{Delete, EndSessions, Status, UPDATED, User};
+use crate::capability::users::{Delete, EndSessions, Profile, Status, UPDATED, User};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::permission::Permission;
 use crate::record::{Bound, Record};
@@ -90,6 +90,25 @@ impl ScimAccount {
 }
 
 impl View<'_> {
+    /// The organization that manages a user, if its directory has provisioned the user.
+    pub(crate) fn directory_of(
+        &self,
+        profile: &Profile,
+    ) -> Result<Option<OrganizationId>, StorageError> {
+        let Some(manager) = self.organization_by_address(&profile.email)? else { return Ok(None) };
+        Ok(self.get::<ScimUser>((Scope::Organization(manager.id), profile.id))?.map(|_| manager.id))
+    }
+
+    /// Rejects a user whom a directory manages.
+    ///
+    /// Invariant: no member escapes a directory, by another email address or by a new account.
+    pub(crate) fn require_no_directory(&self, profile: &Profile) -> Result<(), ApplyError> {
+        match self.directory_of(profile)? {
+            Some(_) => Err(Rejection::ProvisionedMember.into()),
+            None => Ok(()),
+        }
+    }
+
     /// A user of a scope; `None` if there is no such user in it.
     pub fn scim_user(
         &self,
@@ -197,7 +216,9 @@ pub(super) fn update(
     if let Some(member) = &member {
         authority::require_removable(context, member)?;
     }
-if data.drops(context.require_feature(Feature::Scim))? { return set_active(context, scope, user, false).map(drop); }
+    if data.drops(context.require_feature(Feature::Scim))? {
+        return set_active(context, scope, user, false).map(drop);
+    }
     let mut record = record.unwrap_or_else(|| ScimUser::new(user, account.profile.created));
     let is_unique = index::require_unique_name(context, scope, Some(user), &data.indexed);
     if data.drops(is_unique)? && record.version > 0 {

@@ -3,9 +3,9 @@
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::organizations::Feature;
 use super::group_members::{self, Pace};
 use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, users};
+use crate::capability::organizations::Feature;
 use crate::command::{ApplyError, Command, Reply};
 use crate::state_machine::ApplyContext;
 
@@ -105,7 +105,7 @@ impl Change {
         let scope = Scope::from(context.organization_id());
         match self {
             Self::CreateUser { id, data, may_register } => {
-context.require_feature(Feature::Scim)?;
+                context.require_feature(Feature::Scim)?;
                 users::create(context, scope, id, data, may_register).map(|user| *user.as_bytes())
             }
             Self::UpdateUser { id, expected, data } => {
@@ -117,7 +117,7 @@ context.require_feature(Feature::Scim)?;
                 Ok(*id.as_bytes())
             }
             Self::SaveGroup { id, expected, data, added, removed } => {
-context.require_feature(Feature::Scim)?;
+                context.require_feature(Feature::Scim)?;
                 let changes_members = !added.is_empty() || !removed.is_empty();
                 groups::save(context, scope, id, expected, data, changes_members)?;
                 group_members::change(context, scope, id, added, removed, pace)?;

@@ -37,7 +37,7 @@ pub(super) fn require_authority(
         _ if principal.is_server() => principal.require_scope(context, &WRITE_USERS),
         _ if change == SetupChange::TrustedDomain => Err(Rejection::ServerRequired.into()),
         Principal::SetupLink(_) => Ok(()),
-_ => organizations::require_owner(context),
+        _ => organizations::require_owner(context),
     }
 }
 

@@ -13,7 +13,7 @@ use super::{
     Protocol, TestLogin, saml,
 };
 use crate::authorization::Principal;
-use crate::capability::organizations::{Feature, self, Withdrawal};
+use crate::capability::organizations::{self, Feature, Member, Withdrawal};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::capability::scim::Remapping;
 use crate::command::{ApplyError, Command, Rejection, Reply};
@@ -215,7 +215,7 @@ impl Command for CreateConnection {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
         require_authority(context, SetupChange::Connection)?;
-context.require_feature(Feature::Sso)?;
+        context.require_feature(Feature::Sso)?;
         let organization = context.organization()?.id;
         if context.contains::<ConnectionOwner>(self.connection.id)? {
             return Err(Rejection::AlreadyExists.into());
@@ -240,9 +240,11 @@ impl Command for UpdateConnection {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
         require_authority(context, SetupChange::Connection)?;
         let before = find(context, self.id)?;
-let disables = self.changes.is_enabled == Some(false);
+        let disables = self.changes.is_enabled == Some(false);
         let mut connection = self.changes.merge_into(before.clone());
-if !disables || connection != (Connection { is_enabled: false, ..before.clone() }) { context.require_feature(Feature::Sso)?; }
+        if !disables || connection != (Connection { is_enabled: false, ..before.clone() }) {
+            context.require_feature(Feature::Sso)?;
+        }
         let has_other_issuer = connection.issuer() != before.issuer();
         // Anybody can write metadata with a known entity id. Its keys decide who can sign in.
         if has_other_issuer || connection.metadata() != before.metadata() {
@@ -321,6 +323,17 @@ impl View<'_> {
             None => Ok(None),
         }
     }
+}
+
+/// Lists the connections that a member has set up.
+pub(super) fn list_authored(view: &View<'_>, author: &Member) -> Result<Vec<Item>, StorageError> {
+    let all = view.connections_of(author.organization)?;
+    let authored = all.iter().filter(|one| one.author == Some(author.user));
+    let items = authored.map(|one| Item::Text {
+        english: format!("connection {}, set up by {}", one.id, author.user),
+        spanish: format!("conexión {}, configurada por {}", one.id, author.user),
+    });
+    Ok(items.collect())
 }
 
 /// Disables the connections that a stranger may have created.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::authority::{SetupChange, require_authority};
 use super::{DOMAIN_ADDED, DOMAIN_REMOVED, DOMAIN_VERIFIED};
-use crate::capability::organizations::{Features, self, Organization};
+use crate::capability::organizations::{self, Features, Organization};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::EventType;
 use crate::record::{Bound, Record};
@@ -139,7 +139,7 @@ impl Command for AddDomain {
         let Self { domain, txt_value, is_verified } = self;
         let change = if is_verified { SetupChange::TrustedDomain } else { SetupChange::Other };
         require_authority(context, change)?;
-context.require_feature(Features::WITH_DOMAINS)?;
+        context.require_feature(Features::WITH_DOMAINS)?;
         let (organization, created) = (context.organization()?.id, context.now);
         let domain = match context.get::<Domain>((organization, &domain))? {
             Some(known) => known,
@@ -163,7 +163,7 @@ impl Command for VerifyDomain {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Domain, ApplyError> {
         require_authority(context, SetupChange::Other)?;
-context.require_feature(Features::WITH_DOMAINS)?;
+        context.require_feature(Features::WITH_DOMAINS)?;
         let domain = find(context, &self.domain)?;
         if domain.verified.is_none() && domain.txt_value != self.txt_value {
             return Err(Rejection::DomainNotVerified.into());

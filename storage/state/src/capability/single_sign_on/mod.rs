@@ -69,7 +69,11 @@ pub const CAPABILITY: Capability = Capability {
         SETUP_LINK_REVOKED,
         SETUP_COMPLETED,
     ],
-    hooks: Hooks { disable_authored: Some(connections::disable_authored), ..Hooks::NONE },
+    hooks: Hooks {
+        disable_authored: Some(connections::disable_authored),
+        list_authored: Some(connections::list_authored),
+        ..Hooks::NONE
+    },
     ..Capability::EMPTY
 };
 

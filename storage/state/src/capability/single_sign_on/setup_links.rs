@@ -13,7 +13,9 @@ use super::{
     TestLogin, TestResult,
 };
 use crate::authorization::{Authorization, Principal};
-use crate::capability::organizations::{Feature, Features, self, Credential, InvitationLimits, withdrawal};
+use crate::capability::organizations::{
+    self, Credential, Feature, Features, InvitationLimits, withdrawal,
+};
 use crate::capability::{api_keys, roles};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
@@ -168,7 +170,7 @@ impl Command for CreateSetupLink {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<SetupLink, ApplyError> {
         require_no_link(context)?;
         require_authority(context, SetupChange::Connection)?;
-context.require_feature(Features::WITH_DOMAINS)?;
+        context.require_feature(Features::WITH_DOMAINS)?;
         api_keys::require_permanent_key(context)?;
         let organization = context.organization()?.id;
         // The holder of the link can issue a SCIM token.
@@ -218,8 +220,8 @@ impl Command for CompleteSetup {
         let Principal::SetupLink(token) = context.principal else {
             return Err(Rejection::InvalidToken.into());
         };
-let features = context.features()?;
-features.require(Features::WITH_DOMAINS)?;
+        let features = context.features()?;
+        features.require(Features::WITH_DOMAINS)?;
         let (found, payload) = OneTimeToken::find::<SetupToken>(context, token)?;
         found.consume(context, token)?;
         let key = (payload.organization, payload.connection);

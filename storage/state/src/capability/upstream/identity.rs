@@ -1,5 +1,5 @@
 //! Accounts at providers that are linked to users. The subject identifies an account: names and addresses change,
-//! subjects do not (OpenID Connect Core §5.7).
+//! subjects do not (OpenID Connect Core §5.7). `address_subjects` has the exception.
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
@@ -44,7 +44,7 @@ impl Record for Identity {
 
 /// The user to whom an account at a provider is linked, by the digest of the account.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct IdentityOwner(UserId);
+pub struct IdentityOwner(pub(super) UserId);
 
 impl Record for IdentityOwner {
     const KIND: u8 = 41;
@@ -59,6 +59,17 @@ pub struct Unlink {
 }
 
 impl IdentityOwner {
+    /// Assigns an account to the user.
+    pub(super) fn link(
+        self,
+        context: &mut ApplyContext<'_, '_>,
+        account: &Account,
+    ) -> Result<(), StorageError> {
+        context
+            .record(PendingEvent::new(LINKED, self.0).with("provider", account.provider.as_str()));
+        context.put::<Self>(account.digest(), &self)
+    }
+
     /// Finds the user to whom an account is linked. A link that has ended is removed.
     pub(super) fn find(
         context: &mut ApplyContext<'_, '_>,
@@ -71,7 +82,8 @@ impl IdentityOwner {
         let Some(Self(user)) = context.get(digest)? else { return Ok(None) };
         let Some(owner) = context.get::<User>(user)? else { return Ok(None) };
         if let Some(identity) = context.get::<Identity>((user, &account.provider))?
-            && identity.may_be_another_person(&context.view(), account)?
+            && (identity.has_new_holder(account, &owner.profile)
+                || identity.may_be_another_person(&context.view(), account)?)
         {
             identity.unlink(context);
         }
@@ -148,6 +160,7 @@ impl Identity {
         let before = match view.get::<Self>((user, &account.provider))? {
             Some(before)
                 if before.is_obsolete(&account, client_id.as_deref())
+                    || before.is_replaced_by(&account, profile)
                     || before.has_ended(&view, profile)? =>
             {
                 before.unlink(context);
@@ -159,9 +172,7 @@ impl Identity {
             return Err(Rejection::IdentityAlreadyLinked.into());
         }
         if before.is_none() {
-            context.put::<IdentityOwner>(account.digest(), &IdentityOwner(user))?;
-            let linked = PendingEvent::new(LINKED, user);
-            context.record(linked.with("provider", account.provider.as_str()));
+            IdentityOwner(user).link(context, &account)?;
         }
         let linked = before.map_or(context.now, |before| before.linked);
         let identity =
@@ -219,7 +230,7 @@ impl Identity {
         }
     }
 
-    fn unlink(&self, context: &mut ApplyContext<'_, '_>) {
+    pub(super) fn unlink(&self, context: &mut ApplyContext<'_, '_>) {
         self.delete(context);
         let unlinked = PendingEvent::new(UNLINKED, self.user);
         context.record(unlinked.with("provider", self.account.provider.as_str()));

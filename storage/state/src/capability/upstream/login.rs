@@ -13,6 +13,7 @@ use janua_base::ids::UserId;
 use janua_base::upstream_account::Account;
 use serde::{Deserialize, Serialize};
 
+use super::address_subjects::adopt_permanent_id;
 use super::identity::IdentityOwner;
 use super::{CompletedLogin, FlowOutcome, Identity, NextStep};
 use crate::capability::email_verification;
@@ -47,6 +48,8 @@ impl Command for CompleteProviderLogin {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<FlowOutcome, ApplyError> {
         let Self { mut account, new_user, may_register, needs_verified_email, notice, next } = self;
+        // First, because the next step marks the address of a guest as unverified.
+        adopt_permanent_id(context, &account)?;
         let connection = single_sign_on::enabled_connection(context, &mut account)?;
         let is_accepted = account.email_verified || !needs_verified_email || connection.is_some();
         let email = account.email.as_deref().filter(|_| is_accepted);

@@ -105,7 +105,7 @@ pub struct ManagedUser {
     pub providers: Vec<String>,
     /// The number of passkeys.
     pub passkeys: u32,
-    /// Id in another system, or in the directory that has provisioned the account.
+    /// Id in another system, or in the directory of the tenant itself.
     pub external_id: Option<String>,
     /// A JSON object in text form that only servers change.
     pub app_metadata: String,
@@ -217,7 +217,8 @@ pub(crate) fn change_email(
         return Err(Rejection::EmailAlreadyExists.into());
     }
     context.delete::<EmailOwner>(&user.profile.email);
-    erasure::give_up_address(context, &user.profile)?;
+    erasure::give_up_address(context, user)?;
+    upstream::unlink_address(context, &user.profile, &email)?;
     subject_index::revoke_tokens(context, user)?;
     context.put::<EmailOwner>(&email, &EmailOwner(user.profile.id))?;
     user.profile.email = email;

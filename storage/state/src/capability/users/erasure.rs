@@ -1,8 +1,8 @@
 //! Erasure of a user's data. Most of it is removed in the entry that ends the account. The audit log and many
 //! recorded outcomes follow in steps of limited size, on whichever node leads.
 //!
-//! Invariant: an account that never verified an address removes no invitation of that address, and erases no event of
-//! one. Anyone can register an address and delete the account.
+//! Invariant: an account without a verified owner removes no invitation of its address, and erases no event of one.
+//! Anyone can register an address, wait until its reader clicks the verification link, and delete the account.
 
 use janua_base::error::StorageError;
 use janua_base::ids::UserId;
@@ -67,7 +67,7 @@ impl Record for Erasure {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FormerAddress {
     email: String,
-    was_verified: bool,
+    was_owner_verified: bool,
     /// Sequence of the last event while the account had the address.
     held_until: u64,
     /// Sequence of the last event that the erasure has read.
@@ -85,7 +85,8 @@ impl FormerAddress {
     fn concerns(&self, user: UserId, event: &Event) -> bool {
         let is_invitation =
             [INVITE_CREATED, INVITE_REVOKED].iter().any(|one| one.audit_name == event.name);
-        event.user.is_none_or(|subject| subject == user) && (self.was_verified || !is_invitation)
+        event.user.is_none_or(|subject| subject == user)
+            && (self.was_owner_verified || !is_invitation)
     }
 }
 
@@ -144,20 +145,21 @@ impl Erasure {
     }
 }
 
-/// Removes the tokens and mails for the address of a profile, and keeps the address for the erasure.
+/// Removes the tokens and mails for the address of a user, and keeps the address for the erasure.
 pub(super) fn give_up_address(
     context: &mut ApplyContext<'_, '_>,
-    profile: &Profile,
+    user: &User,
 ) -> Result<(), ApplyError> {
-    let Profile { id, email, email_verified, .. } = profile;
+    let Profile { id, email, .. } = &user.profile;
     subject_index::erase(context, Subject::Address(email))?;
-    if *email_verified {
+    if user.owner_verified {
         subject_index::erase(context, Subject::Invitee(email))?;
     }
     let known = context.get::<FormerAddress>((*id, email))?;
-    let was_verified = *email_verified || known.is_some_and(|known| known.was_verified);
+    let was_owner_verified =
+        user.owner_verified || known.is_some_and(|known| known.was_owner_verified);
     let held_until = context.last_sequence()?;
-    let address = FormerAddress { email: email.clone(), was_verified, held_until, after: 0 };
+    let address = FormerAddress { email: email.clone(), was_owner_verified, held_until, after: 0 };
     Ok(context.put::<FormerAddress>((*id, email), &address)?)
 }
 
@@ -171,7 +173,7 @@ pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Resu
     context.delete::<EmailOwner>(&user.profile.email);
     passwords::unlock(context, &user)?;
     subject_index::erase(context, Subject::User(id))?;
-    give_up_address(context, &user.profile)?;
+    give_up_address(context, &user)?;
     // The first recorded outcomes, which are nearly always all of them.
     idempotency::erase(context, id)?;
     DeletedImport::mark(context, &user)?;
@@ -179,8 +181,7 @@ pub(crate) fn delete(context: &mut ApplyContext<'_, '_>, mut user: User) -> Resu
     search::remove(context, &user.profile);
     context.delete::<User>(id);
     // The erasure leaves this id, by which receivers find their copy. An id that contains an address is omitted.
-    let external_id = user.shown_external_id().filter(|id| !id.contains('@'));
-    let snapshot = Snapshot::default().with_external_id(external_id, user.external_id_owner());
+    let snapshot = Snapshot::default().with_external_id(&user, |id| !id.contains('@'));
     context.record(PendingEvent::new(DELETED, id).with_snapshot(snapshot));
     // Last: it counts the events of this command.
     let last = context.last_sequence()?;

@@ -5,6 +5,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use serde::{Deserialize, Serialize};
 
 use super::User;
+use crate::capability::scim::Scope;
 use crate::pagination::MAX_RECORDS_READ;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -22,14 +23,18 @@ impl Record for ExternalIdHolder {
 }
 
 impl User {
-    /// The account's own external id, else that of its directory.
+    /// The account's own external id, else that of the tenant's directory.
+    ///
+    /// Invariant: no organization chooses it. The tenant's application identifies its customers by this id.
     pub(crate) fn shown_external_id(&self) -> Option<&str> {
-        self.external_id.as_deref().or(self.directory_id.as_ref().map(|(_, id)| id.as_str()))
+        let of_tenant = self.directory_id.as_ref().filter(|(scope, _)| *scope == Scope::Tenant);
+        self.external_id.as_deref().or(of_tenant.map(|(_, id)| id.as_str()))
     }
 
-    /// The organization whose directory has chosen the shown external id.
-    pub(crate) fn external_id_owner(&self) -> Option<OrganizationId> {
-        self.directory_id.as_ref().filter(|_| self.external_id.is_none())?.0.organization()
+    /// The id in the directory of an organization, if the account has no external id.
+    pub(crate) fn id_in_organization(&self) -> Option<(OrganizationId, &str)> {
+        let (scope, id) = self.directory_id.as_ref().filter(|_| self.external_id.is_none())?;
+        Some((scope.organization()?, id))
     }
 
     /// Changes the external id and its index. The caller saves the user.

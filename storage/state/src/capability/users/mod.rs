@@ -352,6 +352,7 @@ impl Command for DeleteOwnAccount {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let user = confirmed_user(context, self.verified)?;
+        context.view().require_no_directory(&user.profile)?;
         organizations::require_other_owners(context, user.profile.id)?;
         erasure::delete(context, user)
     }

@@ -70,7 +70,7 @@ impl World {
             proposed: self.now,
             seed: [0; 32],
             mail_channel: Channel::Mail,
-default_self_service: Default::default(),
+            default_self_service: Default::default(),
             origin: Origin::default(),
             authorization: request.principal.into(),
             idempotency_keys: Vec::new(),

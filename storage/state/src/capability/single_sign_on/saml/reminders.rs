@@ -76,7 +76,11 @@ impl CertificateReminder {
         let event = connection.event(CONNECTION_EXPIRING).without_origin();
         context.record(event.with("expiresAt", expires.to_string().as_str()));
         let item = Item::Certificate { connection: connection.id, expires };
-        let notice = (NoticeKind::CertificateExpiring, item);
-        withdrawal::notify_owners(context, &organization, notice, None)
+        withdrawal::notify_owners(
+            context,
+            &organization,
+            (NoticeKind::CertificateExpiring, &[item]),
+            None,
+        )
     }
 }
