@@ -89,7 +89,7 @@ async fn the_events_of_an_account_contain_it_until_it_is_erased() {
 }
 
 #[tokio::test]
-async fn a_provisioned_account_has_the_external_id_of_its_directory() {
+async fn only_the_owner_of_a_directory_receives_its_id_as_the_external_id() {
     let node = Node::start().await;
     let acme = call(&node, "", Method::POST, "/organizations", json!({ "name": "Acme" })).await;
     // The organization would end with its only member.
@@ -99,11 +99,12 @@ async fn a_provisioned_account_has_the_external_id_of_its_directory() {
         let resource = json!({ "userName": "ada@example.com", "externalId": "okta-1" });
         let user = call(&node, org, Method::POST, "/scim/v2/Users", resource).await;
         let account = get(&node, "", &format!("/users/{}", id(&user))).await;
-        assert_eq!(account["externalId"], "okta-1");
+        let shown = |reader: &str, id: &str| json!((reader == org).then_some(id));
+        assert_eq!(account["externalId"], shown("", "okta-1"));
         expect_object(&node, "user.created", &account, &[]).await;
         let resource = json!({ "userName": "ada@example.com", "externalId": "okta-2" });
         call(&node, org, Method::PUT, &format!("/scim/v2/Users/{}", id(&user)), resource).await;
-        assert_eq!(last_object(&node, "user.updated").await["externalId"], "okta-2");
+        assert_eq!(last_object(&node, "user.updated").await["externalId"], shown("", "okta-2"));
 
         let (path, scope) =
             (format!("{deletion}/{}", id(&user)), if deletion == "/users" { "" } else { org });
@@ -112,7 +113,10 @@ async fn a_provisioned_account_has_the_external_id_of_its_directory() {
             let page = get(&node, reader, "/events?types=user.deleted").await;
             let last = page["events"].as_array().and_then(|all| all.last()).expect("an event");
             let object = &last["data"]["object"];
-            assert_eq!((&object["id"], &object["externalId"]), (&user["id"], &json!("okta-2")));
+            assert_eq!(
+                (&object["id"], &object["externalId"]),
+                (&user["id"], &shown(reader, "okta-2"))
+            );
         }
     }
 }

@@ -164,6 +164,8 @@ async fn of_organizations() -> Vec<(u16, String)> {
         met(alice.session.post(&invites, json!({ "email": alice.email })).await),
         met(answer(node.server(Method::POST, "/permissions").json(&known)).await),
     ];
+    node.configure(json!({ "organizations": { "selfService": [] } })).await;
+    found.push(met(alice.session.post(&format!("{path}/scim/token"), json!({})).await));
     for (setting, value) in
         [("allowedDomains", json!(["acme.example"])), ("allowedIpRanges", json!(["192.0.2.0/24"]))]
     {

@@ -14,6 +14,7 @@ use janua_http::capability::Capability;
 use janua_http::settings::Settings;
 use janua_services::clock::{SharedClock, SystemClock};
 use janua_services::hashing::Cost;
+use janua_state::capability::organizations::Feature;
 use janua_storage::replication::StateMachine;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -71,8 +72,9 @@ impl TestServer {
         let shards = Arc::new(Shards::open(storage, Components::new(StateMachine)).await.unwrap());
         let clock: SharedClock = Arc::new(clock);
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
-        let options =
+        let mut options =
             Options { cost, extensions: janua::actors(Default::default()), ..Options::default() };
+        options.defaults.organizations.self_service = Feature::ALL.into();
         let key = Key::new([9; 32]);
         let runtime = Runtime::start(shards.clone(), key, clock.clone(), options).await.unwrap();
         let founding = runtime.create_cluster(Bootstrap::default()).await.unwrap().unwrap();

@@ -1,5 +1,6 @@
 //! Organizations: creation, lists, changes, deletion, members, and the claims of access tokens.
 
+mod features;
 mod invitation_limits;
 mod invitations;
 mod parallel;
@@ -34,7 +35,7 @@ async fn a_user_owns_the_organization_that_they_create() {
         "settings": { "allowedDomains": ["example.com"], "ssoRequired": false },
     });
     let created = alice.session.post("/organizations", body).await.expect_ok(201);
-    let of_servers = ["externalId", "metadata", "maxMembers"];
+    let of_servers = ["externalId", "metadata", "features", "maxMembers"];
     let of_reference = ["id", "name", "slug", "domain", "userRole", "createdAt"];
     has_exactly(created.data(), &[&of_reference[..], &of_servers].concat());
     assert_eq!(

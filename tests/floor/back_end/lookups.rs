@@ -75,7 +75,7 @@ async fn an_external_id_names_one_organization() {
 async fn only_a_server_sets_its_fields_of_an_organization() {
     let product = Product::new().await;
     let owner = &product.alice.token;
-    let fields = json!({ "externalId": "1", "metadata": { "tier": 2 }, "maxMembers": 2 });
+    let fields = json!({ "externalId": "1", "metadata": { "tier": 2 }, "features": ["sso"], "maxMembers": 2 });
     let mut whole = product.must("PUT ~", fields.clone()).await;
     for (field, value) in fields.as_object().unwrap() {
         for (line, value) in [("POST /organizations", value), ("PUT ~", &Value::Null)] {
@@ -85,7 +85,9 @@ async fn only_a_server_sets_its_fields_of_an_organization() {
     }
     whole["name"] = "Renamed".into();
     assert_eq!(data(product.send(owner, "PUT ~", whole.clone()).await), whole, "no change of them");
-    for invalid in [json!({ "maxMembers": 0 }), json!({ "metadata": [] })] {
+    for invalid in
+        [json!({ "maxMembers": 0 }), json!({ "features": ["ldap"] }), json!({ "metadata": [] })]
+    {
         product.call("PUT ~", invalid).await.expect_error(400, "validation_error");
     }
 }

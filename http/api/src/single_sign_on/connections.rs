@@ -35,7 +35,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes("List the connections of an organization to its identity providers"),
         post(LIST, WRITE, Limit::Api, create).describes(
             "Connect an identity provider; register redirectUri (OIDC) or spMetadataUrl (SAML) there",
-        ).errors(&[Code::FeatureNotEnabled]),
+        )
+        .errors(&[Code::FeatureNotEnabled]),
         get(ONE, READ, Limit::Api, show)
             .describes("Get a connection")
             .errors(&[Code::ResourceNotFound]),

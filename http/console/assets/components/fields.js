@@ -154,5 +154,9 @@ function Source({ field, input, onInput }) {
 function describe({ type, choices }, input) {
   if (type === 'checkbox') return input ? t('on') : t('off');
   if (type === 'seconds') return formatDuration(Number(input));
+  if (type === 'checks') {
+    const chosen = choices?.filter(({ value }) => input.includes(value)) ?? [];
+    return chosen.map(({ label }) => label).join(', ') || t('none');
+  }
   return choices?.find(({ value }) => value === input)?.label ?? (input.replaceAll('\n', ', ') || t('none'));
 }

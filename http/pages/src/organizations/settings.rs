@@ -5,7 +5,7 @@ use garde::Validate;
 use http::StatusCode;
 use janua_base::secret::Secret;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
-use janua_http::error::{Detail, Error};
+use janua_http::error::{Code, Detail, Error};
 use janua_http::fields::{self, Confirmation, Domains, FieldValue, IpRanges, RequiredName};
 use janua_http::output::{Raw, Response};
 use janua_state::capability::organizations::{

@@ -49,6 +49,7 @@ struct Meter {
 impl Meter {
     async fn start() -> Self {
         let setup = shipped().with("limits.scim", "0").with("limits.tenants_per_address", 0);
+        let setup = setup.with("tenancy.organization_self_service", "sso,scim,webhooks");
         let node = setup.with("http.request_timeout", "10min").start().await;
         let mut meter = Self { node, idle: 0.0, costs: Vec::new() };
         meter.settle().await;

@@ -23,6 +23,7 @@ import {
   time,
 } from '../../components/index.js';
 import { action, capitalize, formatNumber, html, link, plural, request, t, useQuery } from '../../lib/index.js';
+import { FEATURES } from './features.js';
 import { roleChoices, roleName, Roles, useRoles } from './roles.js';
 import { Directory, SingleSignOn } from './single-sign-on.js';
 
@@ -154,8 +155,18 @@ const RULES = [
   },
 ];
 
+/**
+ * @param {string[]} shared the features of every organization
+ * @returns {FieldOf<'PATCH /organizations/{orgId}'>[]}
+ */
+function featureFields(shared) {
+  const names = FEATURES.filter(({ value }) => shared.includes(value)).map(({ label }) => label);
+  const hint = names.length ? t('Every organization already has: {names}.', { names: names.join(', ') }) : undefined;
+  return [{ name: 'features', label: t('Members can set up'), type: 'checks', choices: FEATURES, hint }];
+}
+
 /** @param {TabProps} props */
-function Settings({ organization }) {
+function Settings({ organization, tenant }) {
   const { id: orgId, name, memberCount } = organization;
   /** @type {(title: string, fields: typeof PROFILE) => Action} */
   const section = (title, fields) =>
@@ -186,6 +197,7 @@ function Settings({ organization }) {
   });
   return html`
     <${FormCard} action=${section(t('Profile'), PROFILE)} />
+    <${FormCard} action=${section(t('Features'), featureFields(tenant.settings.organizations.selfService))} />
     <${FormCard} action=${section(t('Rules'), RULES)} />
     ${actionCard(t('Danger zone'), [remove])}`;
 }

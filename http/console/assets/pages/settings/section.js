@@ -3,7 +3,8 @@
 import { action, t, valueAt } from '../../lib/index.js';
 
 /** Settings whose defaults come from `cluster.toml`. */
-const CONFIGURED = /^settings\.(tokens\.(accessTtl|sessionTtl|signingAlgorithm)|webauthn\.|mail\.from)/;
+const CONFIGURED =
+  /^settings\.(tokens\.(accessTtl|sessionTtl|signingAlgorithm)|webauthn\.|mail\.from|organizations\.selfService)/;
 
 /** @typedef {{ title: string, description?: string, fields: FieldOf<'PATCH /tenant'>[], showsDefaults?: boolean }} Section */
 

@@ -16,6 +16,7 @@ import {
   tabs,
 } from '../../components/index.js';
 import { action, fill, html, link, providerName, t } from '../../lib/index.js';
+import { FEATURES } from '../organizations/features.js';
 import { signInUrl } from '../overview/overview.js';
 import { saveSection } from './section.js';
 
@@ -47,6 +48,21 @@ const REGISTRATION = {
     { name: 'settings.requireVerifiedEmail', label: t('Require a verified email address'), type: 'checkbox' },
     { name: 'settings.magicLinkSignup', label: t('Allow sign-up by magic link'), type: 'checkbox' },
     { name: 'settings.hideExistingAccounts', label: t('Hide whether an address has an account'), type: 'checkbox' },
+  ],
+};
+
+/** @type {Section} */
+const SELF_SERVICE = {
+  title: t('Features of organizations'),
+  description: t('Grant further features in the settings of each organization.'),
+  fields: [
+    {
+      name: 'settings.organizations.selfService',
+      label: t('Members of every organization can set up'),
+      type: 'checks',
+      choices: FEATURES,
+      isHalf: false,
+    },
   ],
 };
 
@@ -142,7 +158,7 @@ const TABS = [
   {
     name: 'methods',
     label: t('Methods'),
-    component: ({ tenant }) => forms(tenant, REGISTRATION, PASSWORDS, LOCKOUT, PASSKEYS),
+    component: ({ tenant }) => forms(tenant, REGISTRATION, SELF_SERVICE, PASSWORDS, LOCKOUT, PASSKEYS),
   },
   { name: 'providers', label: t('Providers'), component: Providers },
   { name: 'addresses', label: t('Addresses'), component: ({ tenant }) => forms(tenant, ADDRESSES) },

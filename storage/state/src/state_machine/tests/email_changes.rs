@@ -10,7 +10,7 @@ use crate::capability::sessions::Revoke;
 use crate::capability::users::EndSessions;
 use crate::outbox::{Channel, Length, MAX_WAITING_ORDINARY, Message, MessagePayer, Urgency};
 
-fn request_change(number: u16) -> RequestChange {
+pub(super) fn request_change(number: u16) -> RequestChange {
     RequestChange {
         email: email(2),
         mail: mail(number),

@@ -250,3 +250,22 @@ fn a_token_is_valid_until_it_is_replaced_or_revoked() {
     world.propose_in(acting(1), 1, RevokeToken).expect("a revocation");
     assert!(!works(&mut world, next));
 }
+
+#[test]
+fn without_the_feature_a_member_only_deactivates_and_a_token_continues() {
+    let mut world = World::with_directory();
+    world.default_self_service = Default::default();
+    world.provision_user(2);
+    let mut write = |change| world.propose_in(acting(1), 1, Write { changes: vec![change] });
+    let rename = |is_active| Change::UpdateUser {
+        id: user(2),
+        expected: 1,
+        data: UserData { first_name: None, is_active, ..data(2) },
+    };
+    for change in [creation(3, data(3)), rename(None)] {
+        assert!(matches!(write(change), Err(Rejection::FeatureNotEnabled(_))));
+    }
+    write(rename(Some(false))).expect("a deactivation");
+    let User { status, profile, .. } = world.user(2);
+    assert_eq!((status, profile.first_name), (Status::Suspended, data(2).first_name));
+}

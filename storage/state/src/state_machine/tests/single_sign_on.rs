@@ -1,6 +1,8 @@
 //! Single sign-on: addresses that a connection verifies, membership and domains.
 
+mod address_subjects;
 mod authority;
+mod escapes;
 mod former_members;
 mod guests;
 mod invitations;

@@ -2,8 +2,11 @@
 
 use super::setup_links::create_link;
 use super::*;
+use crate::capability::organizations::{Feature, Features};
 use crate::capability::scim::{IssueToken, ScimToken};
 use crate::capability::single_sign_on::RevokeSetupLinks;
+use crate::capability::users::DeleteOwnAccount;
+use crate::notice::NoticeKind;
 use crate::permission::Permissions;
 
 const OWNER: RoleId = RoleId::System(SystemRole::Owner);
@@ -118,5 +121,100 @@ fn another_groups_claim_needs_the_authority_for_the_mapped_roles() {
             let changed = world.act_in(by, 1, UpdateConnection { id: connection(1), changes });
             assert_eq!(changed.is_ok(), is_allowed, "{mapped:?}, {claim}");
         }
+    }
+}
+
+#[test]
+fn an_owner_needs_the_feature_for_everything_but_deletions() {
+    let needs = |features: Features| Err(Rejection::FeatureNotEnabled(features));
+    let (sso, any) = (|| needs(Feature::Sso.into()), || needs(Features::WITH_DOMAINS));
+    let results = |feature: Feature, by| {
+        let mut world = World::with_member(OWNER);
+        world.set_up(1, domain(false));
+        world.default_self_service = feature.into();
+        world.change_everything(by)
+    };
+    let without = [sso(), sso(), any(), Ok(()), any(), any(), Ok(()), Ok(())];
+    assert_eq!(results(Feature::Webhooks, acting(1)), without);
+    let with_scim = [sso(), sso(), Ok(()), Ok(()), Ok(()), Ok(()), Ok(()), Ok(())];
+    assert_eq!(results(Feature::Scim, acting(1)), with_scim);
+    assert_eq!(results(Feature::Sso, acting(1)), [const { Ok(()) }; 8]);
+    assert_eq!(results(Feature::Webhooks, Principal::Operator), [const { Ok(()) }; 8]);
+}
+
+#[test]
+fn without_the_feature_an_owner_disables_a_connection_and_changes_nothing_beside_it() {
+    let mut world = World::with_member(OWNER);
+    world.default_self_service = Features::default();
+    for (is_enabled, default_role, is_allowed) in
+        [(false, ADMIN, false), (false, MEMBER, true), (true, MEMBER, false)]
+    {
+        let changes = ConnectionChanges {
+            is_enabled: Some(is_enabled),
+            default_role: Some(default_role),
+            ..Default::default()
+        };
+        let changed = world.act_in(acting(1), 1, UpdateConnection { id: connection(1), changes });
+        assert_eq!(changed.is_ok(), is_allowed, "{is_enabled}, {default_role:?}");
+    }
+}
+
+#[test]
+fn only_the_setup_link_of_a_member_needs_the_feature_at_each_use() {
+    for (author, is_allowed) in [(acting(1), false), (Principal::Operator, true)] {
+        let (mut world, link) = (World::with_member(OWNER), Principal::SetupLink(SETUP));
+        world.act_in(author, 1, create_link()).expect("a link");
+        world.default_self_service = Features::default();
+        let results = [
+            world.act_in(link, 1, domain(false)).is_ok(),
+            world.act_in(link, 1, new_issuer()).is_ok(),
+            world.act_in(link, 1, IssueToken { token: token(9), grace_ms: 0 }).is_ok(),
+        ];
+        assert_eq!(results, [is_allowed; 3]);
+    }
+}
+
+#[test]
+fn only_an_owner_changes_the_rules_that_can_lock_out_an_owner() {
+    let ranges = Some(vec!["192.0.2.0/24".into()]);
+    for (settings, by_administrator) in [
+        (
+            SettingsChanges { sso_required: Some(true), ..Default::default() },
+            Some(Rejection::OwnerRequired),
+        ),
+        (
+            SettingsChanges { allowed_ip_ranges: ranges, ..Default::default() },
+            Some(Rejection::OwnerRequired),
+        ),
+        (SettingsChanges { sso_required: Some(false), ..Default::default() }, None),
+    ] {
+        let update = Update { changes: organizations::Changes { settings, ..Default::default() } };
+        let rejection = |role| World::with_member(role).act_in(acting(1), 1, update.clone()).err();
+        assert_eq!((rejection(ADMIN), rejection(OWNER)), (by_administrator, None));
+    }
+}
+
+#[test]
+fn the_owners_receive_the_connections_of_a_former_owner_however_the_membership_ends() {
+    let ends: [fn(&mut World); 3] = [
+        |world| {
+            world.must(request(acting(1), &organizations::Leave { organization: organization(1) }))
+        },
+        |world| world.set_up(1, organizations::RemoveMember { user: user(1) }),
+        |world| world.must(request(acting(1), &DeleteOwnAccount { verified: Some(1) })),
+    ];
+    for end in ends {
+        let mut world = World::with_member(OWNER);
+        world.register(2).expect("a session");
+        world.add(2, OWNER).expect("a member");
+        world.act_in(acting(1), 1, new_issuer()).expect("a change");
+        world.set_up(
+            1,
+            organizations::SetRole { user: user(1), role: Some(VIEWER), permissions: None },
+        );
+        end(&mut world);
+        let [notice] = &world.notices()[..] else { panic!("not one notice") };
+        assert_eq!((notice.kind, &notice.to), (NoticeKind::AuthorLeft, &email(2)));
+        assert!(format!("{notice:?}").contains(&connection(1).to_string()));
     }
 }

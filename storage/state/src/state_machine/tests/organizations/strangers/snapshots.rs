@@ -157,17 +157,17 @@ fn only_a_directory_that_reaches_an_account_gives_it_an_external_id() {
         world.write_resource(by, 2, None);
         let seen = world.seen_by(1, |world| world.remove_account(user(2)));
         assert_eq!(objects(&seen, "user.deleted")[0]["externalId"], expected);
-        assert_eq!(objects(&world.all_events(), "user.deleted")[0]["externalId"], expected);
+        assert_eq!(objects(&world.all_events(), "user.deleted")[0]["externalId"], Value::Null);
     }
 }
 
 #[test]
-fn no_organization_reads_the_id_of_the_directory_of_another() {
+fn neither_the_tenant_nor_another_organization_reads_the_id_of_a_directory() {
     let mut world = World::with_organization(&[MEMBER]);
     world.write_resource(Principal::Operator, 2, None);
     let mut event = world.all_events().pop().expect("an event");
     let other = janua_base::ids::OrganizationId::from_bytes([0xee; 16]);
-    assert_eq!(audit::to_payload(&event)["data"]["object"]["externalId"], "dir-1");
+    assert!(!world.payloads().contains("dir-1"));
     event.audience.push((other, audit::Visibility::Full));
     let shown = event.shown_to(Some(other)).expect("an event");
     assert_eq!(audit::to_payload(&shown)["data"]["object"]["externalId"], Value::Null);
