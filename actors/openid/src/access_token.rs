@@ -11,9 +11,10 @@ use janua_base::ids::SessionId;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
-    Client, ClientId, Denial, EndRejectedFamily, Epochs, Family, FamilyKey, GroupLimits,
+    Client, ClientId, Denial, EndRejectedFamily, Epochs, Family, FamilyKey, GroupLimits, Groups,
     LiveFamily, RevokeFamily, Source, SpentId, Verdict, scopes,
 };
+use janua_services::fair::Party;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -208,12 +209,27 @@ impl Provider {
         let claims = self.check(|view| {
             let user = live.claims(view, &granted, self.now())?;
             let mut claims = Claims::of_subject(view, &user)?;
-            if granted.iter().any(|name| name == scopes::GROUPS) {
-                claims.add_groups(live.groups(view, GroupLimits::NONE, self.now())?);
-            }
             claims.add_profile(&user, &granted, live.client.settings.username);
-            Ok(claims.finish())
+            Ok(claims)
         });
-        claims.await?.into_result().map_err(|_| ended())
+        let mut claims = claims.await?.into_result().map_err(|_| ended())?;
+        if granted.iter().any(|name| name == scopes::GROUPS) {
+            let groups = Box::pin(self.all_groups(live)).await?;
+            claims.add_groups(groups.into_result().map_err(|_| ended())?);
+        }
+        Ok(claims.finish())
+    }
+
+    /// Reads the full list of groups. One that exceeds a token is a scan in the share of its user.
+    async fn all_groups(&self, live: LiveFamily) -> Result<Verdict<Groups>, RequestError> {
+        let (tenant, now) = (self.tenant.clone(), self.now());
+        let records = tenant.shard().read().await?;
+        let party = Party::of_user(tenant.number(), live.authorization.user);
+        let read = move |limits| Verdict::of(live.groups(&tenant.view(&records), limits, now));
+        let first = read(GroupLimits::TOKEN)?;
+        if !matches!(first, Verdict::Accepted(Groups { has_overage: true, .. })) {
+            return Ok(first);
+        }
+        self.tenant.scan(party, move || Ok(read(GroupLimits::NONE)?)).await
     }
 }
