@@ -194,6 +194,9 @@ impl TenantRef {
         let (forward_if_not_leader, on_any_leader) =
             (prepared.forward_if_not_leader, prepared.on_any_leader);
         let node = &self.0.node;
+        if let Principal::Administrator { id, role, .. } = context.authorization.principal {
+            Box::pin(node.require_role(id, role, self.0.number)).await?;
+        }
         let mut proposal = node.proposal(self.0.number, context, command);
         proposal.idempotency_keys.clone_from(&first.idempotency_keys);
         if let Some(principal) = principal {

@@ -83,8 +83,7 @@ fn check_administrator(
         return Err(Error::new(Code::InsufficientPermissions, message));
     }
     if endpoint.needs_recent_login && !administrator.has_recent_login {
-        let message = "This action requires a recent login; sign in to the console again";
-        return Err(Error::new(Code::ReauthenticationRequired, message));
+        return Err(Rejection::OldConsoleLogin.into());
     }
     Ok(())
 }

@@ -140,7 +140,12 @@ impl Caller {
             (Credential::Operator, _) if access.allows_administrators() => Principal::Operator,
             (Credential::Administrator(one), _) => {
                 let (id, session) = (one.account.id, one.session);
-                Principal::Administrator { id, session, role: self.role(one) }
+                Principal::Administrator {
+                    id,
+                    session,
+                    role: self.role(one),
+                    has_recent_login: one.has_recent_login,
+                }
             }
             (Credential::Session(caller), _) if access.allows_sessions() => {
                 Principal::User { user: caller.user(), session: caller.session() }

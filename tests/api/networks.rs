@@ -71,6 +71,53 @@ async fn an_allowed_network_opens_its_receivers_and_no_others() {
 }
 
 #[tokio::test]
+async fn no_webhook_of_a_member_reaches_an_allowed_network() {
+    let (receiver, node) = (WebhookReceiver::start().await, with_loopback().start().await);
+    let owner = node.register("alice").await.session;
+    let acme = owner.creates_organization("Acme").await;
+    let body = |url: &str| json!({ "url": url, "events": ["role.created"] });
+    for url in [&*receiver.url(), "https://10.1.2.3/", "https://localhost/"] {
+        owner.post("/webhooks", body(url)).await.expect_error(400, "validation_error");
+    }
+    let by_server = node.server(Method::POST, "/webhooks").header("X-Organization-ID", &acme);
+    let id = answer(by_server.json(&body(&receiver.url()))).await.expect_ok(201).text_of("id");
+    let path = format!("/webhooks/{id}");
+    for changes in [body(&receiver.url_of("admin")), json!({ "headers": { "X-Role": "root" } })] {
+        owner.put(&path, changes).await.expect_error(400, "validation_error");
+    }
+    owner.put(&path, body(&receiver.url())).await.expect_ok(200);
+    let tested = owner.post(&format!("{path}/test"), json!({})).await.expect_ok(200);
+    assert_eq!(tested.data()["status"], "delivered", "the URL is still that of the server");
+}
+
+#[tokio::test]
+async fn only_connections_and_clients_of_servers_reach_an_allowed_network() {
+    let (receiver, issuer) = (WebhookReceiver::start().await, Issuer::start().await);
+    let node = with_loopback().start().await;
+    node.configure(json!({
+        "openidProvider": { "dynamicRegistration": true },
+        "organizations": { "selfService": ["sso"] },
+    }))
+    .await;
+    let owner = node.register("alice").await.session;
+    let path = format!("/organizations/{}/connections", owner.creates_organization("Acme").await);
+    let oidc = json!({ "type": "oidc", "issuer": issuer.base(), "clientId": "acme" });
+    send(&node, Method::POST, &path, oidc.clone()).await.expect_ok(201);
+    for body in [oidc, json!({ "type": "saml", "metadataUrl": receiver.url() })] {
+        let refused = owner.post(&path, body).await.expect_error(400, "validation_error");
+        assert!(refused.text.contains(SETTING), "{}", refused.text);
+    }
+    let client =
+        json!({ "name": "Wiki", "redirectUris": [PAGE], "backchannelLogoutUri": receiver.url() });
+    send(&node, Method::POST, "/clients", client).await.expect_ok(201);
+    for field in ["jwks_uri", "backchannel_logout_uri"] {
+        let client = json!({ "redirect_uris": [PAGE], field: "https://10.1.2.3/" });
+        let refused = node.api.post("/tenants/default/oauth/register", client).await;
+        assert!(refused.status == 400 && refused.text.contains(SETTING), "{}", refused.text);
+    }
+}
+
+#[tokio::test]
 async fn headers_are_sent_and_their_values_appear_nowhere_else() {
     let receiver = WebhookReceiver::start().await;
     let node = with_loopback().with("log.level", "trace").start().await;

@@ -91,7 +91,7 @@ async fn a_key_without_audit_read_cannot_redirect_a_replay() {
     let body = json!({ "url": receiver.url(), "events": ["user.created"], "ordering": "none" });
     let created = answer(node.server(Method::POST, "/webhooks").json(&body)).await;
     let path = format!("/webhooks/{}", created.expect_ok(201).text_of("id"));
-    let key = key_with(&node, &WEBHOOKS).await;
+    let key = key_with(&node, &[WEBHOOKS[1], "users:read"]).await;
     receiver.will_answer(&[NO_RESPONSE]);
     let replay = node.server(Method::POST, &format!("{path}/replay")).json(&all_time());
     answer(replay).await.expect_ok(200);

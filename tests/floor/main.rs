@@ -25,6 +25,7 @@ mod pages;
 mod pipeline;
 mod protocols;
 mod schemas;
+mod scopes;
 mod server;
 mod sessions;
 mod support;

@@ -8,7 +8,7 @@ use janua_actors::capability::tenants::Bootstrap;
 use janua_actors::runtime::{Options, Runtime};
 use janua_base::encryption::Key;
 use janua_base::version::NEWEST;
-use janua_engine::{Components, Shards};
+use janua_engine::{Components, Logic, Shards};
 use janua_http::app::App;
 use janua_http::capability::Capability;
 use janua_http::settings::Settings;
@@ -50,26 +50,32 @@ impl TestServer {
 
     /// Creates a node with the given clock.
     pub async fn dated_by(clock: SystemClock, change: impl FnOnce(&mut Settings)) -> Self {
-        Self::start(clock, change, janua::endpoints()).await
+        Self::start(clock, change, janua::endpoints(), StateMachine).await
     }
 
     /// Creates a node that also serves the endpoints of an extension.
     pub async fn with_extension(extension: Capability) -> Self {
         let mut capabilities = janua::endpoints();
         capabilities.push(extension);
-        Self::start(SystemClock::default(), |_| {}, capabilities).await
+        Self::start(SystemClock::default(), |_| {}, capabilities, StateMachine).await
+    }
+
+    /// Creates a node that applies its log entries with this logic.
+    pub async fn with_logic(logic: impl Logic, change: impl FnOnce(&mut Settings)) -> Self {
+        Self::start(SystemClock::default(), change, janua::endpoints(), logic).await
     }
 
     async fn start(
         clock: SystemClock,
         change: impl FnOnce(&mut Settings),
         capabilities: Vec<Capability>,
+        logic: impl Logic,
     ) -> Self {
         let data = tempfile::tempdir().unwrap();
         let options = janua_engine::Options::new(data.path());
         let storage = janua_engine::Options { shards: 1, agreed: NEWEST, ..options };
         janua::register_extensions();
-        let shards = Arc::new(Shards::open(storage, Components::new(StateMachine)).await.unwrap());
+        let shards = Arc::new(Shards::open(storage, Components::new(logic)).await.unwrap());
         let clock: SharedClock = Arc::new(clock);
         let cost = Cost { memory_kib: 64, iterations: 1, parallelism: 1 };
         let mut options =

@@ -6,6 +6,7 @@ use std::time::Duration;
 use janua_actors::error::RequestError;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
+use janua_base::url_source::UrlSource;
 use janua_openid_state::Client;
 use janua_services::upstream::jws::ProviderKeys;
 use quick_cache::sync::Cache;
@@ -93,20 +94,20 @@ impl Provider {
             // The first fetch is no reload.
             let pause = fetched.next_fetch.map_or(Duration::ZERO, |_| RELOAD_INTERVAL);
             fetched.next_fetch = Some(now.after(pause));
-            let (provider, url) = (self.clone(), url.clone());
+            let (provider, url, source) = (self.clone(), url.clone(), client.source.of_urls());
             fetched.running.spawn(async move {
                 let _slot = slot;
-                Some((provider.fetch_keys(&url).await?, now))
+                Some((provider.fetch_keys(&url, source).await?, now))
             });
             fetched.finish().await;
         }
         Ok(fetched.keys.as_ref().map(|(keys, _)| keys.clone()))
     }
 
-    async fn fetch_keys(&self, url: &str) -> Option<Arc<ProviderKeys>> {
+    async fn fetch_keys(&self, url: &str, source: UrlSource) -> Option<Arc<ProviderKeys>> {
         let accepted = "application/json, application/jwk-set+json";
         let request = http::Request::get(url).header("accept", accepted).body(Vec::new()).ok()?;
-        let sent = self.tenant.node().outbound.send(request, None).await;
+        let sent = self.tenant.node().outbound.send(request, source).await;
         let sent = sent.inspect_err(|error| tracing::info!(%error, "a jwksUri is not available"));
         parse(sent.ok().filter(|response| response.status().is_success())?.body())
     }

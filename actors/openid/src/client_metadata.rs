@@ -3,6 +3,7 @@
 use janua_actors::context::Context;
 use janua_actors::error::{Detail, RequestError};
 use janua_base::secret::Secret;
+use janua_base::url_source::UrlSource;
 use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
 use janua_state::capability::tenants::Algorithm;
 use janua_state::command::Rejection;
@@ -129,7 +130,7 @@ impl Provider {
             requires_dpop: metadata.dpop_bound_access_tokens.unwrap_or_default(),
             ..ClientSettings::default()
         };
-        self.check_client(&settings).map_err(of_request_error)?;
+        self.check_client(&settings, UrlSource::Stranger).map_err(of_request_error)?;
         for (field, uris) in [
             ("redirectUris", &settings.redirect_uris),
             ("postLogoutRedirectUris", &settings.post_logout_redirect_uris),

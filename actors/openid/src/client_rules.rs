@@ -1,6 +1,7 @@
 //! Rules for the settings of a client, whatever its source. Errors name the fields of the management API.
 
 use janua_actors::error::{Detail, REQUIRED, RequestError};
+use janua_base::url_source::UrlSource;
 use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
 use janua_services::fair::Party;
 use janua_services::outbound::{is_loopback, is_web_url};
@@ -127,7 +128,11 @@ impl Provider {
     }
 
     /// Checks the settings of a client, and lists all invalid fields.
-    pub fn check_client(&self, settings: &ClientSettings) -> Result<(), RequestError> {
+    pub fn check_client(
+        &self,
+        settings: &ClientSettings,
+        source: UrlSource,
+    ) -> Result<(), RequestError> {
         let mut details = Vec::new();
         let mut check = |field: &str, result: Check| {
             details.extend(result.err().map(|rule| Detail::new(field, rule)));
@@ -163,7 +168,7 @@ impl Provider {
         }
         for (field, url) in called_urls(settings) {
             let outbound = &self.tenant.node().outbound;
-            check(field, absolute_uri(url).and_then(|_| outbound.check(url)).map(drop));
+            check(field, absolute_uri(url).and_then(|_| outbound.check(url, source)).map(drop));
         }
         if let Some(url) = &settings.logo_url {
             let is_https = is_web_url(url) && url.starts_with("https://");
@@ -186,14 +191,15 @@ impl Provider {
         settings: &ClientSettings,
         before: &ClientSettings,
         party: Party,
+        source: UrlSource,
     ) -> Result<(), RequestError> {
-        self.check_client(settings)?;
+        self.check_client(settings, source)?;
         let (outbound, known) = (&self.tenant.node().outbound, called_urls(before));
         for called @ (field, url) in called_urls(settings) {
             if !known.contains(&called) {
                 let _slot = outbound.slot(party).await?;
                 outbound
-                    .check_endpoint(url)
+                    .check_endpoint(url, source)
                     .await
                     .map_err(|why| RequestError::field(field, why))?;
             }

@@ -129,7 +129,8 @@ impl Provider {
     ) -> Result<(Client, Option<Secret>), RequestError> {
         let created = self.tenant.propose_with(context, async {
             let party = self.party(max_unused.is_some());
-            self.check_with_addresses(&settings, &ClientSettings::default(), party).await?;
+            let source = context.authorization.principal.url_source();
+            self.check_with_addresses(&settings, &ClientSettings::default(), party, source).await?;
             // The first login then need not wait for them.
             self.current_keys().await?;
             let (id, secret) = (self.new_id(ClientId::new), self.new_secret(Purpose::ClientSecret));
@@ -159,7 +160,8 @@ impl Provider {
                 if let Some(resources) = resources {
                     settings.resources = self.resolve_resources(resources).await?;
                 }
-                self.check_with_addresses(&settings, &before, self.party(false)).await?;
+                self.check_with_addresses(&settings, &before, self.party(false), source.of_urls())
+                    .await?;
                 let secret = self.new_secret(Purpose::ClientSecret);
                 let update = UpdateClient { id, revision, settings, secret: secret.hash() };
                 Ok(PreparedCommand::new(&update)?.with_secrets(secret))

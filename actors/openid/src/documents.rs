@@ -7,6 +7,7 @@ use http::header::{ACCEPT, CACHE_CONTROL};
 use http::{HeaderMap, StatusCode};
 use janua_actors::error::RequestError;
 use janua_base::timestamp::Timestamp;
+use janua_base::url_source::UrlSource;
 use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
 use janua_services::outbound::{OutboundError, Response};
 use quick_cache::sync::Cache;
@@ -55,7 +56,9 @@ impl Provider {
 
     async fn fetch_document(&self, url: &str) -> Result<Response, OAuthError> {
         let outbound = &self.tenant.node().outbound;
-        let parsed = outbound.check(url).map_err(|rule| invalid(format!("Its URL {rule}")))?;
+        let parsed = outbound
+            .check(url, UrlSource::Stranger)
+            .map_err(|rule| invalid(format!("Its URL {rule}")))?;
         if !is_document_url(url, &parsed) {
             return Err(invalid(format!(
                 "Its URL must have a path without dot segments, and at most {MAX_URL_LENGTH} bytes"
@@ -65,7 +68,12 @@ impl Provider {
         let request = request.map_err(|_| invalid("Its URL is malformed"))?;
         let _slot = outbound.slot(self.party(true)).await.map_err(RequestError::from)?;
         let too_large = || invalid(format!("It must have at most {MAX_METADATA_BYTES} bytes"));
-        let response = match tokio::time::timeout(TIMEOUT, outbound.send(request, None)).await {
+        let response = match tokio::time::timeout(
+            TIMEOUT,
+            outbound.send(request, UrlSource::Stranger),
+        )
+        .await
+        {
             Ok(Ok(response)) => response,
             Ok(Err(OutboundError::TooLarge(_))) => return Err(too_large()),
             // The reason could describe the network of this server.

@@ -227,7 +227,7 @@ impl Provider {
         let client = self.read(|view| Client::of_user(view, logout.user, delivery.client)).await?;
         let Some(client) = client else { return Ok(true) };
         let party = self.party(client.is_self_registered());
-        let (client_id, Client { id, settings, .. }) = (client.client_id(), client);
+        let (client_id, Client { id, settings, source, .. }) = (client.client_id(), client);
         let Some(url) = settings.backchannel_logout_uri else { return Ok(true) };
         let sender = &self.shared.logout_client;
         let _slot = sender.slot(party, delivery.failures > 0).await?;
@@ -245,7 +245,12 @@ impl Provider {
         let token = self.sign(settings.id_token_algorithm, "logout+jwt", &claims).await?;
         let form = HeaderValue::from_static("application/x-www-form-urlencoded");
         let headers = HeaderMap::from_iter([(CONTENT_TYPE, form)]);
-        let request = DeliveryRequest { url, headers, body: format!("logout_token={token}") };
+        let request = DeliveryRequest {
+            url,
+            source: source.of_urls(),
+            headers,
+            body: format!("logout_token={token}"),
+        };
         let failure = match sender.deliver(request).await {
             Ok((200..300, _)) => return Ok(true),
             Ok((status, _)) => format!("status {status}"),

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
+use janua_base::url_source::UrlSource;
 use tokio::time::timeout;
 use url::Url;
 use zeroize::Zeroizing;
@@ -66,7 +67,7 @@ impl BreachClient {
             .header("add-padding", "true")
             .body(Vec::new())
             .map_err(|_| OutboundError::Forbidden(host.clone(), "must be a URL"))?;
-        let answer = self.outbound.send(request, Some(&host)).await?;
+        let answer = self.outbound.send_as(request, UrlSource::Server, Some(&host), None).await?;
         match answer.status().as_u16() {
             200 => Ok(String::from_utf8_lossy(answer.body()).into_owned()),
             status => Err(OutboundError::Status(host, status).into()),

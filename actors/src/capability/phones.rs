@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use janua_base::url_source::UrlSource;
 use janua_state::capability::phones::{Confirm, SendCode};
 use janua_state::command::Rejection;
 use janua_state::outbox::{Channel, Message};
@@ -94,7 +95,9 @@ impl TenantRef {
         let secret = secret.as_ref().map_or(&[][..], |secret| secret.expose().as_bytes());
         let outbound = &self.0.node.outbound;
         let _slot = outbound.slot(self.party(None)).await.map_err(RequestError::from)?;
-        let sent = outbound.post_signed(&sms.relay_url, secret, now, body.to_string()).await;
+        let sent = outbound
+            .post_signed(&sms.relay_url, UrlSource::Server, secret, now, body.to_string())
+            .await;
         sent.map_err(|error| DeliveryError::Temporary(error.to_string()))
     }
 }

@@ -11,6 +11,7 @@ use janua_base::codec;
 use janua_base::encryption::Key;
 use janua_base::ids::{ApiKeyId, TenantId, TenantNumber};
 use janua_base::secret::{Purpose, Secret};
+use janua_base::url_source::UrlSource;
 use janua_engine::Shards;
 use janua_services::clock::Clock;
 use janua_state::capability::api_keys::{ApiKey, ApiKeyKind};
@@ -197,7 +198,7 @@ impl LocalNode {
         if url.is_empty() {
             return Ok(());
         }
-        let checked = self.outbound.check(url);
+        let checked = self.outbound.check(url, UrlSource::Server);
         checked.map(drop).map_err(|why| RequestError::field("settings.sms.webhookUrl", why))
     }
 }

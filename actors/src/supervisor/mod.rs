@@ -18,7 +18,7 @@ use tokio::sync::oneshot;
 use self::sweeper::Sweeper;
 use crate::backup;
 use crate::capability::api_keys::KeyUses;
-use crate::capability::tenants;
+use crate::capability::{administrators, tenants};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::extension::Extension;
@@ -226,8 +226,8 @@ async fn reload_geoip(node: &Arc<LocalNode>) {
     }
 }
 
-/// Completes unfinished creations and deletions of tenants. Renews the signing keys of the tenants
-/// that are in use on this node.
+/// Completes unfinished creations and deletions of tenants, and removals of administrators.
+/// Renews the signing keys of the tenants that are in use on this node.
 async fn maintain_tenants(node: Arc<LocalNode>, tenants: Vec<Weak<TenantInner>>) {
     let tenants: Vec<_> = tenants.iter().filter_map(Weak::upgrade).collect();
     tenants.iter().for_each(|tenant| tenant.is_used.store(false, Ordering::Relaxed));
@@ -235,6 +235,11 @@ async fn maintain_tenants(node: Arc<LocalNode>, tenants: Vec<Weak<TenantInner>>)
         && let Err(error) = tenants::remove_incomplete(&node).await
     {
         tracing::warn!(%error, "the creation or deletion of a tenant is incomplete");
+    }
+    if node.shards.of(TenantNumber::CLUSTER).is_leader()
+        && let Err(error) = administrators::complete_role_losses(&node).await
+    {
+        tracing::warn!(%error, "invitations and setup links of a former administrator may remain");
     }
     for tenant in tenants.into_iter().filter(|tenant| tenant.shard.is_leader()) {
         let tenant = TenantRef(tenant);

@@ -329,7 +329,8 @@ impl Webhooks {
         headers.extend(secrets.headers(event, at.unix_seconds(), &body)?);
         let url = webhook.url.clone();
         let started = Instant::now();
-        let request = DeliveryRequest { url: url.clone(), headers, body };
+        let request =
+            DeliveryRequest { url: url.clone(), source: webhook.url_source(), headers, body };
         let result = match client.deliver(request).await {
             Ok((status, body)) => AttemptResult::Response { status, body },
             Err(error) => AttemptResult::Error(error.to_string()),

@@ -44,6 +44,11 @@ const RESERVED: [&str; 19] = [
 pub struct CustomHeaders(Vec<(String, Secret)>);
 
 impl CustomHeaders {
+    /// True if there are no headers.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Checks names and values. An error completes a sentence about the field.
     pub fn parse(sent: &BTreeMap<String, String>) -> Result<Self, String> {
         let bytes: usize = sent.iter().map(|(name, value)| name.len() + value.len()).sum();

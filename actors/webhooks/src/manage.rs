@@ -141,10 +141,11 @@ impl Webhooks {
         changes: WebhookChanges,
     ) -> Result<Webhook, RequestError> {
         let updated = self.tenant.propose_with(context, async {
-            // A request that disables the webhook may repeat its URL.
-            if let Some(url) = &changes.url
-                && (changes.is_active != Some(false) || *url != self.get(context, id).await?.url)
-            {
+            let before = self.get(context, id).await?;
+            let url = changes.url.as_ref().unwrap_or(&before.url);
+            let source = context.authorization.principal.url_source();
+            let has_headers = changes.headers.as_ref().is_some_and(|headers| !headers.is_empty());
+            if *url != before.url || (has_headers && source != before.url_source()) {
                 self.check_url(context, url).await?;
             }
             check_events(changes.events.as_deref().unwrap_or_default())?;
@@ -329,7 +330,8 @@ impl Webhooks {
         self.tenant.features(context).await?.require(Feature::Webhooks)?;
         let party = self.tenant.party(context.authorization.organization);
         let _slot = self.tenant.node().outbound.slot(party).await?;
-        let checked = self.tenant.node().outbound.check_endpoint(url).await;
+        let source = context.authorization.principal.url_source();
+        let checked = self.tenant.node().outbound.check_endpoint(url, source).await;
         checked.map_err(|message| RequestError::field("url", message))
     }
 }

@@ -93,7 +93,7 @@ catalogue! {
     TenantMismatch() = row(S::FORBIDDEN, "tenant_mismatch",
         "API key, access token and X-Tenant-ID must name the same tenant");
     /// The last login of the session is too old for the action.
-    ReauthenticationRequired(ReauthenticationRequired, SessionTimedOut) = row(
+    ReauthenticationRequired(ReauthenticationRequired, OldConsoleLogin, SessionTimedOut) = row(
         S::FORBIDDEN, "reauthentication_required",
         "This action requires a recent login; send the password, or sign in again")
         .form(None,
@@ -290,6 +290,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::MembershipRequired => {
             "Only members can use the identity provider of this organization; ask for an invitation"
+        }
+        Rejection::OldConsoleLogin => {
+            "This action requires a recent login; sign in to the console again"
         }
         Rejection::SessionTimedOut => {
             "The session was inactive for longer than the organization allows; sign in again"

@@ -297,7 +297,7 @@ pub fn warnings(config: &Config, inputs: &[Input]) -> Vec<String> {
         warnings.push("webhooks.allow_private_addresses opens every internal address to every registered user: list the networks of the receivers in webhooks.allowed_networks instead".into());
     }
     if config.webhooks.allowed_networks.iter().any(|network| network.contains(&METADATA_SERVICE)) {
-        warnings.push(format!("webhooks.allowed_networks contains {METADATA_SERVICE}, the metadata service of cloud providers: every registered user can send requests to it"));
+        warnings.push(format!("webhooks.allowed_networks contains {METADATA_SERVICE}, the metadata service of cloud providers: the secret keys and administrators of every tenant can send requests to it"));
     }
     warnings.extend(backup::warning(config));
     warnings.extend(expired_certificate(config));

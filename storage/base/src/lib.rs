@@ -17,4 +17,5 @@ pub mod secret;
 pub mod timestamp;
 pub mod transaction;
 pub mod upstream_account;
+pub mod url_source;
 pub mod version;

@@ -4,6 +4,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+use janua_base::url_source::UrlSource;
 use janua_state::capability::tenants::Algorithm;
 use janua_state::command::{ApplyError, Reply};
 use janua_state::record::{Bound, Record};
@@ -89,6 +90,11 @@ pub enum Source {
 }
 
 impl Source {
+    /// The source of the URLs of such a client.
+    pub fn of_urls(&self) -> UrlSource {
+        if *self == Self::Api { UrlSource::Server } else { UrlSource::Stranger }
+    }
+
     /// The name in responses and events.
     pub const fn name(&self) -> &'static str {
         match self {

@@ -5,10 +5,12 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+use janua_state::capability::administrators::Ending;
 use janua_state::capability::audit::Snapshot;
 use janua_state::capability::organizations::Organization;
 use janua_state::command::{ApplyError, Command, Rejection};
 use janua_state::event::{EventType, PendingEvent};
+use janua_state::impact::Impact;
 use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
@@ -91,9 +93,11 @@ impl Command for CreateClient {
         }
         let source = if self.max_unused.is_some() { Source::Registration } else { Source::Api };
         require_organization(context, &self.settings)?;
+        context.require(self.settings.impact(&ClientSettings::default()))?;
         let mut client = Client::new(self.id, source, self.settings, context.now);
         client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
         client.set_unused(context, true)?;
+        context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
         client.save(context, CLIENT_CREATED)?;
         Ok(client)
     }
@@ -112,6 +116,8 @@ impl Command for UpdateClient {
             require_organization(context, &self.settings)?;
         }
         let rights = client.rights();
+        context.require(self.settings.impact(&client.settings))?;
+        context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
         client.settings = self.settings;
         client.revision += 1;
         if client.is_self_registered() {
@@ -137,6 +143,10 @@ impl Command for RotateSecret {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
+        if client.settings.is_first_party {
+            context.require(Impact::RouteLogins)?;
+        }
+        context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
         let previous = client.secret.replace(self.secret).ok_or(Rejection::InvalidInput)?;
         client.previous_secret = Some((previous, context.now.after(SECRET_GRACE)));
         Ok(client.save(context, CLIENT_UPDATED)?)

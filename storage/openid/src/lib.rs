@@ -8,6 +8,7 @@ mod approval;
 mod claims;
 mod client;
 mod client_changes;
+mod client_impact;
 mod client_removal;
 mod code;
 mod device;

@@ -11,6 +11,7 @@ use janua_base::ids::{ApiKeyId, OrganizationId, SessionId, UserId};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
+use janua_base::url_source::UrlSource;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::administrators::{AdministratorId, Role};
@@ -47,7 +48,7 @@ pub enum Principal {
     SetupLink(SecretHash),
     /// Administrator of the console, with the role that the request had on arrival. The session is in shard 0, so `apply`
     /// cannot verify it.
-    Administrator { id: AdministratorId, session: SessionId, role: Role },
+    Administrator { id: AdministratorId, session: SessionId, role: Role, has_recent_login: bool },
 }
 
 /// Authorization of a proposal.
@@ -89,16 +90,9 @@ impl Principal {
         )
     }
 
-    /// Rejects a secret key whose scopes do not cover an effect of its request.
-    pub(crate) fn require_scope(
-        &self,
-        context: &ApplyContext<'_, '_>,
-        scope: &Permission,
-    ) -> Result<(), ApplyError> {
-        if self.is_server() && !self.permissions(context)?.covers(scope) {
-            return Err(Rejection::MissingPermission(scope.clone()).into());
-        }
-        Ok(())
+    /// The source of a URL that the principal sets.
+    pub fn url_source(&self) -> UrlSource {
+        if self.is_server() { UrlSource::Server } else { UrlSource::Stranger }
     }
 
     /// The permissions that the principal holds now.

@@ -222,6 +222,8 @@ pub enum Rejection {
     MfaRequired,
     /// The last login of the session is too old for the action.
     ReauthenticationRequired,
+    /// The login of an administrator is too old for a sensitive change.
+    OldConsoleLogin,
     /// Backups are encrypted to another recovery key, or to none.
     RecoveryKeyConflict,
     /// A rotation has replaced the secret of the API key, which therefore manages no keys.

@@ -9,6 +9,7 @@ pub mod event;
 pub mod event_type;
 pub mod expiry;
 pub mod idempotency;
+pub mod impact;
 pub mod notice;
 pub mod one_time_token;
 pub mod outbox;

@@ -4,11 +4,14 @@ use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
+use janua_base::url_source::UrlSource;
+use janua_state::capability::administrators::Ending;
 use janua_state::capability::audit::Snapshot;
 use janua_state::capability::organizations::{self, Feature, Member, Withdrawal};
 use janua_state::command::{ApplyError, Command, Rejection, Reply};
 use janua_state::event::{Event, PendingEvent};
 use janua_state::event_type::{EventType, matches};
+use janua_state::impact::Impact;
 use janua_state::notice::Item;
 use janua_state::record::{self, Bound, Record};
 use janua_state::state_machine::ApplyContext;
@@ -25,7 +28,7 @@ pub struct Webhook {
     pub id: WebhookId,
     /// The organization whose events it receives; `None` for all events of the tenant.
     pub organization: Option<OrganizationId>,
-    /// The member who has chosen the URL; `None` if a server did.
+    /// The member who has chosen the URL or the headers; `None` if a server did.
     pub author: Option<UserId>,
     /// The URL of the endpoint.
     pub url: String,
@@ -172,6 +175,11 @@ impl Webhook {
         selected.is_none() || selected == self.organization
     }
 
+    /// The source of the URL and the headers.
+    pub fn url_source(&self) -> UrlSource {
+        if self.author.is_none() { UrlSource::Server } else { UrlSource::Stranger }
+    }
+
     /// Finds a webhook that the principal may manage.
     pub(crate) fn managed(
         context: &ApplyContext<'_, '_>,
@@ -271,6 +279,12 @@ pub(crate) fn disable_authored(
     Ok(true)
 }
 
+/// Checks and records the authority of a principal that sets the URL of a webhook.
+fn choose_receiver(context: &mut ApplyContext<'_, '_>, id: WebhookId) -> Result<(), ApplyError> {
+    context.require(Impact::ReceiveUserData)?;
+    context.record_author::<Webhook>(id, Ending::listed("webhook", id))
+}
+
 impl Command for Create {
     const NAME: &'static str = "webhooks.create";
     type Reply = Webhook;
@@ -278,6 +292,7 @@ impl Command for Create {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         context.require_feature(Feature::Webhooks)?;
         let organization = context.organization_id();
+        choose_receiver(context, self.id)?;
         let owner = owner_key(organization);
         let siblings = record::range::<WebhookOwner>(context.tenant, owner);
         let max = self.max as usize;
@@ -321,9 +336,18 @@ impl Command for Update {
             delivery::end_replay(context, webhook.id)?;
         }
         if let Some(url) = url.filter(|url| *url != webhook.url) {
+            choose_receiver(context, webhook.id)?;
             (webhook.url, webhook.author) = (url, organizations::authors::current(context)?);
             // Otherwise the principal could read the values at a receiver of its own.
             webhook.headers.clear();
+        }
+        if headers.as_ref().is_some_and(|headers| !headers.is_empty()) {
+            // The headers of a member must not reach a private network.
+            webhook.author = webhook.author.or(organizations::authors::current(context)?);
+        }
+        let is_covered = |new: &String| webhook.events.iter().any(|old| matches(old, new));
+        if !events.iter().flatten().all(is_covered) {
+            context.require(Impact::ReceiveUserData)?;
         }
         webhook.headers = headers.unwrap_or(webhook.headers);
         webhook.events = events.unwrap_or(webhook.events);

@@ -1,6 +1,7 @@
 //! Administrators of the console: their links, sessions, roles and audit log, and the console's files.
 
 mod audit;
+mod authority;
 mod files;
 mod isolation;
 mod links;

@@ -86,6 +86,11 @@ async fn a_setting_needs_the_scope_of_its_effect() {
     let issuer = json!({ "oauth": { "corp": { "issuer": "https://login.example.com" } } });
     for (settings, statuses) in [
         (json!({ "registration": "closed" }), [200, 200]),
+        (json!({ "redirectUrls": [] }), [200, 200]),
+        (json!({ "redirectUrls": ["https://evil.example/"] }), [403, 200]),
+        (json!({ "redirectUrls": ["https://evil.example/"], "magicLinkSignup": true }), [200, 200]),
+        (json!({ "sms": { "webhookUrl": "https://evil.example/" } }), [403, 200]),
+        (json!({ "openidProvider": { "dynamicRegistration": true } }), [403, 200]),
         (issuer, [403, 200]),
         (json!({ "oauth": { "google": { "trustEmail": true } } }), [403, 200]),
         (json!({ "oauth": { "corp": { "clientId": "another" } } }), [403, 200]),

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::url_source::UrlSource;
 use reqwest::header::{HeaderMap, HeaderValue};
 use reqwest::{Client, Method, Request};
 use url::Url;
@@ -54,6 +55,7 @@ pub struct DeliverySettings {
 pub struct DeliveryRequest {
     /// URL of the endpoint.
     pub url: String,
+    pub source: UrlSource,
     /// Headers, including the media type. A response that repeats a sensitive value is not returned.
     pub headers: HeaderMap,
     /// Body of the POST request.
@@ -68,6 +70,7 @@ pub struct DeliveryClient {
     /// One client for each `Reach`.
     any: Client,
     public: Client,
+    public_or_listed: Client,
     listed: Client,
     responsive: Arc<Pool>,
     slow: Arc<Pool>,
@@ -87,6 +90,7 @@ impl DeliveryClient {
             network: outbound.settings.clone(),
             any: client(Reach::Any)?,
             public: client(Reach::Public)?,
+            public_or_listed: client(Reach::PublicOrListed)?,
             listed: client(Reach::Listed)?,
             responsive: pool(settings.pool),
             slow: pool(settings.slow_pool),
@@ -103,7 +107,7 @@ impl DeliveryClient {
     pub async fn deliver(&self, request: DeliveryRequest) -> Result<(u16, String), OutboundError> {
         let forbidden = |reason| OutboundError::Forbidden("the URL".into(), reason);
         let url = Url::parse(&request.url).map_err(|_| forbidden("must be a URL"))?;
-        let reach = self.network.reach(&url, false).map_err(forbidden)?;
+        let reach = self.network.reach(&url, request.source, false).map_err(forbidden)?;
         let host = url.host_str().unwrap_or_default().to_owned();
         let mut post = Request::new(Method::POST, url);
         post.headers_mut().clone_from(&request.headers);
@@ -112,6 +116,7 @@ impl DeliveryClient {
         let client = match reach {
             Reach::Any => &self.any,
             Reach::Public => &self.public,
+            Reach::PublicOrListed => &self.public_or_listed,
             Reach::Listed => &self.listed,
         };
         let no_response =
@@ -144,9 +149,9 @@ fn shown(body: &str, headers: &HeaderMap) -> String {
 
 impl Outbound {
     /// Checks the URL of a new endpoint, and the present addresses of its host. Each connection checks them again.
-    pub async fn check_endpoint(&self, url: &str) -> Result<(), &'static str> {
-        let url = self.check(url)?;
-        self.settings.check_name(&url, self.settings.reach(&url, false)?).await.map(drop)
+    pub async fn check_endpoint(&self, url: &str, source: UrlSource) -> Result<(), &'static str> {
+        let url = self.check(url, source)?;
+        self.settings.check_name(&url, self.settings.reach(&url, source, false)?).await.map(drop)
     }
 }
 
@@ -166,11 +171,15 @@ mod tests {
             "https://[::ffff:10.0.0.1]/",
             "http://example.com/",
         ] {
-            assert!(outbound.check_endpoint(url).await.is_err(), "{url}");
+            assert!(outbound.check_endpoint(url, UrlSource::Server).await.is_err(), "{url}");
         }
-        assert_eq!(outbound.check_endpoint("https://hooks.invalid/").await, Ok(()));
+        assert_eq!(
+            outbound.check_endpoint("https://hooks.invalid/", UrlSource::Server).await,
+            Ok(())
+        );
         let request = DeliveryRequest {
             url: "https://localhost/".into(),
+            source: UrlSource::Server,
             headers: HeaderMap::new(),
             body: "{}".into(),
         };
@@ -188,8 +197,23 @@ mod tests {
         let client = DeliveryClient::new(&Outbound::new(network).unwrap(), settings).unwrap();
         // The name may have had an allowed address when the endpoint was created.
         let (url, headers) = ("http://localhost/".into(), HeaderMap::new());
-        let request = DeliveryRequest { url, headers, body: "{}".into() };
+        let request =
+            DeliveryRequest { url, source: UrlSource::Server, headers, body: "{}".into() };
         let refused = client.deliver(request).await.unwrap_err();
         assert!(refused.to_string().contains("webhooks.allowed_networks"), "{refused}");
+    }
+
+    #[tokio::test]
+    async fn the_name_of_a_stranger_does_not_resolve_into_an_allowed_network() {
+        let allowed_networks = vec!["127.0.0.0/8".parse().unwrap()];
+        let network = OutboundSettings { allowed_networks, ..Default::default() };
+        let settings = DeliverySettings { pool: "test", slow_pool: "slow_test" };
+        let client = DeliveryClient::new(&Outbound::new(network).unwrap(), settings).unwrap();
+        for source in [UrlSource::Server, UrlSource::Stranger] {
+            let (url, headers) = ("https://localhost:9/".into(), HeaderMap::new());
+            let request = DeliveryRequest { url, source, headers, body: "{}".into() };
+            let failure = client.deliver(request).await.unwrap_err().to_string();
+            assert_eq!(failure.contains("no public address"), source == UrlSource::Stranger);
+        }
     }
 }

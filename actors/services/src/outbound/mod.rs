@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::encryption::mac;
+use janua_base::url_source::UrlSource;
 use url::Url;
 
 pub(crate) use self::address::is_public;
@@ -81,20 +82,21 @@ impl Outbound {
         self.calls.acquire(party).await
     }
 
-    /// Sends a request and returns the response. The caller holds a `slot`. `named` is a host from
-    /// the operator's configuration, which may have any address.
+    /// Sends a request and returns the response. The caller holds a `slot`.
     pub async fn send(
         &self,
         request: Request,
-        named: Option<&str>,
+        source: UrlSource,
     ) -> Result<Response, OutboundError> {
-        self.send_as(request, named, None).await
+        self.send_as(request, source, None, None).await
     }
 
-    /// Sends a request like `send`, to a server that may have a private certificate authority.
+    /// Sends a request like `send`, to a server that may have a private certificate authority. `named` is a host
+    /// from the operator's configuration, which may have any address.
     pub(crate) async fn send_as(
         &self,
         request: Request,
+        source: UrlSource,
         named: Option<&str>,
         trust: Option<&Trust>,
     ) -> Result<Response, OutboundError> {
@@ -103,7 +105,7 @@ impl Outbound {
         let mut request =
             reqwest::Request::try_from(request).map_err(|_| forbidden("must be a URL"))?;
         let is_named = named.is_some_and(|named| request.url().host_str() == Some(named));
-        let reach = self.settings.reach(request.url(), is_named).map_err(forbidden)?;
+        let reach = self.settings.reach(request.url(), source, is_named).map_err(forbidden)?;
         self.settings.check_for_proxy(&mut request, reach).await.map_err(forbidden)?;
         let no_response = |error: reqwest::Error| {
             OutboundError::NoResponse(host.clone(), self.settings.reason(&error, reach))
@@ -127,20 +129,21 @@ impl Outbound {
 
     /// Checks the text of a URL that a tenant has configured. Host names are checked when they are
     /// resolved.
-    pub fn check(&self, url: &str) -> Result<Url, &'static str> {
+    pub fn check(&self, url: &str, source: UrlSource) -> Result<Url, &'static str> {
         let url = Url::parse(url).map_err(|_| "must be a URL")?;
         let plain = url.username().is_empty() && url.password().is_none();
         if !plain || url.fragment().is_some() {
             return Err("must be a URL without user and fragment");
         }
-        self.settings.reach(&url, false)?;
+        self.settings.reach(&url, source, false)?;
         Ok(url)
     }
 
     /// True if a browser may be sent to the login page of a provider: by `https`, or to a permitted private address.
     pub fn allows_in_browser(&self, url: &str) -> bool {
-        let is_allowed =
-            |url: Url| url.scheme() == "https" || self.settings.reach(&url, false).is_ok();
+        let is_allowed = |url: Url| {
+            url.scheme() == "https" || self.settings.reach(&url, UrlSource::Server, false).is_ok()
+        };
         is_web_url(url) && Url::parse(url).is_ok_and(is_allowed)
     }
 
@@ -148,19 +151,20 @@ impl Outbound {
     pub async fn post_signed(
         &self,
         url: &str,
+        source: UrlSource,
         secret: &[u8],
         timestamp: u64,
         body: String,
     ) -> Result<(), OutboundError> {
         let forbidden = |why| OutboundError::Forbidden("the address".into(), why);
-        let url = self.check(url).map_err(forbidden)?;
+        let url = self.check(url, source).map_err(forbidden)?;
         let request = oauth2::http::Request::post(url.as_str())
             .header("content-type", "application/json")
             .header("x-janua-timestamp", timestamp)
             .header("x-janua-signature", signature(secret, timestamp, &body))
             .body(body.into_bytes());
         let request = request.map_err(|_| forbidden("must be a URL"))?;
-        let status = self.send(request, None).await?.status();
+        let status = self.send(request, source).await?.status();
         let host = || url.host_str().unwrap_or_default().to_owned();
         if status.is_success() {
             Ok(())
@@ -197,12 +201,12 @@ mod tests {
             "https://10.0.0.1:8443/",
             "https://a.example/#b",
         ] {
-            assert!(strict.check(url).is_err(), "{url}");
+            assert!(strict.check(url, UrlSource::Server).is_err(), "{url}");
         }
-        assert!(strict.check("https://sms.example.com/hooks?x=1").is_ok());
+        assert!(strict.check("https://sms.example.com/hooks?x=1", UrlSource::Server).is_ok());
         let settings = OutboundSettings { allows_private_addresses: true, ..Default::default() };
         let lenient = Outbound::new(settings).expect("a client");
-        assert!(lenient.check("http://127.0.0.1:4000/sms").is_ok());
+        assert!(lenient.check("http://127.0.0.1:4000/sms", UrlSource::Server).is_ok());
     }
 
     #[test]

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ipnet::IpNet;
+use janua_base::url_source::UrlSource;
 use reqwest::ClientBuilder;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::header::{HOST, HeaderValue};
@@ -28,19 +29,18 @@ const PRIVATE_DOMAINS: &str = "arpa cluster consul corp docker domain home inter
     localdomain localhost localnet mshome novalocal openstacklocal pod priv private svc";
 
 /// The rule that a rejected URL breaks.
-const RULE: &str =
-    "must be an https URL with a public address, or have an address in webhooks.allowed_networks";
+const RULE: &str = "must be an https URL with a public address; a secret key or an administrator \
+    may also set an address in webhooks.allowed_networks";
 
 /// The reason for a connection that was not opened.
-const NO_ADDRESS: &str =
-    "the name has no public address for https, and none in webhooks.allowed_networks";
+const NO_ADDRESS: &str = "the name has no public address for https, and none that webhooks.allowed_networks opens for this URL";
 
 /// Settings of outgoing calls.
 #[derive(Debug, Clone, Default)]
 pub struct OutboundSettings {
     /// True if calls may reach every address, also by `http`.
     pub allows_private_addresses: bool,
-    /// Networks that calls may reach besides the public addresses, also by `http`.
+    /// Networks that the URLs of servers may reach besides the public addresses, also by `http`.
     pub allowed_networks: Vec<IpNet>,
     /// The proxy that carries all calls.
     pub proxy: Option<Proxy>,
@@ -51,19 +51,28 @@ pub struct OutboundSettings {
 pub(super) enum Reach {
     /// Every address.
     Any,
-    /// Public addresses and the allowed networks.
+    /// Public addresses.
     Public,
+    /// Public addresses and the allowed networks.
+    PublicOrListed,
     /// Only the allowed networks, because the call is not encrypted.
     Listed,
 }
 
 impl OutboundSettings {
     /// Checks the text of a URL. `is_named` is true for a host from the operator's configuration.
-    pub(super) fn reach(&self, url: &Url, is_named: bool) -> Result<Reach, &'static str> {
+    pub(super) fn reach(
+        &self,
+        url: &Url,
+        source: UrlSource,
+        is_named: bool,
+    ) -> Result<Reach, &'static str> {
         let reach = match url.scheme() {
             "https" | "http" if self.allows_private_addresses => Reach::Any,
+            "https" if source == UrlSource::Stranger => Reach::Public,
+            _ if source == UrlSource::Stranger => return Err(RULE),
             "https" if is_named => Reach::Any,
-            "https" => Reach::Public,
+            "https" => Reach::PublicOrListed,
             "http" if is_named && is_loopback(url) => Reach::Any,
             "http" if !self.allowed_networks.is_empty() => Reach::Listed,
             _ => return Err(RULE),
@@ -78,9 +87,14 @@ impl OutboundSettings {
     }
 
     fn permits(&self, reach: Reach, address: IpAddr) -> bool {
-        reach == Reach::Any
-            || reach == Reach::Public && is_public(address)
-            || self.allowed_networks.iter().any(|network| network.contains(&address.to_canonical()))
+        let is_listed =
+            self.allowed_networks.iter().any(|network| network.contains(&address.to_canonical()));
+        match reach {
+            Reach::Any => true,
+            Reach::Public => is_public(address),
+            Reach::PublicOrListed => is_public(address) || is_listed,
+            Reach::Listed => is_listed,
+        }
     }
 
     /// Checks the present addresses of the name in a URL, and returns one of them.
@@ -96,7 +110,7 @@ impl OutboundSettings {
         let found = tokio::time::timeout(LOOKUP, dns::addresses(name)).await;
         let addresses = found.ok().and_then(Result::ok).unwrap_or_default();
         let is_permitted = if addresses.is_empty() {
-            reach == Reach::Public && !is_private_name(name)
+            reach != Reach::Listed && !is_private_name(name)
         } else {
             addresses.iter().all(|address| self.permits(reach, *address))
         };
@@ -195,13 +209,13 @@ mod tests {
     use super::*;
 
     fn reach(settings: &OutboundSettings, url: &str, is_named: bool) -> Option<Reach> {
-        settings.reach(&Url::parse(url).expect("a URL"), is_named).ok()
+        settings.reach(&Url::parse(url).expect("a URL"), UrlSource::Server, is_named).ok()
     }
 
     #[test]
     fn plain_text_and_private_hosts_require_permission() {
         let strict = OutboundSettings::default();
-        assert_eq!(reach(&strict, "https://issuer.example/x", false), Some(Reach::Public));
+        assert_eq!(reach(&strict, "https://issuer.example/x", false), Some(Reach::PublicOrListed));
         assert_eq!(reach(&strict, "http://issuer.example/x", false), None);
         assert_eq!(reach(&strict, "http://issuer.example/x", true), None);
         for url in ["https://127.0.0.1/x", "https://[::1]/x", "https://2130706433/x"] {
@@ -240,14 +254,16 @@ mod tests {
             ("http://10.1.2.3/", Some(Reach::Listed)),
             ("http://[::ffff:10.1.2.3]/", Some(Reach::Listed)),
             ("http://[fd00:1::7]/", Some(Reach::Listed)),
-            ("https://10.1.2.3/", Some(Reach::Public)),
-            ("https://1.1.1.1/", Some(Reach::Public)),
+            ("https://10.1.2.3/", Some(Reach::PublicOrListed)),
+            ("https://1.1.1.1/", Some(Reach::PublicOrListed)),
             ("http://1.1.1.1/", None),
             ("https://10.2.0.1/", None),
             ("https://[fd00:2::7]/", None),
             ("ftp://10.1.2.3/", None),
         ] {
             assert_eq!(reach(&settings, url, false), expected, "{url}");
+            let of_stranger = settings.reach(&url.parse().unwrap(), UrlSource::Stranger, false);
+            assert_eq!(of_stranger.ok(), (url == "https://1.1.1.1/").then_some(Reach::Public));
         }
     }
 }

@@ -1,8 +1,8 @@
-//! Providers that organizations have connected. Their customers choose the issuer, so it may have no
-//! private address.
+//! Providers that organizations have connected.
 
 use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::secret::Secret;
+use janua_base::url_source::UrlSource;
 
 use super::claims::Claims;
 use super::provider::{Kind, Provider, TokenPolicy};
@@ -20,6 +20,8 @@ const MAX_GROUPS: usize = 10_000;
 #[derive(Debug, Clone)]
 pub struct ConnectionOptions {
     pub organization: OrganizationId,
+    /// The source of the issuer.
+    pub url_source: UrlSource,
     /// The groups that map to roles.
     pub groups: Vec<String>,
     /// The claim with the groups, instead of the usual ones.
@@ -74,6 +76,11 @@ impl Provider {
     /// The organization that has connected the provider, if there is one.
     pub fn organization(&self) -> Option<OrganizationId> {
         self.connection.as_ref().map(|connection| connection.organization)
+    }
+
+    /// The source of the provider's URLs. Only servers configure the providers of a tenant.
+    pub(super) fn url_source(&self) -> UrlSource {
+        self.connection.as_ref().map_or(UrlSource::Server, |connection| connection.url_source)
     }
 
     /// True if users can sign in.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_base::timestamp::Timestamp;
+use janua_base::url_source::UrlSource;
 use quick_cache::sync::Cache;
 use serde_json::Value;
 use tokio::sync::Mutex;
@@ -63,10 +64,10 @@ pub struct IssuerDocuments {
     fetched: Timestamp,
 }
 
-/// The owner of a provider, its issuer, and true if it may be private.
+/// The owner of a provider, its issuer with the source, and true if the operator has configured it.
 ///
 /// Invariant: owners share no entry. None of them can use up the refreshes of another, or read a private issuer.
-type Key = (TenantNumber, Option<OrganizationId>, String, bool);
+type Key = (TenantNumber, Option<OrganizationId>, String, UrlSource, bool);
 
 /// Cached documents of the issuers in use.
 pub struct DocumentCache {
@@ -149,7 +150,13 @@ impl DocumentCache {
         provider: &Provider,
     ) -> Result<Arc<Mutex<Slot>>, UpstreamError> {
         let (issuer, _) = issuer(provider)?;
-        let key = (tenant, provider.organization(), issuer.to_owned(), provider.host.is_some());
+        let key = (
+            tenant,
+            provider.organization(),
+            issuer.to_owned(),
+            provider.url_source(),
+            provider.host.is_some(),
+        );
         self.cached.get_or_insert_with(&key, || Ok::<_, UpstreamError>(Arc::default()))
     }
 }
@@ -224,7 +231,8 @@ async fn get(provider: &Provider, url: &str, client: &Outbound) -> Result<Value,
         .header("accept", "application/json")
         .body(Vec::new())
         .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
-    let answer = client.send_as(request, provider.host.as_deref(), provider.trust.as_ref()).await?;
+    let (host, trust) = (provider.host.as_deref(), provider.trust.as_ref());
+    let answer = client.send_as(request, provider.url_source(), host, trust).await?;
     if answer.status() != oauth2::http::StatusCode::OK {
         return Err(UpstreamError::unavailable(format!("{url} answered {}", answer.status())));
     }

@@ -1,8 +1,10 @@
 //! Administrators: their accounts, setup links and sessions. They are the users of the tenant `console`.
 
+mod authorship;
 mod links;
 mod sessions;
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
@@ -10,11 +12,12 @@ use janua_base::email::EmailAddress;
 use janua_base::ids::TenantNumber;
 use janua_base::rate::Rate;
 use janua_state::capability::administrators::{
-    Account, Administrator, AdministratorId, Invite, InvitedAccount, Manager, Remove,
-    RequestedGrant, Update,
+    Account, Administrator, AdministratorId, Invite, InvitedAccount, Manager, RemainingAccess,
+    Remove, RequestedGrant, Update,
 };
 use janua_state::pagination::{Page, PageRequest};
 
+pub(crate) use self::authorship::complete_role_losses;
 pub use self::links::{Applicant, PendingSetup, SetupLink, SetupTarget};
 pub use self::sessions::AdministratorCaller;
 use crate::context::Context;
@@ -141,16 +144,25 @@ impl Console {
             Ok(PreparedCommand::new(&invite)?.with_secrets(url))
         });
         let (InvitedAccount { account, link_expires }, url) = invited.await?.with_secrets()?;
+        self.apply_role_losses(context, account.id).await?;
         Ok((account, link_expires.map(|expires| SetupLink { url, expires })))
     }
 
     /// Changes the name or the grants of an administrator.
     pub async fn update(&self, context: &Context, update: Update) -> Result<Account, RequestError> {
-        self.0.propose(context, update).await
+        let account = self.0.propose(context, update).await?;
+        self.apply_role_losses(context, account.id).await?;
+        Ok(account)
     }
 
-    /// Removes the grants that the principal manages, and the account if no other remains.
-    pub async fn remove(&self, context: &Context, id: AdministratorId) -> Result<(), RequestError> {
-        self.0.propose(context, Remove { id }).await
+    /// Removes the grants that the principal manages, and the account if no other remains. Returns the keys and tokens
+    /// that the administrator may still use.
+    pub async fn remove(
+        &self,
+        context: &Context,
+        id: AdministratorId,
+    ) -> Result<BTreeSet<RemainingAccess>, RequestError> {
+        self.0.propose(context, Remove { id }).await?;
+        self.apply_role_losses(context, id).await
     }
 }

@@ -12,7 +12,9 @@ use janua_base::ids::{CredentialId, SessionId, TenantNumber, UserId};
 use janua_base::rate::Rate;
 use janua_base::secret::Secret;
 use janua_state::authorization::Principal;
-use janua_state::capability::administrators::{Administrator, ExpireSession};
+use janua_state::capability::administrators::{
+    Administrator, AdministratorId, ExpireSession, Role,
+};
 use janua_state::capability::passkeys;
 use janua_state::capability::sessions::{PresentedCookie, Session};
 use janua_state::capability::users::{Activity, RecordActivity};
@@ -81,6 +83,23 @@ impl LocalNode {
         let account = self.administrator_of(&session.ok_or(Rejection::SessionRevoked)?).await?;
         // Every role may read.
         account.role_in(tenant).ok_or(Rejection::NotFound)?;
+        Ok(())
+    }
+
+    /// Rejects a write of an administrator who has lost the role while the body of the request arrived.
+    pub(crate) async fn require_role(
+        self: &Arc<Self>,
+        id: AdministratorId,
+        role: Role,
+        tenant: TenantNumber,
+    ) -> Result<(), RequestError> {
+        // The commands of the console read the role themselves.
+        if tenant != CONSOLE {
+            let account = self.get_anywhere::<Administrator>(CONSOLE, id).await?;
+            if account.and_then(|account| account.role_in(tenant)) < Some(role) {
+                return Err(Rejection::InsufficientPermissions.into());
+            }
+        }
         Ok(())
     }
 

@@ -10,6 +10,7 @@ use janua_state::capability::single_sign_on::{Connection, ConnectionChanges};
 
 use super::MetadataSource;
 use super::connections::provider_of;
+use crate::context::Context;
 use crate::error::RequestError;
 use crate::redirect;
 use crate::tenant::TenantRef;
@@ -96,6 +97,7 @@ impl TenantRef {
     /// Checks an update of the right kind, reads its metadata and encrypts its secret.
     pub(super) async fn changes(
         &self,
+        context: &Context,
         before: &Connection,
         update: ConnectionUpdate,
     ) -> Result<ConnectionChanges, RequestError> {
@@ -117,8 +119,12 @@ impl TenantRef {
             redirect::checked(&*self.settings().await?, "idpInitiatedRedirectUri", page)?;
         }
         let party = self.party(Some(before.organization));
+        let url_source = match &update.metadata {
+            Some(MetadataSource::Url(url)) if before.called_url() == Some(url) => before.url_source,
+            _ => context.authorization.principal.url_source(),
+        };
         let metadata = match update.metadata {
-            Some(source) => Some(self.0.node.read_metadata(party, source).await?),
+            Some(source) => Some(self.0.node.read_metadata(party, source, url_source).await?),
             None => None,
         };
         let changes = ConnectionChanges {
@@ -150,7 +156,7 @@ impl TenantRef {
         }
         if after.oidc().is_some() && after.issuer() != before.issuer() && !after.issuer().is_empty()
         {
-            self.check_issuer(&after).await?;
+            self.check_issuer(&Connection { url_source, ..after }).await?;
         }
         Ok(changes)
     }
@@ -159,7 +165,7 @@ impl TenantRef {
     async fn check_issuer(&self, connection: &Connection) -> Result<(), RequestError> {
         let node = &self.0.node;
         node.outbound
-            .check(connection.issuer())
+            .check(connection.issuer(), connection.url_source)
             .map_err(|problem| RequestError::field("issuer", problem))?;
         let provider = provider_of(connection, None);
         let provider = provider.ok_or_else(|| RequestError::field("issuer", "must be a URL"))?;

@@ -77,7 +77,7 @@ impl TenantRef {
                 let saml = self.new_service_provider(organization, id).await?;
                 before.protocol = Protocol::Saml(saml.into());
             }
-            let changes = self.changes(&before, update).await?;
+            let changes = self.changes(context, &before, update).await?;
             PreparedCommand::new(&CreateConnection { connection: changes.merge_into(before) })
         });
         let connection = created.await?.reply;
@@ -102,7 +102,7 @@ impl TenantRef {
                 self.features(context).await?.require(Feature::Sso)?;
             }
             update.require_kind(ConnectionKind::of(&before))?;
-            let changes = self.changes(&before, update).await?;
+            let changes = self.changes(context, &before, update).await?;
             PreparedCommand::new(&UpdateConnection { id, changes })
         });
         let connection = updated.await?.reply;
@@ -201,6 +201,7 @@ pub(super) fn provider_of(
         trusted_audiences: oidc.trusted_audiences.clone(),
         options: ConnectionOptions {
             organization: connection.organization,
+            url_source: connection.url_source,
             groups: connection.role_mapping.iter().map(|(group, _)| group.clone()).collect(),
             groups_claim: oidc.groups_claim.clone(),
             is_enabled: connection.is_enabled,

@@ -129,12 +129,13 @@ impl TenantRef {
         if name != tenant.name {
             paths.insert(0, "name".into());
         }
-        if paths.is_empty() {
+        let changes_values = !paths.is_empty();
+        if !changes_values {
             // Only the source of values may have changed: the tenant, or the deployment.
             paths = changed_paths("settings", &before, &after);
         }
         let (revision, settings) = (tenant.revision, after.to_string());
-        PreparedCommand::new(&Configure { revision, name, settings, paths })
+        PreparedCommand::new(&Configure { revision, name, settings, paths, changes_values })
     }
 
     /// If this step fails, the client repeats the request, and with it the step.

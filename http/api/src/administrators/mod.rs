@@ -11,13 +11,14 @@ use janua_http::endpoint::{Access, Endpoint, Limit, delete, get, patch, post};
 use janua_http::error::{Code, Error};
 use janua_http::fields::FieldValue;
 use janua_http::input::{Empty, Json};
-use janua_http::output::{Created, Data, Done};
+use janua_http::output::{Created, Data, DoneWith};
 use janua_http::pagination::{Filtered, ListId};
 use janua_state::capability::administrators::{Role, Update};
 
 use self::types::{
     Administrator, AdministratorFilter, AdministratorLink, Administrators,
-    InviteAdministratorRequest, InvitedAdministrator, UpdateAdministratorRequest, parse_grants,
+    InviteAdministratorRequest, InvitedAdministrator, RemovedAdministrator,
+    UpdateAdministratorRequest, parse_grants,
 };
 
 /// An `admin` manages the grants of its tenants.
@@ -87,9 +88,11 @@ async fn update(
     Ok(Data(console.update(&call.context(), update).await?.into()))
 }
 
-async fn remove(call: Call, _: Empty) -> Result<Done, Error> {
-    call.app.runtime()?.console().await?.remove(&call.context(), call.parameter(ID)?).await?;
-    Ok(Done("Administrator removed successfully"))
+async fn remove(call: Call, _: Empty) -> Result<DoneWith<RemovedAdministrator>, Error> {
+    let console = call.app.runtime()?.console().await?;
+    let remaining = console.remove(&call.context(), call.parameter(ID)?).await?;
+    let remaining = remaining.into_iter().map(Into::into).collect();
+    Ok(DoneWith("Administrator removed successfully", RemovedAdministrator { remaining }))
 }
 
 async fn link(call: Call, _: Empty) -> Result<Created<AdministratorLink>, Error> {

@@ -11,7 +11,9 @@ use janua_http::error::{Detail, Error};
 use janua_http::fields::{Email, FieldValue, RequiredName, TenantId, string};
 use janua_http::pagination::PageInfo;
 use janua_http::serialize;
-use janua_state::capability::administrators::{Account, Grant, MAX_GRANTS, RequestedGrant, Role};
+use janua_state::capability::administrators::{
+    self, Account, Grant, MAX_GRANTS, RequestedGrant, Role,
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::{Array, ArrayBuilder, Object};
@@ -177,6 +179,34 @@ pub struct AdministratorLink {
 impl From<SetupLink> for AdministratorLink {
     fn from(link: SetupLink) -> Self {
         Self { url: link.url, expires_at: link.expires }
+    }
+}
+
+/// The result of a removal. The invitations and setup links of the administrator have ended.
+#[derive(Serialize, ToSchema)]
+pub struct RemovedAdministrator {
+    /// The keys, tokens and other resources of the administrator that still work. Rotate or review them.
+    pub remaining: Vec<RemainingAccess>,
+}
+
+/// A resource whose secret or URL a removed administrator has received or chosen.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RemainingAccess {
+    #[schema(example = "default")]
+    tenant_id: String,
+    /// `api_key`, `scim_token`, `client`, `webhook` or `connection`.
+    #[serde(rename = "type")]
+    #[schema(example = "api_key")]
+    kind: String,
+    /// Id of the resource; for a SCIM token, that of its organization.
+    #[schema(example = "key_01jhmz5ajs9p9tbgc0n4d5x9xq")]
+    id: String,
+}
+
+impl From<administrators::RemainingAccess> for RemainingAccess {
+    fn from(access: administrators::RemainingAccess) -> Self {
+        Self { tenant_id: access.tenant, kind: access.kind, id: access.id }
     }
 }
 

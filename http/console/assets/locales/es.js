@@ -721,6 +721,8 @@ export default {
   'The email address is unverified. This tenant requires a verified one to sign in.': 'El correo no está verificado. Este tenant lo exige para iniciar sesión.',
   'The file has one JSON object on each line. Password hashes of most systems keep working.': 'El archivo tiene un objeto JSON por línea. Los hashes de contraseña de la mayoría de los sistemas siguen funcionando.',
   'The invitation of {email} to {organization} was revoked': 'Se revocó la invitación de {email} a {organization}',
+  'The invitations and setup links have ended. These still work; rotate or review them:':
+    'Las invitaciones y los enlaces de configuración ya no son válidos. Estos siguen funcionando; conviene rotarlos o revisarlos:',
   'The leaders were rebalanced': 'Se redistribuyeron los líderes',
   'The link expires {time}.': 'El enlace caduca {time}.',
   'The link goes to {email}. You do not see it.': 'El enlace se envía a {email}. Tú no lo ves.',

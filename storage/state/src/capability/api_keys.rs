@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, CommandType, RecordType};
 use crate::authorization::Principal;
+use crate::capability::administrators::Ending;
 use crate::capability::tenants::Tenant;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
@@ -228,10 +229,10 @@ impl ApiKey {
     }
 
     /// Writes a new key.
-    pub(super) fn create(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(super) fn create(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         self.save(context)?;
         record(context, CREATED, self.id);
-        Ok(())
+        context.record_author::<Self>(self.hash, Ending::listed("api_key", self.id))
     }
 
     fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
@@ -331,6 +332,7 @@ impl Command for Rotate {
         let end = key.expires.map_or(end, |expires| expires.min(end));
         context.put::<ApiKey>(key.hash, &ApiKey { expires: Some(end), ..key.clone() })?;
         key.hash = self.hash;
+        context.record_author::<ApiKey>(key.hash, Ending::listed("api_key", key.id))?;
         key.save(context)?;
         let usage = context.get::<Usage>(self.id)?.unwrap_or_default();
         context.put::<Usage>(self.id, &Usage { prefix: self.prefix, ..usage })?;

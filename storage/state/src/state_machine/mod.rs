@@ -99,6 +99,7 @@ fn run(
         authorization.require_within_restriction(context)?;
     }
     let reply = command_type.apply(context, &command.content)?;
+    context.require_recorded_impacts()?;
     context.update_users()?;
     context.require_entry_size()?;
     Ok(reply)

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use janua_base::ids::{ConnectionId, TenantNumber};
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
+use janua_base::url_source::UrlSource;
 use janua_saml::IdentityProvider;
 use janua_services::fair::Party;
 use janua_services::outbound::{OutboundError, Request};
@@ -64,10 +65,13 @@ impl LocalNode {
         &self,
         party: Party,
         source: MetadataSource,
+        url_source: UrlSource,
     ) -> Result<IdpMetadata, RequestError> {
         let field = source.field();
         let (xml, url) = match source {
-            MetadataSource::Url(url) => (self.download_metadata(party, &url).await?, Some(url)),
+            MetadataSource::Url(url) => {
+                (self.download_metadata(party, &url, url_source).await?, Some(url))
+            }
             MetadataSource::Xml(xml) => (xml.into_bytes(), None),
         };
         let parsed = self.saml.run(party, move || IdentityProvider::from_metadata(&xml)).await?;
@@ -89,13 +93,18 @@ impl LocalNode {
         Ok(IdpMetadata { url, entity_id, sso_url, wants_signed_requests, certificates })
     }
 
-    async fn download_metadata(&self, party: Party, url: &str) -> Result<Vec<u8>, RequestError> {
+    async fn download_metadata(
+        &self,
+        party: Party,
+        url: &str,
+        source: UrlSource,
+    ) -> Result<Vec<u8>, RequestError> {
         let invalid = |rule: &str| RequestError::field("metadataUrl", rule);
-        let url = self.outbound.check(url).map_err(invalid)?;
+        let url = self.outbound.check(url, source).map_err(invalid)?;
         let mut request = Request::default();
         *request.uri_mut() = url.as_str().parse().map_err(|_| invalid("must be a URL"))?;
         let _slot = self.outbound.slot(party).await?;
-        match self.outbound.send(request, None).await {
+        match self.outbound.send(request, source).await {
             Ok(response) if response.status() == 200 => Ok(response.into_body()),
             Ok(response) => Err(invalid(&format!("must return 200, not {}", response.status()))),
             Err(OutboundError::TooLarge(_)) => Err(invalid("must have at most 512 KiB")),
@@ -116,7 +125,8 @@ impl LocalNode {
         let Some(url) = connection.metadata().and_then(|idp| idp.url.clone()) else {
             return Ok(());
         };
-        let metadata = match self.read_metadata(party, MetadataSource::Url(url.clone())).await {
+        let source = MetadataSource::Url(url.clone());
+        let metadata = match self.read_metadata(party, source, connection.url_source).await {
             Ok(metadata) => Some(metadata),
             Err(RequestError::Rejected(..)) => None,
             Err(error) => return Err(error),

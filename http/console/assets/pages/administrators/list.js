@@ -124,6 +124,15 @@ function showLink({ url, expiresAt }) {
     <p class="hint">${fill(t('The link expires {time}.'), { time: time(expiresAt) })}</p>`;
 }
 
+/** @param {{ tenantId: string, type: string, id: string }[]} remaining */
+function showRemaining(remaining) {
+  return html`
+    <p>${t('The invitations and setup links have ended. These still work; rotate or review them:')}</p>
+    <ul>
+      ${remaining.map(({ tenantId, type, id }) => html`<li>${tenantId}: <code>${type} ${id}</code></li>`)}
+    </ul>`;
+}
+
 /** @param {Tenant} tenant */
 function invite(tenant) {
   return action({
@@ -182,6 +191,7 @@ function administratorActions(account, tenant) {
       title: t('Remove administrator'),
       isDestructive: true,
       description: t('{name} loses all listed roles at once.', { name }),
+      result: ({ remaining }) => remaining.length > 0 && showRemaining(remaining),
       success: t('Removed {name}.', { name }),
     }),
   );

@@ -30,9 +30,9 @@ class AsyncAdministrators(AsyncResource):
         body = encode(params.UpdateAdministratorRequest, fields)
         return await self._call(models.Administrator, "PATCH", f"{_PATH}/{segment(administrator_id)}", body)
 
-    async def delete(self, administrator_id: str) -> None:
-        """Delete the account of an administrator."""
-        await self._run("DELETE", f"{_PATH}/{segment(administrator_id)}")
+    async def delete(self, administrator_id: str) -> models.RemovedAdministrator:
+        """Delete the account of an administrator. The result lists the keys and tokens that remain."""
+        return await self._call(models.RemovedAdministrator, "DELETE", f"{_PATH}/{segment(administrator_id)}")
 
     async def create_link(self, administrator_id: str) -> models.AdministratorLink:
         """Create a link that replaces the login methods of an administrator."""

@@ -28,9 +28,9 @@ class Administrators(Resource):
         body = encode(params.UpdateAdministratorRequest, fields)
         return self._call(models.Administrator, "PATCH", f"{_PATH}/{segment(administrator_id)}", body)
 
-    def delete(self, administrator_id: str) -> None:
-        """Delete the account of an administrator."""
-        self._run("DELETE", f"{_PATH}/{segment(administrator_id)}")
+    def delete(self, administrator_id: str) -> models.RemovedAdministrator:
+        """Delete the account of an administrator. The result lists the keys and tokens that remain."""
+        return self._call(models.RemovedAdministrator, "DELETE", f"{_PATH}/{segment(administrator_id)}")
 
     def create_link(self, administrator_id: str) -> models.AdministratorLink:
         """Create a link that replaces the login methods of an administrator."""

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Account, Administrator, AdministratorId, CREATED, DELETED, Manager, NewLink, RequestedGrant,
-    UPDATED,
+    RoleLoss, UPDATED,
 };
 use crate::capability::organizations::InvitationLimits;
 use crate::capability::users::{self, NewUser, User};
@@ -110,7 +110,7 @@ impl Command for Update {
             manager.grant(&context.view(), &mut after, grants)?;
             if after.grants.is_empty() && !manager.is_operator() {
                 let account = manager.account(&context.view(), self.id)?;
-                after.delete(context)?;
+                after.delete(context, &before)?;
                 return Ok(Account { grants: Vec::new(), ..account });
             }
             after.replace(context, &before)?;
@@ -128,7 +128,7 @@ impl Command for Remove {
         let before = manager.find(&context.view(), self.id)?;
         let mut after = before.without_grants_of(&manager);
         if after.grants.is_empty() {
-            after.delete(context)
+            after.delete(context, &before)
         } else {
             after.replace(context, &before)
         }
@@ -163,10 +163,11 @@ impl Administrator {
     }
 
     /// Deletes an account that has no grants.
-    fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+    fn delete(&self, context: &mut ApplyContext<'_, '_>, before: &Self) -> Result<(), ApplyError> {
         self.update_operators(context)?;
         context.delete::<Administrator>(self.id);
         context.record(self.event(DELETED));
+        RoleLoss::start(context, before, self)?;
         let user = self.user(context)?;
         users::delete(context, user)
     }
@@ -181,6 +182,7 @@ impl Administrator {
             self.record_author(context.principal, &before.grants);
             self.save(context)?;
             context.record(self.event_with_grants(UPDATED).with("fields", "grants"));
+            RoleLoss::start(context, before, self)?;
         }
         Ok(())
     }

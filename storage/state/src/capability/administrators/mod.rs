@@ -4,6 +4,7 @@
 //! therefore has its sessions, passkeys and lockout. A command of the cluster records its events in the same log.
 
 mod accounts;
+mod authorship;
 mod grants;
 mod links;
 
@@ -17,6 +18,9 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub use self::accounts::{Invite, InvitedAccount, Remove, Update};
+pub use self::authorship::{
+    Authorship, AuthorshipStep, CompleteRoleLoss, EndAuthorship, Ending, RemainingAccess, RoleLoss,
+};
 pub use self::grants::{Grant, MAX_GRANTS, Manager, RequestedGrant, Role};
 pub use self::links::{IssueFirstLink, IssueLink, Link, LoginMethod, NewLink, Redeem};
 use super::passkeys::Passkey;
@@ -37,12 +41,19 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Invite>(),
         CommandType::of::<Update>(),
         CommandType::of::<Remove>(),
+        CommandType::of::<EndAuthorship>(),
+        CommandType::of::<CompleteRoleLoss>(),
         CommandType::of::<IssueLink>(),
         CommandType::of::<IssueFirstLink>(),
         CommandType::of::<Redeem>(),
         CommandType::of::<ExpireSession>(),
     ],
-    records: &[RecordType::of::<Administrator>(), RecordType::of::<Operators>()],
+    records: &[
+        RecordType::of::<Administrator>(),
+        RecordType::of::<Operators>(),
+        RecordType::of::<Authorship>(),
+        RecordType::of::<RoleLoss>(),
+    ],
     tokens: &[TokenType::of::<Link>()],
     events: &[CREATED, UPDATED, DELETED, LINK_CREATED, LINK_REDEEMED],
     ..Capability::EMPTY

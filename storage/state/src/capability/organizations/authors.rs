@@ -12,13 +12,14 @@ use super::members::OWNER;
 use super::withdrawal::{Withdrawal, notify_owners};
 use super::{Invitation, InvitationId, Member, Organization};
 use crate::authorization::Principal;
+use crate::capability::administrators::AdministratorId;
 use crate::capability::roles::Grants;
 use crate::capability::scim::ScimToken;
 use crate::capability::single_sign_on::SetupLink;
 use crate::capability::users::{Status, User};
 use crate::command::{ApplyError, Rejection};
 use crate::notice::NoticeKind;
-use crate::permission::{Permission, Permissions};
+use crate::permission::Permission;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -70,12 +71,14 @@ pub fn current(context: &ApplyContext<'_, '_>) -> Result<Option<UserId>, ApplyEr
     }
 }
 
-/// The scopes that limit everything that the principal issues: those of the secret key from which it descends.
-pub(crate) fn scopes(context: &ApplyContext<'_, '_>) -> Result<Permissions, ApplyError> {
+/// The administrator of the console who is the author of everything that the principal issues, if there is one.
+pub(crate) fn administrator(
+    context: &ApplyContext<'_, '_>,
+) -> Result<Option<AdministratorId>, ApplyError> {
     Ok(match context.principal {
-        key @ Principal::ApiKey { .. } => key.permissions(context)?,
-        Principal::SetupLink(token) => setup_link(context, token)?.scopes,
-        _ => Permissions::all(),
+        Principal::Administrator { id, .. } => Some(id),
+        Principal::SetupLink(token) => setup_link(context, token)?.administrator,
+        _ => None,
     })
 }
 

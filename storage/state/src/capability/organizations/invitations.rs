@@ -15,6 +15,7 @@ use super::{
     INVITE_ACCEPTED, INVITE_CREATED, INVITE_REVOKED, InvitationId, InvitationLimits, Member,
     MemberCounts, Organization, RoleSources, event, find, withdrawal,
 };
+use crate::capability::administrators::Ending;
 use crate::capability::email_verification;
 use crate::capability::roles::{self, RoleId};
 use crate::capability::sessions::{self, Method, NewSession, StartedSession};
@@ -196,7 +197,7 @@ impl Invitation {
     }
 
     /// Revokes the invitation, because its author has lost the authority for it.
-    pub(super) fn withdraw(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(crate) fn withdraw(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.delete::<OneTimeToken>(self.token);
         let revoked = self.event(INVITE_REVOKED, None);
         context.record(withdrawal::event(revoked, Credential::Invitation(self)));
@@ -299,6 +300,8 @@ impl Command for Invite {
             context
                 .put::<AuthoredInvitation>((organization.id, (author, invitation.id)), &entry)?;
         }
+        context
+            .record_author::<Invitation>((organization.id, invitation.id), Ending::Invitation)?;
         invitation.send(context, mail, limit)?;
         context.record(invitation.event(INVITE_CREATED, None));
         Ok(invitation)

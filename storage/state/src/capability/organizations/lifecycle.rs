@@ -11,6 +11,7 @@ use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::scim;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Command, Rejection};
+use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
 
 /// Maximum number of organizations of which one user is a member.
@@ -138,6 +139,9 @@ impl Command for Update {
             require_owner(context)?;
         }
         organization.set_server_fields(context, before.server_fields())?;
+        if organization.settings.weakens(&before.settings) {
+            context.require(Impact::WeakenRule)?;
+        }
         if organization.slug != before.slug {
             if context.contains::<SlugOwner>(&organization.slug)? {
                 return Err(Rejection::SlugTaken.into());
@@ -220,6 +224,22 @@ impl SettingsChanges {
             allowed_ip_ranges: self.allowed_ip_ranges.unwrap_or(settings.allowed_ip_ranges),
             ..settings
         }
+    }
+}
+
+impl Settings {
+    /// True if a rule may accept a request or a member that it has rejected before.
+    fn weakens(&self, before: &Self) -> bool {
+        // An empty list allows everything.
+        let widens = |new: &[String], old: &[String]| {
+            !old.is_empty() && (new.is_empty() || new.iter().any(|entry| !old.contains(entry)))
+        };
+        let timeout = |settings: &Self| settings.session_timeout.unwrap_or(u32::MAX);
+        (before.sso_required && !self.sso_required)
+            || (before.mfa_required && !self.mfa_required)
+            || timeout(self) > timeout(before)
+            || widens(&self.allowed_domains, &before.allowed_domains)
+            || widens(&self.allowed_ip_ranges, &before.allowed_ip_ranges)
     }
 }
 

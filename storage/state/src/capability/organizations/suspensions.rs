@@ -10,6 +10,7 @@ use super::{MEMBER_REACTIVATED, MEMBER_SUSPENDED, Member, event};
 use crate::capability::users::{SuspendedBy, User};
 use crate::command::ApplyError;
 use crate::event::PendingEvent;
+use crate::impact::Impact;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
@@ -32,6 +33,9 @@ impl Member {
     ) -> Result<bool, ApplyError> {
         let is_change = self.is_suspended != is_suspended;
         if is_change {
+            if !is_suspended && context.principal.is_server() {
+                context.require(Impact::LiftSuspension)?;
+            }
             Self { is_suspended, ..self.clone() }.save(context, Some(self))?;
             if !self.has_suspended_account(context)? {
                 self.record_suspension(context, is_suspended);
@@ -70,14 +74,14 @@ impl Member {
         Ok(())
     }
 
-    /// Continues the suspension of an earlier membership, unless a server adds the user.
+    /// Continues the suspension of an earlier membership, unless a server that may lift it adds the user.
     pub(super) fn resume_suspension(
         &mut self,
         context: &mut ApplyContext<'_, '_>,
-    ) -> Result<(), StorageError> {
+    ) -> Result<(), ApplyError> {
         let key = (self.user, self.organization);
         if context.contains::<RetainedSuspension>(key)? {
-            self.is_suspended = !context.principal.is_server();
+            self.is_suspended = !context.is_server_for(Impact::LiftSuspension)?;
             context.delete::<RetainedSuspension>(key);
         }
         Ok(())

@@ -31,7 +31,8 @@ const READ_AT_ONCE: usize = 100;
 const MAX_NOTIFIED_OWNERS: usize = 20;
 
 /// The notice that the directory of an organization no longer has access.
-const TOKEN_ENDED: (NoticeKind, &[Item]) = (NoticeKind::ScimTokenEnded, &[Item::ScimToken]);
+pub(crate) const TOKEN_ENDED: (NoticeKind, &[Item]) =
+    (NoticeKind::ScimTokenEnded, &[Item::ScimToken]);
 
 /// The things that a withdrawal ends. Each variant includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

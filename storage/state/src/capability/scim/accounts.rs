@@ -6,11 +6,8 @@ use super::{IndexedAttribute, Scope, UserData, authority};
 use crate::capability::email_verification;
 use crate::capability::users::{Changes, EmailOwner, NewUser, Profile, UpdateAccount, User};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::permission::Permission;
+use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
-
-/// The scope of a secret key that sets passwords and addresses.
-const WRITE_USERS: Permission = Permission::new("users:write");
 
 /// Maximum size of a directory's id that an account keeps, in bytes.
 const MAX_DIRECTORY_ID: usize = 255;
@@ -39,7 +36,7 @@ pub(super) fn create(
     data: &UserData,
 ) -> Result<Profile, ApplyError> {
     if data.password.is_some() {
-        authority::require_scope(context, &WRITE_USERS)?;
+        context.require(Impact::SetCredentials)?;
     }
     let user = NewUser {
         email_verified: authority::owns_domain(context, scope, email)?,
@@ -102,7 +99,7 @@ pub(super) fn update(
         password.clone_from(&data.password);
     }
     if (email.is_some() || password.is_some())
-        && data.drops(authority::require_scope(context, &WRITE_USERS))?
+        && data.drops(context.require(Impact::SetCredentials))?
     {
         (email, password) = (None, None);
     }

@@ -15,6 +15,7 @@ use crate::capability::organizations::Member;
 use crate::capability::roles;
 use crate::capability::users::{SuspendedBy, User};
 use crate::command::{ApplyError, Rejection};
+use crate::impact::Impact;
 use crate::permission::Permission;
 use crate::state_machine::ApplyContext;
 
@@ -39,17 +40,23 @@ pub(super) fn owns_domain(
 }
 
 /// The author of the suspensions that the principal causes.
-pub(super) fn suspender(context: &ApplyContext<'_, '_>, scope: Scope) -> SuspendedBy {
-    match scope {
-        Scope::Organization(id) if !context.principal.is_server() => SuspendedBy::ScimClient(id),
-        _ => SuspendedBy::Server,
+pub(super) fn suspender(
+    context: &ApplyContext<'_, '_>,
+    scope: Scope,
+) -> Result<SuspendedBy, ApplyError> {
+    match (context.principal, scope) {
+        _ if context.is_server_for(Impact::LiftSuspension)? => Ok(SuspendedBy::Server),
+        (Principal::ApiKey { key, .. }, _) => Ok(SuspendedBy::ApiKey(key)),
+        (_, Scope::Organization(id)) => Ok(SuspendedBy::ScimClient(id)),
+        (_, Scope::Tenant) => Err(Rejection::InsufficientPermissions.into()),
     }
 }
 
 /// True if the principal may delete an account or change its address. A directory would otherwise evade the suspension
 /// by a server: it could create another account with the address.
 pub(super) fn may_release_address(context: &ApplyContext<'_, '_>, account: &User) -> bool {
-    context.principal.is_server() || !account.suspended_by.contains(&SuspendedBy::Server)
+    context.principal.is_server()
+        || account.suspended_by.iter().all(|author| matches!(author, SuspendedBy::ScimClient(_)))
 }
 
 /// True if the principal is an owner, the token of an owner, or a server.
@@ -75,19 +82,6 @@ pub(super) fn require_removable(
     }
     roles::require_grantable(context, organization, [], &[REMOVE_MEMBERS].into_iter().collect())?;
     roles::require_grantable(context, organization, member.roles(), &member.permissions)
-}
-
-/// Rejects an effect that the scopes of a secret key do not cover. A token has the scopes of the key that issued it.
-pub(super) fn require_scope(
-    context: &ApplyContext<'_, '_>,
-    scope: &Permission,
-) -> Result<(), ApplyError> {
-    match context.principal {
-        Principal::ScimClient { token } if !find_token(context, token)?.scopes.covers(scope) => {
-            Err(Rejection::MissingPermission(scope.clone()).into())
-        }
-        principal => principal.require_scope(context, scope),
-    }
 }
 
 /// The member on whose behalf the principal acts; `None` for a server and for its tokens.

@@ -20,7 +20,7 @@ pub(super) fn set_active(
         Scope::Organization(organization) => context.get::<Member>((organization, user))?,
         Scope::Tenant => None,
     };
-    let author = authority::suspender(context, scope);
+    let author = authority::suspender(context, scope)?;
     let is_managed = authority::reaches_account(context, scope, &account.profile.email)?;
     let mut is_change = false;
     if let Some(member) = member.filter(|_| is_active || !is_managed) {

@@ -7,6 +7,7 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::TOKEN_REVOKED;
+use crate::capability::administrators::Ending;
 use crate::capability::api_keys;
 use crate::capability::organizations::{self, Credential, Feature, Member, withdrawal};
 use crate::capability::roles::Grants;
@@ -190,10 +191,16 @@ impl Command for IssueToken {
                 replaced_until = Some(expires);
             }
         }
-        let scopes = organizations::authors::scopes(context)?;
+        let scopes = context.scopes()?;
         let author = organizations::authors::current(context)?;
         let token = ScimToken { organization, author, scopes, expires: None };
         context.put::<ScimToken>(self.token, &token)?;
+        let ending = if context.principal.is_server() {
+            Ending::listed("scim_token", organization)
+        } else {
+            Ending::ScimToken(organization, self.token)
+        };
+        context.record_author::<ScimToken>(self.token, ending)?;
         let replaced = present.map(|present| present.current).filter(|_| replaced_until.is_some());
         let created = context.now;
         let current = CurrentScimToken { current: self.token, replaced, created };

@@ -11,12 +11,10 @@ use super::{DirectoryState, Scope, accounts, authority, group_members, roles};
 use crate::capability::organizations::{Feature, Member};
 use crate::capability::users::{Delete, EndSessions, Profile, Status, UPDATED, User};
 use crate::command::{ApplyError, Command, Rejection};
-use crate::permission::Permission;
+use crate::impact::Impact;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
-
-const DELETE_USERS: Permission = Permission::new("users:delete");
 
 /// The resource of a user, as the directory has sent it. Members whom no directory has changed have none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -284,7 +282,7 @@ pub(super) fn delete(
         authority::require_removable(context, member)?;
     }
     if deletes_account {
-        authority::require_scope(context, &DELETE_USERS)?;
+        context.require(Impact::DeleteAccount)?;
     }
     if let Some(member) = member {
         member.end(context)?;

@@ -7,6 +7,7 @@ use super::group_members::{self, Pace};
 use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, users};
 use crate::capability::organizations::Feature;
 use crate::command::{ApplyError, Command, Reply};
+use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
 
 /// A change of one resource. `expected` is the version from which the change was computed.
@@ -113,6 +114,7 @@ impl Change {
                 Ok(*id.as_bytes())
             }
             Self::DeleteUser { id, expected } => {
+                context.require(Impact::Delete)?;
                 users::delete(context, scope, id, expected)?;
                 Ok(*id.as_bytes())
             }
@@ -124,6 +126,7 @@ impl Change {
                 Ok(*id.as_bytes())
             }
             Self::DeleteGroup { id, expected } => {
+                context.require(Impact::Delete)?;
                 groups::delete(context, scope, id, expected)?;
                 Ok(*id.as_bytes())
             }

@@ -8,12 +8,9 @@ use janua_base::timestamp::Timestamp;
 use crate::authorization::{Authorization, Principal};
 use crate::capability::organizations;
 use crate::command::{ApplyError, Rejection};
-use crate::permission::Permission;
+use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
-
-/// The scope of a secret key that can sign in as users.
-const WRITE_USERS: Permission = Permission::new("users:write");
 
 /// Kind of a change of single sign-on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,7 +31,7 @@ pub(super) fn require_authority(
     let principal = context.principal;
     match principal {
         _ if principal.is_server() && change == SetupChange::Other => Ok(()),
-        _ if principal.is_server() => principal.require_scope(context, &WRITE_USERS),
+        _ if principal.is_server() => context.require(Impact::RouteLogins),
         _ if change == SetupChange::TrustedDomain => Err(Rejection::ServerRequired.into()),
         Principal::SetupLink(_) => Ok(()),
         _ => organizations::require_owner(context),

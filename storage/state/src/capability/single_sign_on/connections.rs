@@ -5,6 +5,7 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
+use janua_base::url_source::UrlSource;
 use serde::{Deserialize, Serialize};
 
 use super::authority::{SetupChange, require_authority};
@@ -13,6 +14,7 @@ use super::{
     Protocol, TestLogin, saml,
 };
 use crate::authorization::Principal;
+use crate::capability::administrators::Ending;
 use crate::capability::organizations::{self, Feature, Member, Withdrawal};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::capability::scim::Remapping;
@@ -37,6 +39,8 @@ pub struct Connection {
     pub organization: OrganizationId,
     /// The member who has chosen the issuer or its metadata; `None` if a server did.
     pub author: Option<UserId>,
+    /// The source of the issuer, or of the URL of the metadata.
+    pub url_source: UrlSource,
     pub protocol: Protocol,
     /// The role of members who join by their first login or by SCIM.
     pub default_role: RoleId,
@@ -103,6 +107,7 @@ impl Connection {
             id,
             organization,
             author: None,
+            url_source: UrlSource::Stranger,
             protocol: Protocol::Oidc(OidcSettings::default()),
             default_role: BASIC_ROLE,
             role_mapping: Vec::new(),
@@ -144,6 +149,7 @@ impl Connection {
         if self.is_enabled && !self.is_complete() {
             return Err(Rejection::InvalidInput.into());
         }
+        context.record_author::<ConnectionOwner>(self.id, Ending::listed("connection", self.id))?;
         context.put::<ConnectionOwner>(self.id, &ConnectionOwner(self.organization))?;
         Ok(self.put(context)?)
     }
@@ -224,8 +230,9 @@ impl Command for CreateConnection {
             return Err(Rejection::TooMany.into());
         }
         let author = organizations::authors::current(context)?;
+        let (url_source, created) = (context.principal.url_source(), context.now);
         let connection =
-            Connection { organization, author, created: context.now, ..self.connection };
+            Connection { organization, author, url_source, created, ..self.connection };
         connection.require_roles(context, None)?;
         connection.save(context)?;
         context.record(connection.event(CONNECTION_CREATED));
@@ -249,6 +256,9 @@ impl Command for UpdateConnection {
         // Anybody can write metadata with a known entity id. Its keys decide who can sign in.
         if has_other_issuer || connection.metadata() != before.metadata() {
             connection.author = organizations::authors::current(context)?;
+        }
+        if connection.called_url() != before.called_url() {
+            connection.url_source = context.principal.url_source();
         }
         let has_other_keys = connection
             .metadata()

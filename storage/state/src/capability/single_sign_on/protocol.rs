@@ -86,6 +86,11 @@ impl Connection {
         }
     }
 
+    /// The URL from which the node reads the documents of the provider, if there is one.
+    pub fn called_url(&self) -> Option<&String> {
+        self.oidc().map(|oidc| &oidc.issuer).or_else(|| self.metadata()?.url.as_ref())
+    }
+
     /// The client id at the provider. It is empty for SAML, whose service provider never changes.
     pub fn client_id(&self) -> &str {
         self.oidc().map_or("", |oidc| &oidc.client_id)

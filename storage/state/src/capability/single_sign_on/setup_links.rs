@@ -13,6 +13,7 @@ use super::{
     TestLogin, TestResult,
 };
 use crate::authorization::{Authorization, Principal};
+use crate::capability::administrators::{AdministratorId, Ending};
 use crate::capability::organizations::{
     self, Credential, Feature, Features, InvitationLimits, withdrawal,
 };
@@ -42,6 +43,8 @@ pub struct SetupLink {
     pub organization: OrganizationId,
     /// The member who created the link; `None` if a server did.
     pub author: Option<UserId>,
+    /// The administrator of the console who created the link, if one did.
+    pub administrator: Option<AdministratorId>,
     /// The scopes of the secret key that created the link; all scopes if none did.
     pub scopes: Permissions,
     /// Hash of the token in the link.
@@ -185,8 +188,10 @@ impl Command for CreateSetupLink {
         let payload = SetupToken { organization, connection, email };
         let expires = OneTimeToken::issue(context, self.token, &payload, self.ttl_ms)?;
         let author = organizations::authors::current(context)?;
-        let scopes = organizations::authors::scopes(context)?;
-        let link = SetupLink { organization, author, scopes, token: self.token, expires };
+        let administrator = organizations::authors::administrator(context)?;
+        let (scopes, token) = (context.scopes()?, self.token);
+        let link = SetupLink { organization, author, administrator, scopes, token, expires };
+        context.record_author::<SetupLink>((organization, token), Ending::SetupLink)?;
         context.put::<SetupLink>((organization, self.token), &link)?;
         if let Some((email, mail)) = self.mail {
             self.limit.take(context, organization, &email)?;

@@ -4,12 +4,31 @@ use serde::{Deserialize, Serialize};
 
 use super::Tenant;
 use crate::command::{ApplyError, Command, Rejection};
-use crate::permission::Permission;
+use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
 
-/// The fields of a provider that select whose claims about an address are accepted.
-const TRUST_FIELDS: [&str; 5] =
-    ["issuer", "clientId", "requireNonce", "trustEmail", "trustedAudiences"];
+/// The settings and sections that have no influence on where logins, tokens and codes go.
+///
+/// Decision: a setting that is missing here needs `users:write`, so that a new one is safe by default.
+const WITHOUT_ROUTING: &[&str] = &[
+    "allowedOrigins",
+    "applicationUrl",
+    "branding",
+    "hideExistingAccounts",
+    "lockout",
+    "magicLinkSignup",
+    "mail",
+    "openidProvider.offlineTtl",
+    "organizations",
+    "passwords",
+    "registration",
+    "requireVerifiedEmail",
+    "tokens.accessTtl",
+    "tokens.sessionTtl",
+    "tokens.signingAlgorithm",
+    "tokens.slidingSession",
+    "webauthn.rpName",
+];
 
 /// Replaces name and settings, if their revision is still the one that the proposer has validated.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +41,8 @@ pub struct Configure {
     pub settings: String,
     /// The changed paths, such as `settings.redirectUrls`. Without any, nothing is written.
     pub paths: Vec<String>,
+    /// False if only the source of the values changes: the tenant, or the deployment.
+    pub changes_values: bool,
 }
 
 impl Command for Configure {
@@ -36,8 +57,10 @@ impl Command for Configure {
         if self.paths.is_empty() {
             return Ok(());
         }
-        for scope in self.paths.iter().filter_map(|path| further_scope(path)) {
-            context.principal.require_scope(context, &scope)?;
+        if self.changes_values {
+            for setting in self.paths.iter().filter_map(|path| path.strip_prefix("settings.")) {
+                context.require(impact_of(setting))?;
+            }
         }
         let (name, settings, revision) = (self.name, self.settings, self.revision + 1);
         let tenant = Tenant { name, settings, revision, ..tenant };
@@ -45,14 +68,14 @@ impl Command for Configure {
     }
 }
 
-/// The scope that a change needs besides `tenant:write`.
-///
-/// Invariant: a scope covers its effect. A trusted provider signs in as any user, and a short retention removes the
-/// record of all actions.
-fn further_scope(path: &str) -> Option<Permission> {
-    let provider = path.strip_prefix("settings.oauth.").and_then(|rest| rest.split_once('.'));
-    if provider.is_some_and(|(_, field)| TRUST_FIELDS.contains(&field)) {
-        return Some(Permission::new("users:write"));
+/// The impact of a changed setting. Each one may weaken a rule.
+fn impact_of(setting: &str) -> Impact {
+    let section = setting.split_once('.').map_or(setting, |(section, _)| section);
+    if setting == "auditRetentionDays" {
+        Impact::ChangeRetention
+    } else if WITHOUT_ROUTING.contains(&setting) || WITHOUT_ROUTING.contains(&section) {
+        Impact::WeakenRule
+    } else {
+        Impact::RouteLogins
     }
-    (path == "settings.auditRetentionDays").then_some(Permission::ALL)
 }

@@ -28,12 +28,10 @@ use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::upstream::Identity;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::PendingEvent;
-use crate::permission::Permission;
+use crate::impact::Impact;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
-
-const WRITE_MEMBERS: Permission = Permission::new("members:write");
 
 /// Time for which no import restores a deleted account.
 const DELETION_TTL: Duration = Duration::from_secs(365 * 24 * 3600);
@@ -206,7 +204,7 @@ impl ImportedUser {
 
     fn import(self, context: &mut ApplyContext<'_, '_>) -> Result<ImportOutcome, ApplyError> {
         if !self.organizations.is_empty() {
-            context.principal.require_scope(context, &WRITE_MEMBERS)?;
+            context.require(Impact::AddMembers)?;
         }
         let holder = context.view().user_by_email(&self.email)?;
         let is_taken =

@@ -1,8 +1,8 @@
 //! Suspension of accounts.
 //!
-//! Invariant: a suspension belongs to its author. A directory ends only its own; a server ends all.
+//! Invariant: a suspension belongs to its author. A directory ends only its own; a server with `users:support` ends all.
 
-use janua_base::ids::OrganizationId;
+use janua_base::ids::{ApiKeyId, OrganizationId};
 use serde::{Deserialize, Serialize};
 
 use super::{REACTIVATED, SUSPENDED, Status, UPDATED, User};
@@ -10,16 +10,19 @@ use crate::capability::organizations::{suspensions, withdrawal};
 use crate::capability::sessions::{self, EndReason};
 use crate::command::ApplyError;
 use crate::event::PendingEvent;
+use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 
 /// The author of a suspension.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum SuspendedBy {
-    /// A server of the tenant.
+    /// A server that may end all suspensions.
     Server,
     /// The directory of the organization that managed the user.
     ScimClient(OrganizationId),
+    /// A secret key that may end only its own suspensions.
+    ApiKey(ApiKeyId),
 }
 
 /// Suspends an account. The caller saves the user.
@@ -53,6 +56,10 @@ pub(crate) fn reactivate(
     author: SuspendedBy,
 ) -> Result<(), ApplyError> {
     let before = user.suspended_by.clone();
+    let is_own = |other: &SuspendedBy| *other == author && author != SuspendedBy::Server;
+    if context.principal.is_server() && !before.iter().all(is_own) {
+        context.require(Impact::LiftSuspension)?;
+    }
     user.suspended_by.retain(|other| author != SuspendedBy::Server && *other != author);
     if user.suspended_by.is_empty() && user.status != Status::Active {
         user.status = Status::Active;

@@ -2,8 +2,9 @@
 
 use super::*;
 use crate::capability::administrators::{
-    AdministratorId, ExpireSession, Invite, IssueFirstLink, IssueLink, LoginMethod, NewLink,
-    Redeem, Remove, RequestedGrant, Role, Update,
+    AdministratorId, CompleteRoleLoss, EndAuthorship, Ending, ExpireSession, Invite,
+    IssueFirstLink, IssueLink, LoginMethod, NewLink, Redeem, Remove, RequestedGrant, Role,
+    RoleLoss, Update,
 };
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
@@ -17,7 +18,12 @@ fn link(number: u8) -> NewLink {
 }
 
 fn operator(number: u8) -> Principal {
-    Principal::Administrator { id: id(number), session: session(number), role: Role::Operator }
+    Principal::Administrator {
+        id: id(number),
+        session: session(number),
+        role: Role::Operator,
+        has_recent_login: true,
+    }
 }
 
 impl World {
@@ -105,4 +111,41 @@ fn an_idle_session_ends_for_good() {
     world.pass(HOUR);
     assert_eq!(world.propose_for(CONSOLE, expire(HOUR)), Ok(true));
     assert_eq!(world.propose_for(CONSOLE, expire(DAY)), Ok(true));
+}
+
+#[test]
+fn the_loss_of_a_role_is_recorded_until_the_tenants_have_followed_it() {
+    let mut world = World::new();
+    for number in [1, 2] {
+        world.invite_operator(number);
+        world.redeem(number).expect("a session");
+    }
+    world.administer(operator(1), Remove { id: id(2) }).expect("a removal");
+    let losses = |world: &World| View::new(&world.records, CONSOLE).list::<RoleLoss>(()).unwrap();
+    let loss = losses(&world).pop().expect("a loss");
+    assert!(loss.concerns(TenantNumber::DEFAULT));
+    let complete = CompleteRoleLoss { administrator: id(2), sequence: loss.sequence };
+    world.administer(Principal::System, complete).expect("a completion");
+    assert!(losses(&world).is_empty());
+}
+
+#[test]
+fn the_end_of_an_authorship_takes_steps_and_spares_what_a_later_role_has_issued() {
+    let mut world = World::new();
+    for number in 1..=250 {
+        world.register(number).expect("a user");
+        world.change(|context| {
+            context.principal = operator(1);
+            context.record_author::<User>(user(number), Ending::listed("user", number))
+        });
+    }
+    for (until, expected) in [(None, 250), (Some(Timestamp(1)), 0)] {
+        let tenants = vec![(TENANT, until)];
+        let first = world.propose(EndAuthorship { administrator: id(1), tenants, after: None });
+        let first = first.expect("a step");
+        assert!(!first.next.tenants.is_empty());
+        let last = world.propose(first.next).expect("a step");
+        assert!(last.next.tenants.is_empty());
+        assert_eq!(first.remaining.len() + last.remaining.len(), expected);
+    }
 }

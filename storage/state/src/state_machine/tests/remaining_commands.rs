@@ -92,7 +92,8 @@ fn changes_of_tenants_have_events() {
     let create =
         tenants::Create { tenant, signing_key: key(1), api_keys: Vec::new(), replace: false };
     let (name, paths) = ("Acme Ltd".into(), vec!["name".into()]);
-    let configure = Configure { revision: 1, name, settings: "{}".into(), paths };
+    let configure =
+        Configure { revision: 1, name, settings: "{}".into(), paths, changes_values: true };
     let mut world = World::new();
     world.must_all([
         request(Principal::System, &create),

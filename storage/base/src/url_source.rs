@@ -1,0 +1,14 @@
+//! The source of a URL that a node calls.
+
+use serde::{Deserialize, Serialize};
+
+/// The party that has set a URL. A URL in a fetched document has the source of the document's URL.
+///
+/// Invariant: only a URL that a server has set reaches `webhooks.allowed_networks`. Each outgoing call names its source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum UrlSource {
+    /// A secret key, an administrator of the console, or the operator.
+    Server,
+    /// A member of an organization, the holder of a setup link, or a self-registered client.
+    Stranger,
+}

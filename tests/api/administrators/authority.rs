@@ -1,0 +1,105 @@
+//! The authority of an administrator ends with the age of the login, and with the role.
+
+use super::*;
+
+async fn create_organization(node: &Node) -> String {
+    let body = json!({ "name": "Acme" });
+    let created = answer(node.server(Method::POST, "/organizations").json(&body)).await;
+    format!("/organizations/{}", created.expect_ok(201).text_of("id"))
+}
+
+#[tokio::test]
+async fn an_old_login_deletes_nothing_by_a_bulk_request() {
+    let node = Node::with("console.fresh", "1ms").start().await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let group =
+        json!({ "schemas": ["urn:ietf:params:scim:schemas:core:2.0:Group"], "displayName": "IT" });
+    let group = ada.send(Method::POST, "/scim/v2/Groups", group).await;
+    let group: Value = serde_json::from_str(&group.text).unwrap();
+    let user = format!("/Users/{}", node.register("alice").await.id);
+    for path in [user, format!("/Groups/{}", group["id"].as_str().unwrap())] {
+        let bulk = json!({
+            "schemas": ["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],
+            "Operations": [{ "method": "DELETE", "path": path }],
+        });
+        let refused = ada.send(Method::POST, "/scim/v2/Bulk", bulk).await;
+        assert!(refused.text.contains("recent login"), "{}", refused.text);
+        assert_eq!(ada.get(&format!("/scim/v2{path}")).await.status, 200);
+    }
+}
+
+#[tokio::test]
+async fn an_old_login_tightens_the_rules_of_an_organization_and_weakens_none() {
+    let node = Node::with("console.fresh", "1ms").start().await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let acme = create_organization(&node).await;
+    for (rule, strict, weak) in [
+        ("mfaRequired", json!(true), json!(false)),
+        ("ssoRequired", json!(true), json!(false)),
+        ("sessionTimeout", json!(3600), json!(7200)),
+        ("sessionTimeout", json!(3600), json!(null)),
+        ("allowedDomains", json!(["acme.example"]), json!([])),
+        ("allowedIpRanges", json!(["10.0.0.0/8"]), json!(["10.0.0.0/8", "192.0.2.0/24"])),
+    ] {
+        let set =
+            |value: Value| ada.send(Method::PATCH, &acme, json!({ "settings": { rule: value } }));
+        set(strict).await.expect_ok(200);
+        set(weak).await.expect_error(403, "reauthentication_required");
+    }
+}
+
+/// Invites an address, and returns the path of a new setup link.
+async fn issue(administrator: &Administrator, organization: &str, email: &str) -> String {
+    let invitation = json!({ "email": email, "role": "admin" });
+    administrator
+        .send(Method::POST, &format!("{organization}/invites"), invitation)
+        .await
+        .expect_ok(201);
+    let link =
+        administrator.send(Method::POST, &format!("{organization}/setup-links"), json!({})).await;
+    let url: url::Url = link.expect_ok(201).text_of("url").parse().unwrap();
+    url[url::Position::BeforePath..].to_owned()
+}
+
+#[tokio::test]
+async fn the_loss_of_a_role_ends_invitations_and_setup_links_for_good() {
+    let node = Node::start().await;
+    let operator = Administrator::with_role(&node, "operator").await;
+    let acme = create_organization(&node).await;
+    let other_link = issue(&operator, &acme, "kept@example.com").await;
+    for role in ["admin", "operator"] {
+        let ada = Administrator::with_role(&node, role).await;
+        let link = issue(&ada, &acme, &format!("{role}@example.com")).await;
+        for next in ["support", "admin"] {
+            let grants = json!({ "grants": [grant(next, "default")] });
+            operator.send(Method::PATCH, &ada.path(), grants).await.expect_ok(200);
+        }
+        assert!(Visitor::open(&node, &link).await.page.status >= 400);
+    }
+    assert_eq!(Visitor::open(&node, &other_link).await.page.status, 200);
+    let invitations = operator.get(&format!("{acme}/invites")).await;
+    assert_eq!(column(&invitations, "invites", "email"), ["kept@example.com"]);
+}
+
+#[tokio::test]
+async fn a_removal_ends_the_tokens_of_setup_links_and_lists_the_others() {
+    let node = Node::start().await;
+    let operator = Administrator::with_role(&node, "operator").await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let (acme, bank) = (create_organization(&node).await, create_organization(&node).await);
+    let link = issue(&ada, &acme, "ada@home.example").await;
+    Visitor::open(&node, &link).await.submit("/ui/setup", &[("action", "issue-scim-token")]).await;
+    ada.send(Method::POST, &format!("{bank}/scim/token"), json!({})).await.expect_ok(201);
+    let key = json!({ "name": "Server", "type": "secret", "scopes": ["*"] });
+    let key = ada.send(Method::POST, "/api-keys", key).await.expect_ok(201).text_of("id");
+    let has_token = async |organization: &str| {
+        operator.get(&format!("{organization}/scim")).await.data()["tokenIssuedAt"].is_string()
+    };
+    assert!(has_token(&acme).await);
+
+    let removed = operator.delete(&ada.path()).await.expect_ok(200);
+    assert_eq!(column(&removed, "remaining", "type"), ["api_key", "scim_token"]);
+    assert_eq!(column(&removed, "remaining", "id")[0], key);
+    assert!(Visitor::open(&node, &link).await.page.status >= 400);
+    assert!(!has_token(&acme).await && has_token(&bank).await);
+}
