@@ -285,6 +285,7 @@ impl LocalNode {
             seed: self.clock.random(),
             mail_channel: self.mail.channel(),
             default_self_service: self.default_self_service(),
+            account_changes: self.account_changes,
             origin: context.origin(),
             authorization: context.authorization.clone(),
             idempotency_keys: Vec::new(),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use janua_state::capability::organizations::Feature;
+use janua_state::capability::organizations::quota::DEFAULT_QUOTA;
 use janua_state::capability::passwords::LockoutPolicy;
 use janua_state::capability::tenants::Algorithm;
 use serde::{Deserialize, Serialize};
@@ -37,6 +38,8 @@ pub enum Registration {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Organizations {
+    /// Maximum size of the records of an organization without a quota of its own, in bytes.
+    pub storage_quota: u64,
     /// The parties that may create an organization.
     pub creation: Creation,
     /// The features that members of every organization may set up.
@@ -45,7 +48,11 @@ pub struct Organizations {
 
 impl Default for Organizations {
     fn default() -> Self {
-        Self { creation: Creation::Anyone, self_service: vec![Feature::Webhooks] }
+        Self {
+            storage_quota: DEFAULT_QUOTA,
+            creation: Creation::Anyone,
+            self_service: vec![Feature::Webhooks],
+        }
     }
 }
 

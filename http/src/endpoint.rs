@@ -356,10 +356,9 @@ impl Endpoint {
         }
         if self.access.selects_organization() {
             codes.extend(IN_ORGANIZATION);
+            codes.extend(self.changes().then_some(Code::QuotaExceeded));
         }
-        if self.needs_recent_login {
-            codes.push(Code::ReauthenticationRequired);
-        }
+        codes.extend(self.needs_recent_login.then_some(Code::ReauthenticationRequired));
         codes.extend(&self.errors);
         codes.sort_unstable_by_key(|code| (code.status(), code.as_str()));
         codes.dedup();

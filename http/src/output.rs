@@ -11,6 +11,7 @@ use utoipa::openapi::{RefOr, ResponseBuilder};
 use crate::error::Error;
 use crate::fields::string;
 use crate::input::{Schemas, reference};
+use crate::serialize::StoredObjectFormatter;
 use crate::stream::Body;
 
 /// An HTTP response.
@@ -212,7 +213,8 @@ fn uncached(status: StatusCode, mut response: Response) -> Response {
 /// Creates a 200 response with a value as JSON, without the envelope.
 pub fn json(value: &impl Serialize) -> Result<Response, Error> {
     let mut body = Vec::with_capacity(512);
-    serde_json::to_writer(&mut body, value).map_err(serialization_error)?;
+    let mut json = serde_json::Serializer::with_formatter(&mut body, StoredObjectFormatter);
+    value.serialize(&mut json).map_err(serialization_error)?;
     Ok(json_response(body))
 }
 

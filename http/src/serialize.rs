@@ -31,8 +31,22 @@ pub fn optional_secret<S: Serializer>(secret: &Option<Secret>, json: S) -> Resul
     secret.as_ref().map(Secret::expose).serialize(json)
 }
 
-/// Serializes a JSON object that is stored as text.
+/// Serializes a JSON object that is stored as text. It needs the formatter of [`crate::output::json`].
+///
+/// Decision: the text was valid when it was stored, and is copied unread. Parsing 16 KiB costs more than a session check.
 pub fn object<S: Serializer>(text: &str, json: S) -> Result<S::Ok, S::Error> {
-    let value: serde_json::Value = serde_json::from_str(text).map_err(serde::ser::Error::custom)?;
-    value.serialize(json)
+    json.serialize_bytes(text.as_bytes())
+}
+
+/// Compact JSON in which bytes are the text of an [`object`].
+pub(crate) struct StoredObjectFormatter;
+
+impl serde_json::ser::Formatter for StoredObjectFormatter {
+    fn write_byte_array<W: ?Sized + std::io::Write>(
+        &mut self,
+        writer: &mut W,
+        text: &[u8],
+    ) -> std::io::Result<()> {
+        writer.write_all(text)
+    }
 }

@@ -50,6 +50,23 @@ async fn the_headers_count_down() {
 }
 
 #[tokio::test]
+async fn a_used_budget_of_changes_blocks_no_server_and_no_new_password() {
+    let node = Node::with("limits.account_changes", "2/day").start().await;
+    let alice = node.register("alice").await;
+    for name in ["One", "Two"] {
+        alice.session.creates_organization(name).await;
+    }
+    let refused = alice.session.post("/organizations", json!({ "name": "Three" })).await;
+    let refused = refused.expect_error(429, "rate_limit_exceeded");
+    assert_eq!(refused.header("x-ratelimit-bucket"), "account_changes");
+    let rename = node.server(Method::PATCH, &format!("/users/{}", alice.id));
+    answer(rename.json(&json!({ "firstName": "Al" }))).await.expect_ok(200);
+    let change = json!({ "currentPassword": PASSWORD, "newPassword": "Another-river-77!" });
+    alice.session.post("/users/me/change-password", change).await.expect_ok(200);
+    alice.session.post("/auth/logout", json!({})).await.expect_ok(200);
+}
+
+#[tokio::test]
 async fn parallel_requests_are_counted_exactly() {
     let node = Node::with("limits.api", "20/day").start().await;
     let alice = node.register("alice").await;

@@ -166,6 +166,9 @@ async fn of_organizations() -> Vec<(u16, String)> {
     ];
     node.configure(json!({ "organizations": { "selfService": [] } })).await;
     found.push(met(alice.session.post(&format!("{path}/scim/token"), json!({})).await));
+    let quota = node.server(Method::PATCH, &path).json(&json!({ "storageQuota": 1 }));
+    answer(quota).await.expect_ok(200);
+    found.push(met(alice.session.post(&invites, json!({ "email": bob.email })).await));
     for (setting, value) in
         [("allowedDomains", json!(["acme.example"])), ("allowedIpRanges", json!(["192.0.2.0/24"]))]
     {

@@ -11,6 +11,7 @@ mod layout;
 mod links;
 mod members;
 mod readme;
+mod records;
 mod reference;
 mod requirements;
 mod tenants;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use http::{HeaderMap, HeaderValue, Request};
 use http_body_util::BodyExt;
 use janua_base::ids::{OrganizationId, TenantNumber};
+use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use janua_http::app::Listener;
 use janua_http::pipeline;
@@ -50,6 +51,7 @@ impl TestServer {
             domain: None,
             logo: None,
             plan: "free".into(),
+            storage_quota: None,
             subscription_status: "active".into(),
             external_id: None,
             metadata: "{}".into(),
@@ -66,6 +68,7 @@ impl TestServer {
             seed: [number as u8; 32],
             mail_channel: Channel::Mail,
             default_self_service: Default::default(),
+            account_changes: Rate::OFF,
             origin: Origin::default(),
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),

@@ -81,6 +81,8 @@ const BEYOND: &[(&str, &str)] = &[
     (".data.webhooks[0].lastSuccessAt", "as for one webhook"),
     (".data.webhooks[0].failingSince", "as for one webhook"),
     (".data.names", "the names for the ids in events"),
+    (".data.storageQuota", "a server sets it for an organization"),
+    (".data.storageUsed", "the use of that quota"),
     (".data.externalId", "a server sets it for an organization"),
     (".data.metadata is not in", "a server sets it for an organization"),
     (".data.maxMembers", "a server sets it for an organization"),

@@ -12,7 +12,7 @@ use crate::program;
 
 /// Default settings of tests. Password hashing is fast. Limits are active but high, unless a test
 /// sets them. Organizations have all features.
-const TEST_SETTINGS: [(&str, &str); 14] = [
+const TEST_SETTINGS: [(&str, &str); 15] = [
     ("http.listen", "127.0.0.1:0"),
     ("http.shutdown_delay", "0"),
     ("cluster.listen", "127.0.0.1:0"),
@@ -21,6 +21,7 @@ const TEST_SETTINGS: [(&str, &str); 14] = [
     ("tenancy.organization_self_service", "sso,scim,webhooks"),
     ("limits.authentication", "1000000/min"),
     ("limits.api", "1000000/hour"),
+    ("limits.account_changes", "1000000/hour"),
     ("limits.console", "1000000/hour"),
     ("limits.password_reset", "1000000/hour"),
     ("limits.email_verification", "1000000/hour"),

@@ -54,6 +54,8 @@ pub struct Options {
     pub outbound: OutboundSettings,
     /// Limit for the codes that one phone number receives.
     pub phone_rate: Rate,
+    /// Budget of the changes of one account.
+    pub account_changes: Rate,
     /// The actors of extensions, with their own configuration.
     pub extensions: Vec<ExtensionFactory>,
     /// Path of a geolocation database in MaxMind's format.
@@ -87,6 +89,7 @@ impl Default for Options {
             breaches: "https://api.pwnedpasswords.com/range".into(),
             outbound: OutboundSettings::default(),
             phone_rate: Rate::new(5, Duration::from_secs(3600)),
+            account_changes: Rate::new(2000, Duration::from_secs(24 * 3600)),
             extensions: Vec::new(),
             geoip: None,
             dns: None,

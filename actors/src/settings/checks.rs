@@ -1,6 +1,7 @@
 //! Validation of a tenant's settings.
 
 use janua_services::outbound::is_web_url;
+use janua_state::capability::organizations::quota::MAX_QUOTA;
 use url::Url;
 
 use super::branding::check_link;
@@ -34,6 +35,12 @@ impl Settings {
         }
         within("settings.passwords.minLength", self.passwords.min_length.into(), 8, 256)?;
         within("settings.passwords.minScore", self.passwords.min_score.into(), 0, 4)?;
+        within(
+            "settings.organizations.storageQuota",
+            self.organizations.storage_quota,
+            0,
+            MAX_QUOTA,
+        )?;
         within("settings.lockout.attempts", self.lockout.attempts.into(), 0, 1000)?;
         within("settings.lockout.window", self.lockout.window, 1, YEAR)?;
         within("settings.lockout.duration", self.lockout.duration, 1, YEAR)?;

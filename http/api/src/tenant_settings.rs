@@ -7,6 +7,7 @@ use janua_actors::settings::{MAX_ACCESS_TTL, Settings, UpstreamProvider};
 use janua_http::error::{Detail, Error};
 use janua_http::fields;
 use janua_state::capability::organizations::Feature;
+use janua_state::capability::organizations::quota::MAX_QUOTA;
 use serde_json::{Map, Value};
 use utoipa::openapi::schema::{AdditionalProperties, SchemaType, Type};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema};
@@ -86,6 +87,7 @@ fn bounds(at: &str) -> (u64, u64) {
     match at {
         "tokens.accessTtl" => (10, MAX_ACCESS_TTL),
         "tokens.sessionTtl" => (10, YEAR),
+        "organizations.storageQuota" => (0, MAX_QUOTA),
         "passwords.minLength" => (8, 256),
         "passwords.minScore" => (0, 4),
         "lockout.attempts" => (0, 1000),

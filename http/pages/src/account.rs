@@ -59,6 +59,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::SsoRequired,
                 Code::EmailDomainNotAllowed,
                 Code::MemberLimitReached,
+                Code::QuotaExceeded,
             ]),
     ];
     endpoints.extend(profile::endpoints());

@@ -53,6 +53,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 Code::EmailAlreadyExists,
                 Code::EmailDomainNotAllowed,
                 Code::MemberLimitReached,
+                Code::QuotaExceeded,
             ]),
     ]
 }

@@ -46,7 +46,11 @@ pub fn endpoints() -> Vec<Endpoint> {
         get(HOSTED_PAGE, Access::Public, Limit::Authentication, receive_callback)
             .describes("Hosted page: come back from a provider")
             .consumes_token()
-            .errors(&[Code::InsufficientPermissions, Code::MemberLimitReached]),
+            .errors(&[
+                Code::InsufficientPermissions,
+                Code::MemberLimitReached,
+                Code::QuotaExceeded,
+            ]),
         get(LINK, Access::Session, Limit::Api, show)
             .describes("Hosted page: whether to link a provider to the account"),
         post(LINK, Access::Session, Limit::Api, link)
@@ -227,8 +231,9 @@ async fn linked(page: &mut Page, call: &Call) -> Result<Raw, Error> {
 
 /// Shows the page for a failed login through a provider, with the reason.
 fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
-    if error == Code::MemberLimitReached.as_str() {
-        return Err(Code::MemberLimitReached.into());
+    let limits = [Code::MemberLimitReached, Code::QuotaExceeded];
+    if let Some(code) = limits.into_iter().find(|code| code.as_str() == error) {
+        return Err(code.into());
     }
     if error != Code::AccountLinkRequired.as_str() {
         page.frame.flow.provider = None;

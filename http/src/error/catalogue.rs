@@ -8,7 +8,7 @@ use std::borrow::Cow;
 
 use http::StatusCode as S;
 use janua_state::command::Rejection;
-use janua_state::state_machine::MAX_CHANGES;
+use janua_state::state_machine::{MAX_CHANGES, MAX_READ_BYTES, MAX_REPLY_BYTES};
 
 use super::code::{Row, Sample, catalogue, row};
 
@@ -144,6 +144,12 @@ catalogue! {
         .form(None,
             "The organization has its maximum number of members. Ask its administrator.",
             "La organización tiene su número máximo de miembros. Pregunta a quien la administra.");
+    /// The records of the organization would exceed its storage quota.
+    QuotaExceeded(QuotaExceeded) = row(S::CONFLICT, "quota_exceeded",
+        "The organization has used its storage quota; delete some of its data, or raise storageQuota")
+        .form(None,
+            "The organization has used all its storage. Ask its administrator.",
+            "La organización ha agotado su almacenamiento. Pregunta a quien la administra.");
     /// Another organization has the external id.
     ExternalIdTaken(ExternalIdTaken) = row(S::CONFLICT, "external_id_taken",
         "Another organization has this externalId; find it with GET /organizations?externalId=");
@@ -193,7 +199,7 @@ catalogue! {
     PreconditionFailed(PreconditionFailed) = row(S::PRECONDITION_FAILED, "precondition_failed",
         "The resource has changed; read it again");
     /// The body, or the number of changes that it causes, exceeds the limit.
-    PayloadTooLarge(TooManyChanges) = row(S::PAYLOAD_TOO_LARGE, "payload_too_large",
+    PayloadTooLarge(TooManyChanges, TooManyBytes) = row(S::PAYLOAD_TOO_LARGE, "payload_too_large",
         "The body is too large");
     /// The endpoint does not support the media type of the body.
     UnsupportedMediaType() = row(S::UNSUPPORTED_MEDIA_TYPE, "unsupported_media_type",
@@ -263,6 +269,12 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             let limit = format!("A request changes at most {MAX_CHANGES} records and events");
             return Some(format!("{limit}; send the changes in several requests").into());
         }
+        Rejection::TooManyBytes => {
+            let (read, reply) = (MAX_READ_BYTES >> 20, MAX_REPLY_BYTES >> 20);
+            let limit =
+                format!("A change reads at most {read} MiB and returns at most {reply} MiB");
+            return Some(format!("{limit}; send smaller requests").into());
+        }
         Rejection::TooMany => "The maximum number is reached; remove another one first",
         Rejection::PredefinedPermission => "Every tenant has this permission; it cannot be changed",
         Rejection::RoleNotFound => "The organization has no such role; see GET /roles",
@@ -280,7 +292,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::OwnerRequired => "Only an owner of the organization or a server may do this",
         Rejection::ServerFields => {
-            "Only a server sets externalId, metadata, features and maxMembers; omit them, or send a secret key and no access token"
+            "Only a server sets externalId, metadata, features, storageQuota and maxMembers; omit them, or send a secret key and no access token"
         }
         Rejection::ServerRequired => {
             "Only a server may do this; send a secret key as X-API-Key, and no access token"

@@ -213,6 +213,7 @@ sections! {
         invitations: Rate,
         api: Rate,
         console: Rate,
+        account_changes: Rate,
         scim: Rate,
         oauth: Rate,
         webhook_delivery: Rate,

@@ -129,6 +129,7 @@ pub fn actor_options(config: &Config) -> Result<Actors, Error> {
         fresh_for: config.sessions.fresh.0,
         outbound: outbound(config)?,
         phone_rate: config.limits.phone_verification,
+        account_changes: config.limits.account_changes,
         extensions: crate::actors(extension_options(config)),
         geoip: config.geoip.database.clone(),
         dns: config.dns.server,

@@ -9,6 +9,8 @@ type Member = types.Member & { roles: string[]; directPermissions: string[] };
 type Group = { displayName: string; externalId: string | null; addedMembers?: string[]; removedMembers?: string[] };
 type Fields = { fields?: string };
 type Reason = { reason?: string };
+/** `omittedFields` names the values above 2 KiB that the object lacks. */
+type Common = { id: string; omittedFields?: string[] };
 
 /** `data.object` by the name of its event. `docs/behaviour/events.md` describes the objects. */
 export interface EventObjects {
@@ -61,6 +63,6 @@ export interface EventObjects {
 export type JanuaEvent<T extends EventType | 'webhook.test' = EventType | 'webhook.test'> = T extends unknown
   ? Omit<Envelope, 'type' | 'data'> & {
       type: T;
-      data: { object: { id: string } & (T extends keyof EventObjects ? EventObjects[T] : Record<string, unknown>) };
+      data: { object: Common & (T extends keyof EventObjects ? EventObjects[T] : Record<string, unknown>) };
     }
   : never;

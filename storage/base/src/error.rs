@@ -10,6 +10,9 @@ pub enum StorageError {
     /// The disk is full, read-only, or fsync has failed.
     #[error("storage failed: {0}")]
     Io(String),
+    /// A command has read more than its transaction permits. `apply` turns this error into a rejection.
+    #[error("a command has read too many bytes")]
+    ReadLimit,
     /// Data written by a newer version of the program.
     #[error("{what} has version {found}, this program reads up to {known}")]
     Newer {

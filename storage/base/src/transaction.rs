@@ -4,6 +4,7 @@
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::error::StorageError;
 use crate::records::{Records, Visit};
@@ -28,12 +29,22 @@ pub struct Transaction<'a> {
     records: &'a dyn Records,
     accepted: Changes,
     pending: Changes,
+    /// The size of the values that the current command has read. It is the same on every node.
+    read_bytes: AtomicUsize,
+    /// The size beyond which reads fail.
+    pub max_read_bytes: usize,
 }
 
 impl<'a> Transaction<'a> {
     /// Creates an empty overlay on `records`.
     pub fn new(records: &'a dyn Records) -> Self {
-        Self { records, accepted: Changes::default(), pending: Changes::default() }
+        Self {
+            records,
+            accepted: Changes::default(),
+            pending: Changes::default(),
+            read_bytes: AtomicUsize::new(0),
+            max_read_bytes: usize::MAX,
+        }
     }
 
     /// Writes an encoded record.
@@ -44,6 +55,33 @@ impl<'a> Transaction<'a> {
     /// The number of changes of the current command.
     pub fn changes(&self) -> usize {
         self.pending.writes.len()
+    }
+
+    /// The keys that the current command has changed, with their new values.
+    pub fn writes(&self) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
+        self.pending.writes.iter().map(|(key, value)| (key.as_slice(), value.as_deref()))
+    }
+
+    /// The value of a key before the current command.
+    pub fn previous(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        self.accepted.writes.get(key).cloned().map_or_else(|| self.records.get(key), Ok)
+    }
+
+    /// Starts the count of read bytes for a new command.
+    pub fn reset_read_bytes(&mut self) {
+        *self.read_bytes.get_mut() = 0;
+    }
+
+    /// The size of the values that the current command has read.
+    pub fn read_bytes(&self) -> usize {
+        self.read_bytes.load(Ordering::Relaxed)
+    }
+
+    /// Only one thread uses a transaction, so the addition need not be atomic.
+    fn count_read(&self, bytes: usize) -> Result<(), StorageError> {
+        let total = self.read_bytes().saturating_add(bytes);
+        self.read_bytes.store(total, Ordering::Relaxed);
+        if total > self.max_read_bytes { Err(StorageError::ReadLimit) } else { Ok(()) }
     }
 
     /// Removes a record, if there is one.
@@ -80,10 +118,12 @@ impl<'a> Transaction<'a> {
 
 impl Records for Transaction<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        match self.overlaid(key) {
-            Some(value) => Ok(value.clone()),
-            None => self.records.get(key),
-        }
+        let value = match self.overlaid(key) {
+            Some(value) => value.clone(),
+            None => self.records.get(key)?,
+        };
+        self.count_read(value.as_ref().map_or(0, Vec::len))?;
+        Ok(value)
     }
 
     fn scan(
@@ -92,6 +132,11 @@ impl Records for Transaction<'_> {
         after: Option<&[u8]>,
         visit: Visit<'_>,
     ) -> Result<(), StorageError> {
+        let mut counted = Ok(());
+        let mut visit = |key: &[u8], value: &[u8]| {
+            counted = self.count_read(key.len() + value.len());
+            if counted.is_ok() { visit(key, value) } else { ControlFlow::Break(()) }
+        };
         let mut written: BTreeMap<&[u8], Option<&[u8]>> = BTreeMap::new();
         for overlay in [&self.accepted.writes, &self.pending.writes] {
             let keys =
@@ -128,7 +173,7 @@ impl Records for Transaction<'_> {
                 flow = visit(key, content);
             }
         }
-        Ok(())
+        counted
     }
 }
 

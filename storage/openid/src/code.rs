@@ -7,7 +7,7 @@ use janua_base::pkce::{Challenge, Proof};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::sessions::EndReason;
-use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
@@ -65,6 +65,7 @@ pub struct IssueCode {
 
 impl Command for IssueCode {
     const NAME: &'static str = "openid.issue_code";
+    const CHARGE: Charge = Charge::Separate;
     const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 

@@ -12,7 +12,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::capability::organizations::access::{self, SessionRequest};
 use janua_state::capability::organizations::{Member, Organization, Timeouts};
 use janua_state::capability::sessions::{EndReason, Session};
-use janua_state::command::{ApplyError, Command, Reply};
+use janua_state::command::{ApplyError, Charge, Command, Reply};
 use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
@@ -346,6 +346,7 @@ pub struct RevokeFamily {
 
 impl Command for RevokeFamily {
     const NAME: &'static str = "openid.revoke_family";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -7,7 +7,7 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::audit::Snapshot;
 use janua_state::capability::users::User;
-use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::event::{EventType, PendingEvent};
 use janua_state::pagination::{Page, PageRequest};
 use janua_state::record::{Bound, Record};
@@ -257,6 +257,7 @@ pub struct RevokeGrant {
 
 impl Command for RevokeGrant {
     const NAME: &'static str = "openid.revoke_grant";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

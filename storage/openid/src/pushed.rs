@@ -5,7 +5,7 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
@@ -86,6 +86,7 @@ impl Command for Push {
 
 impl Command for OpenPushed {
     const NAME: &'static str = "openid.open_pushed";
+    const CHARGE: Charge = Charge::Separate;
     const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 

@@ -7,6 +7,7 @@ use futures::FutureExt;
 use janua_base::codec;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::rate::Rate;
 use janua_engine::Unavailable;
 use janua_engine::link::Control;
 use janua_state::authorization::Principal;
@@ -103,6 +104,7 @@ impl Inner {
             seed,
             mail_channel: Channel::Mail,
             default_self_service: Default::default(),
+            account_changes: Rate::OFF,
             origin: Origin::default(),
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),

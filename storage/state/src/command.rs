@@ -6,6 +6,7 @@ use janua_base::codec;
 use janua_base::encryption::Encrypted;
 use janua_base::error::StorageError;
 use janua_base::ids::{TenantNumber, UserId};
+use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use janua_base::version::OLDEST;
 use serde::de::DeserializeOwned;
@@ -31,12 +32,27 @@ pub trait Command: Serialize + DeserializeOwned {
     /// True if a restricted session may propose the command outside its organization.
     const ALLOWS_RESTRICTED_SESSION: bool = false;
 
+    /// The budget in which the command counts, unless a server proposes it.
+    const CHARGE: Charge = Charge::Shared;
+
     /// The result of an accepted command.
     type Reply: Reply;
 
     /// Changes the records: a pure function of the command and the records. Time, ids and randomness are
     /// part of the command. After a release it never changes, because nodes replay old entries.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Self::Reply, ApplyError>;
+}
+
+/// The way in which [budgets](crate::budget) and the storage quota apply to a command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Charge {
+    /// The command counts in the common budget of its payer. The quota may reject it.
+    Shared,
+    /// The command belongs to a login, or protects an account, and can be repeated at will. It has a budget of its own.
+    /// The quota rejects it only if it adds a member.
+    Separate,
+    /// No limit rejects the command. It only ends or continues things that another command has paid for.
+    Exempt,
 }
 
 /// The result of an accepted command.
@@ -117,6 +133,8 @@ pub struct Proposal {
     pub mail_channel: Channel,
     /// The proposer's `tenancy.organization_self_service`. `apply` reads no configuration.
     pub default_self_service: Features,
+    /// The setting `limits.account_changes` of the proposer.
+    pub account_changes: Rate,
     /// Address and program of the client, for events.
     pub origin: Origin,
     /// The principal, and the permission that it needs.
@@ -208,6 +226,10 @@ pub enum Rejection {
     TooMany,
     /// The command must be atomic, and changes more records and events than one log entry may.
     TooManyChanges,
+    /// The command reads or returns more bytes than one log entry may.
+    TooManyBytes,
+    /// The records of the organization would exceed its storage quota.
+    QuotaExceeded,
     /// Another tenant or organization has this id or slug.
     SlugTaken,
     /// Fields are missing, malformed or out of range.

@@ -112,7 +112,7 @@ impl Command for RemoveExpired {
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Vec<bool>, ApplyError> {
         let mut removed = Vec::with_capacity(self.entries.len());
         for (at, key) in self.entries {
-            if context.cost() >= MAX_COST {
+            if context.cost() >= MAX_COST || !context.has_room() {
                 break;
             }
             removed.push(remove(context, at, &key)?);

@@ -2,6 +2,7 @@
 //! `state_machine::apply` is a pure function of a proposal and the records. This crate performs no I/O.
 
 pub mod authorization;
+pub mod budget;
 pub mod capability;
 pub mod command;
 pub mod effect;

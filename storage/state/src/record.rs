@@ -5,7 +5,7 @@
 
 use janua_base::codec;
 use janua_base::error::StorageError;
-use janua_base::ids::TenantNumber;
+use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_base::key_part::KeyPart;
 use janua_base::timestamp::Timestamp;
 use serde::Serialize;
@@ -39,6 +39,13 @@ pub enum Bound {
     Step,
     /// A record lists an expiring record of any type, and ends at its time.
     Index,
+}
+
+/// The part of an organization's storage quota that one record takes.
+#[derive(Debug, Clone, Copy)]
+pub struct QuotaShare {
+    pub organization: OrganizationId,
+    pub bytes: usize,
 }
 
 /// A type of record.
@@ -76,6 +83,13 @@ pub trait Record: Serialize + DeserializeOwned {
     /// Decodes the content of an earlier version.
     fn decode_previous(version: u8, _content: &[u8]) -> Result<Self, StorageError> {
         Err(codec::newer("a record", version, Self::VERSION))
+    }
+
+    /// The share of an encoded record with [`Bound::Quota`]. By default, its key begins with the organization.
+    fn quota_share(key: &[u8], value: &[u8]) -> Result<Option<QuotaShare>, StorageError> {
+        let organization = rest_of(key).first_chunk().copied().map(OrganizationId::from_bytes);
+        Ok(organization
+            .map(|organization| QuotaShare { organization, bytes: key.len() + value.len() }))
     }
 
     /// Time from which the record may be removed.

@@ -28,6 +28,11 @@ impl<'a> View<'a> {
         value.map(|value| record::decode(&value)).transpose()
     }
 
+    /// True if there is a record with this key.
+    pub fn contains<R: Record>(&self, key: R::Key<'_>) -> Result<bool, StorageError> {
+        Ok(self.records.get(&record::key::<R>(self.tenant, key))?.is_some())
+    }
+
     /// Reads all records whose keys begin with these parts, in the order of their keys.
     pub fn list<R: Record>(&self, parts: impl KeyPart) -> Result<Vec<R>, StorageError> {
         let mut found = Vec::new();

@@ -8,12 +8,12 @@ use janua_base::url_source::UrlSource;
 use janua_state::capability::administrators::Ending;
 use janua_state::capability::audit::Snapshot;
 use janua_state::capability::organizations::{self, Feature, Member, Withdrawal};
-use janua_state::command::{ApplyError, Command, Rejection, Reply};
+use janua_state::command::{ApplyError, Charge, Command, Rejection, Reply};
 use janua_state::event::{Event, PendingEvent};
 use janua_state::event_type::{EventType, matches};
 use janua_state::impact::Impact;
 use janua_state::notice::Item;
-use janua_state::record::{self, Bound, Record};
+use janua_state::record::{self, Bound, QuotaShare, Record};
 use janua_state::state_machine::ApplyContext;
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
@@ -65,6 +65,11 @@ impl Record for Webhook {
     const KIND: u8 = 90;
     const BOUND: Bound = Bound::Quota;
     type Key<'a> = WebhookId;
+
+    fn quota_share(key: &[u8], value: &[u8]) -> Result<Option<QuotaShare>, StorageError> {
+        let (owner, bytes) = (record::decode::<Self>(value)?.organization, key.len() + value.len());
+        Ok(owner.map(|organization| QuotaShare { organization, bytes }))
+    }
 }
 
 impl Reply for Webhook {
@@ -327,6 +332,9 @@ impl Command for Update {
     type Reply = Webhook;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
+        if self.changes == (Changes { is_active: Some(false), ..Changes::default() }) {
+            context.charge = Charge::Separate;
+        }
         let mut webhook = Webhook::managed(context, self.id)?;
         let disabled = Webhook { is_active: false, ..webhook.clone() };
         let Changes { url, events, description, secret, headers, is_active, ordering } =
@@ -375,6 +383,7 @@ impl Command for Update {
 
 impl Command for RotateSecret {
     const NAME: &'static str = "webhooks.rotate_secret";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = Webhook;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
@@ -391,6 +400,7 @@ impl Command for RotateSecret {
 
 impl Command for Delete {
     const NAME: &'static str = "webhooks.delete";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -290,3 +290,18 @@ fn the_first_proof_of_the_only_member_disables_the_webhooks_of_former_members() 
 fn everything_that_was_ever_written_is_read_and_written_alike() {
     golden::check(golden::formats([&CAPABILITY]));
 }
+
+#[test]
+fn failed_deliveries_beyond_the_budget_of_an_organization_switch_its_webhook_off() {
+    let mut world = new_world();
+    world.found_organization(&[]);
+    world.account_changes = "10/day".parse().expect("a rate");
+    world.act(acting(1), create(HOOK)).expect("a webhook");
+    let day = organizations::quota::DEFAULT_QUOTA as usize;
+    world.change(|context| Ok(janua_state::budget::take_reports(context, org(1), day - 10_000)?));
+    for number in 0..100 {
+        world.report(at(100), vec![delivery(number, START, DeliveryState::Dead)]);
+    }
+    assert!((1..50).contains(&world.count::<FailedDelivery>()));
+    assert!(!world.webhook().is_active);
+}

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use janua_base::encryption::Key;
 use janua_base::ids::{TenantId, TenantNumber};
+use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_state::authorization::Principal;
@@ -115,6 +116,7 @@ fn export() -> String {
             seed: [number as u8; 32],
             mail_channel: Channel::Mail,
             default_self_service: Default::default(),
+            account_changes: Rate::OFF,
             origin: Origin { ip_address: Some("192.0.2.1".into()), user_agent: Some(agent.into()) },
             authorization: Principal::Anonymous.into(),
             idempotency_keys: Vec::new(),

@@ -47,6 +47,7 @@ pub fn shipped() -> Setup {
         .as_shipped()
         .with("limits.authentication", "4000000000/hour")
         .with("limits.api", "4000000000/hour")
+        .with("limits.account_changes", "4000000000/hour")
         .with("http.max_connections_per_address", 100_000)
         .with("log.level", "warn")
 }

@@ -3,6 +3,7 @@
 mod audit_names;
 mod lookups;
 mod permissions;
+mod storage;
 mod tenant;
 mod user_lists;
 mod user_support;

@@ -4,7 +4,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
 use janua_openid_state::{Client, scopes};
 use janua_state::capability::organizations::access::{self, SessionRequest};
-use janua_state::capability::organizations::{self, Admission, Organization, SlugOwner};
+use janua_state::capability::organizations::{Admission, Organization, SlugOwner};
 use janua_state::capability::users::User;
 use janua_state::command::{ApplyError, Rejection};
 use janua_state::view::View;
@@ -32,8 +32,9 @@ pub(super) fn select(
         let organization = view.get::<Organization>(id)?.ok_or_else(no_member)?;
         return apply_rules(view, organization, user, session, true);
     }
-    let memberships = view.organizations_of(user.profile.id)?;
-    if let Some((default, _)) = organizations::select(&memberships, session.session.organization) {
+    if let Some(id) = view.default_organization(user.profile.id, session.session.organization)?
+        && let Some(default) = view.get::<Organization>(id)?
+    {
         // Invariant: an owner cannot keep a guest from a client that has no use for the organization.
         let is_used = request.access.has(scopes::ORGANIZATION);
         if !is_used && !view.manages(default.id, &user.profile.email)? {
@@ -41,12 +42,16 @@ pub(super) fn select(
                 && access::authorize(view, default.id, session, None).is_ok();
             return Ok(Selection::Done(has_groups.then(|| Box::new(default.clone()))));
         }
-        return apply_rules(view, default.clone(), user, session, false);
+        return apply_rules(view, default, user, session, false);
     }
+    if !request.access.has(scopes::ORGANIZATION) {
+        return Ok(Selection::Done(None));
+    }
+    let memberships = view.organizations_of(user.profile.id)?;
     let visible =
         memberships.into_iter().filter(|(_, member)| member.admission != Admission::Hidden);
     let choices: Vec<_> = visible.map(|(organization, _)| organization).collect();
-    if request.access.has(scopes::ORGANIZATION) && !choices.is_empty() {
+    if !choices.is_empty() {
         return Ok(Selection::Needs(Step::SelectOrganization(choices)));
     }
     Ok(Selection::Done(None))

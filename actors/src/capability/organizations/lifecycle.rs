@@ -39,6 +39,8 @@ pub struct NewOrganization {
     /// Name of its subscription plan. Only that of a server applies, like the status.
     pub plan: Option<String>,
     pub subscription_status: Option<String>,
+    /// Maximum size of its records in bytes.
+    pub storage_quota: Option<u64>,
     /// Id in the tenant's application.
     pub external_id: Option<String>,
     /// A JSON object in text form.
@@ -76,6 +78,7 @@ impl TenantRef {
                 .subscription_status
                 .filter(|_| is_server)
                 .unwrap_or_else(|| SUBSCRIPTION_STATUS.into()),
+            storage_quota: new.storage_quota,
             external_id: new.external_id,
             metadata: new.metadata.unwrap_or_else(|| "{}".into()),
             features: new.features,

@@ -8,6 +8,7 @@ mod search;
 mod selection;
 
 use janua_base::error::StorageError;
+use janua_state::capability::organizations::quota::StorageLevel;
 use janua_state::capability::organizations::{Member, Organization};
 use janua_state::capability::roles::RoleId;
 use janua_state::permission::Permission;
@@ -25,6 +26,7 @@ pub struct OrganizationInfo {
     pub organization: Organization,
     /// The number of its members.
     pub member_count: u32,
+    pub storage: StorageLevel,
     /// The membership of the caller; `None` for a server.
     pub membership: Option<MembershipInfo>,
 }
@@ -45,7 +47,8 @@ impl OrganizationInfo {
         membership: Option<MembershipInfo>,
     ) -> Result<Self, StorageError> {
         let member_count = view.member_counts(organization.id)?.total;
-        Ok(Self { organization, member_count, membership })
+        let storage = view.storage_of(organization.id)?.unwrap_or_default();
+        Ok(Self { organization, member_count, storage, membership })
     }
 }
 

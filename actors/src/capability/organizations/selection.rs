@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
+use janua_state::capability::organizations::Organization;
 use janua_state::capability::organizations::access::{self, SessionRequest};
-use janua_state::capability::organizations::{Organization, select};
 use janua_state::capability::sessions::SelectOrganization;
 use janua_state::command::Rejection;
 use janua_state::permission::Permission;
@@ -41,10 +41,9 @@ impl SessionCaller {
         let id = match named.or(self.active.restriction) {
             Some(id) => id,
             None => {
-                let memberships = view.organizations_of(self.user())?;
-                match select(&memberships, self.active.session.organization) {
-                    Some((selected, _)) => selected.id,
-                    None if memberships.is_empty() => {
+                match view.default_organization(self.user(), self.active.session.organization)? {
+                    Some(id) => id,
+                    None if view.rules_of(self.user())?.is_empty() => {
                         return Err(Rejection::OrganizationNotFound.into());
                     }
                     None => return Err(RequestError::missing(SELECTOR)),

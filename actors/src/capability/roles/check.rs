@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use janua_base::ids::{OrganizationId, UserId};
-use janua_state::capability::organizations::{Member, Organization, access, select};
+use janua_state::capability::organizations::{Member, Organization, access};
 use janua_state::capability::roles::Source;
 use janua_state::capability::users::{Status, User};
 use janua_state::command::Rejection;
@@ -145,11 +145,10 @@ fn only_membership(
     user: UserId,
     caller: Option<&SessionCaller>,
 ) -> Result<Option<Member>, RequestError> {
-    let memberships = view.rules_of(user)?;
     let selected = caller.and_then(|caller| caller.active.session.organization);
-    match select(&memberships, selected) {
-        Some((_, member)) => Ok(Some(member.clone())),
-        None if memberships.is_empty() => Ok(None),
+    match view.default_organization(user, selected)? {
+        Some(id) => Ok(view.get::<Member>((id, user))?),
+        None if view.rules_of(user)?.is_empty() => Ok(None),
         None => Err(RequestError::missing(SELECTOR)),
     }
 }

@@ -2,6 +2,7 @@
 
 use janua_base::email::EmailAddress;
 use janua_base::ids::ConnectionId;
+use janua_state::capability::organizations::Organization;
 
 use crate::error::RequestError;
 use crate::runtime::SessionCaller;
@@ -40,7 +41,8 @@ impl TenantRef {
     ) -> Result<Option<Discovery>, RequestError> {
         let records = self.0.shard.read().await?;
         let view = self.0.view(&records);
-        let Some(organization) = view.organization_by_address(email.as_str())? else {
+        let Some(id) = view.organization_by_address(email.as_str())? else { return Ok(None) };
+        let Some(organization) = view.get::<Organization>(id)? else {
             return Ok(None);
         };
         let connections = view.connections_of(organization.id)?;

@@ -65,6 +65,7 @@ pub(super) fn invitation_endpoints() -> Vec<Endpoint> {
                 Code::EmailAlreadyExists,
                 Code::MemberAlreadyExists,
                 Code::MemberLimitReached,
+                Code::QuotaExceeded,
                 Code::EmailDomainNotAllowed,
             ]),
     ]

@@ -204,7 +204,7 @@ pub struct OrganizationSummary {
 
 impl From<OrganizationInfo> for OrganizationSummary {
     fn from(info: OrganizationInfo) -> Self {
-        let OrganizationInfo { organization, member_count, membership } = info;
+        let OrganizationInfo { organization, member_count, membership, .. } = info;
         let (role, permissions) = membership.map(|one| (one.role.name(), one.permissions)).unzip();
         Self {
             server_fields: ServerFields::of(&organization),
@@ -283,6 +283,12 @@ pub struct Organization {
     member_count: u32,
     #[schema(example = "active")]
     subscription_status: String,
+    /// Maximum size of the organization's records in bytes: its own quota, or the default of the tenant.
+    #[schema(example = 33_554_432)]
+    storage_quota: u64,
+    /// Size of its records in bytes.
+    #[schema(example = 18_200)]
+    storage_used: u64,
     #[serde(flatten)]
     server_fields: ServerFields,
 }
@@ -336,7 +342,7 @@ pub struct OrganizationSettings {
 
 impl From<OrganizationInfo> for Organization {
     fn from(info: OrganizationInfo) -> Self {
-        let OrganizationInfo { organization, member_count, .. } = info;
+        let OrganizationInfo { organization, member_count, storage, .. } = info;
         let settings = organization.settings.clone();
         Self {
             server_fields: ServerFields::of(&organization),
@@ -356,6 +362,8 @@ impl From<OrganizationInfo> for Organization {
             created_at: organization.created,
             member_count,
             subscription_status: organization.subscription_status,
+            storage_quota: storage.quota,
+            storage_used: storage.used,
         }
     }
 }

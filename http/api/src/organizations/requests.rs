@@ -8,6 +8,7 @@ use janua_http::fields::{
     RequiredName, Slug,
 };
 use janua_http::json;
+use janua_state::capability::organizations::quota::MAX_QUOTA;
 use janua_state::capability::organizations::{Changes, Settings, SettingsChanges};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -43,6 +44,10 @@ pub struct CreateOrganizationRequest {
     /// Status of the subscription. It is ignored unless a server sends it.
     #[garde(dive)]
     subscription_status: Option<Name>,
+    /// Maximum size of the organization's records in bytes. Only a server sets it.
+    #[garde(inner(range(max = MAX_QUOTA)))]
+    #[schema(example = 33_554_432, maximum = 9007199254740991_u64)]
+    storage_quota: Option<u64>,
     /// Id in the tenant's application, unique in the tenant. Only a server sets it.
     #[garde(dive)]
     external_id: Option<ExternalId>,
@@ -82,6 +87,11 @@ pub struct UpdateOrganizationRequest {
     /// Status of the subscription. It is ignored unless a server sends it.
     #[garde(dive)]
     subscription_status: Option<Name>,
+    /// Maximum size of the organization's records in bytes; `null` for the default of the tenant. Only a server changes it.
+    #[serde(default, deserialize_with = "json::nullable")]
+    #[garde(inner(inner(range(max = MAX_QUOTA))))]
+    #[schema(example = 33_554_432, value_type = Option<u64>, maximum = 9007199254740991_u64)]
+    storage_quota: Option<Option<u64>>,
     /// Id in the tenant's application, unique in the tenant. Only a server changes it.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(dive)]
@@ -159,6 +169,7 @@ impl TryFrom<CreateOrganizationRequest> for NewOrganization {
             logo: body.logo.value()?,
             plan: body.plan.value()?,
             subscription_status: body.subscription_status.value()?,
+            storage_quota: body.storage_quota,
             external_id: body.external_id.value()?,
             metadata: body.metadata.value()?,
             features: body.features.map(features::from_list).unwrap_or_default(),
@@ -180,6 +191,7 @@ impl TryFrom<UpdateOrganizationRequest> for Changes {
             logo: body.logo.value()?,
             plan: body.plan.value()?,
             subscription_status: body.subscription_status.value()?,
+            storage_quota: body.storage_quota,
             external_id: body.external_id.value()?,
             metadata: body.metadata.value()?,
             features: body.features.map(features::from_list),

@@ -27,7 +27,9 @@ pub fn response(error: Error) -> Response {
 pub fn body(error: &Error) -> Value {
     let detail = match error.code() {
         // SCIM has no type for this conflict. The code distinguishes it from an existing user.
-        code @ Code::MemberLimitReached => format!("{}: {}", code.as_str(), error.in_one_line()),
+        code @ (Code::MemberLimitReached | Code::QuotaExceeded) => {
+            format!("{}: {}", code.as_str(), error.in_one_line())
+        }
         _ => error.in_one_line(),
     };
     let mut body = json!({

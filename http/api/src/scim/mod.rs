@@ -55,6 +55,7 @@ const CHANGE: &[Code] = &[
     Code::EmailAlreadyExists,
     Code::MemberAlreadyExists,
     Code::MemberLimitReached,
+    Code::QuotaExceeded,
     Code::LastOwner,
     Code::PreconditionFailed,
     Code::ResourceNotFound,

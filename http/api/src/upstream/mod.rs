@@ -45,6 +45,7 @@ const LOGIN_ERRORS: &[Code] = &[
     Code::EmailRequired,
     Code::EmailDomainNotAllowed,
     Code::MemberLimitReached,
+    Code::QuotaExceeded,
 ];
 
 /// The endpoints for identity providers.

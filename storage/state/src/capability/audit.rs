@@ -42,7 +42,8 @@ use self::canonical::Form;
 use self::index::{AddressEntry, ListBounds, ListEntry};
 use self::retention::Retention;
 use self::tree::MerkleNode;
-use super::{Capability, RecordType, statistics};
+use super::{Capability, RecordType, statistics, users};
+use crate::authorization::Principal;
 use crate::effect::Topic;
 use crate::event::{Detail, Event, Origin, PendingEvent, Personal};
 use crate::event_type::{EventType, Resource};
@@ -159,7 +160,9 @@ fn link(
     let kept =
         |value: &Option<String>| value.clone().filter(|_| pending.has_origin).map(Personal::Kept);
     let audience = audience::of(context, pending)?;
-    let mut snapshot = resources::read(&context.view(), pending, context.now)?;
+    let snapshot = resources::read(&context.view(), pending, context.now)?;
+    let is_trusted = |field: &str| is_of_server(context.principal, pending, field);
+    let mut snapshot = snapshot.map(|snapshot| snapshot.without_large_values(is_trusted));
     if let Some(snapshot) = &mut snapshot {
         snapshot.restrictions = audience::restrictions(context, pending, &audience)?;
     }
@@ -186,6 +189,16 @@ fn link(
     }
     event.hash = chain_hash(&head.hash, &event);
     Ok(event)
+}
+
+/// True if a server is responsible for the copy of a field in an event. Users write their `metadata` themselves, and
+/// anybody can start a background step.
+fn is_of_server(principal: Principal, event: &PendingEvent, field: &str) -> bool {
+    let is_of_user = field == "metadata"
+        && event.event_type.resource == Some(Resource::User)
+        && event.event_type != users::CREATED
+        && !event.text("fields").unwrap_or_default().split(',').any(|changed| changed == field);
+    principal.is_server() && principal != Principal::System && !is_of_user
 }
 
 fn first_16_bytes(bytes: &[u8]) -> [u8; 16] {

@@ -16,7 +16,7 @@ use super::{Capability, CommandType, TokenType};
 use crate::capability::limits::ActionLimit;
 use crate::capability::passwords;
 use crate::capability::users::{self, EmailOwner, RegisteredUser, Registration, Status, User};
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::EventType;
 use crate::event_type::Resource;
 use crate::event_type::details::{EMAIL, PROVIDER};
@@ -203,6 +203,7 @@ impl Command for Request {
 
 impl Command for Confirm {
     const NAME: &'static str = "email_verification.confirm";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = Confirmation;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Confirmation, ApplyError> {

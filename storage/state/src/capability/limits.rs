@@ -41,6 +41,10 @@ pub enum Bucket {
     SentInvitations,
     /// Mails and text messages that one user causes.
     UserMessages,
+    /// Changes by one account, in all its sessions.
+    AccountChanges,
+    /// Changes by the directories and setup links of an organization.
+    OrganizationChanges,
     /// Notices to the owners of an organization.
     Notice,
 }
@@ -57,6 +61,8 @@ impl Bucket {
             | Self::UserMessages
             | Self::Invitation => "email_verification",
             Self::MagicLink => "magic_link",
+            Self::AccountChanges => "account_changes",
+            Self::OrganizationChanges => "organization_changes",
             Self::Notice => "notice",
             Self::SentInvitations => "invitations",
         }

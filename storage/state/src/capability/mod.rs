@@ -36,7 +36,7 @@ pub use types::{CommandType, EncodedReply, RecordType, TokenType};
 
 use crate::event::EventType;
 use crate::permission::{CatalogueEntry, Permission};
-use crate::{expiry, idempotency, one_time_token, outbox, subject_index};
+use crate::{budget, expiry, idempotency, one_time_token, outbox, subject_index};
 
 /// The capabilities of the core.
 ///
@@ -46,6 +46,7 @@ static CORE: &[&Capability] = &[
     &api_keys::CAPABILITY,
     &audit::CAPABILITY,
     &backups::CAPABILITY,
+    &budget::CAPABILITY,
     &cluster::CAPABILITY,
     &email_verification::CAPABILITY,
     &expiry::CAPABILITY,

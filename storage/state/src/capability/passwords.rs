@@ -15,7 +15,7 @@ use crate::capability::device_tokens;
 use crate::capability::mfa::{self, LoginOutcome, NewLogin};
 use crate::capability::sessions::{self, EndReason, LOGIN_FAILED, Method, NewCookie};
 use crate::capability::users::{Status, User};
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::details::{EMAIL, METHOD, REASON};
 use crate::event_type::{DetailType, Resource};
@@ -301,6 +301,7 @@ pub fn in_session(user: UserId) -> String {
 
 impl Command for SetPassword {
     const NAME: &'static str = "passwords.set";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {

@@ -37,6 +37,8 @@ pub fn registry() -> &'static Registry {
 pub struct Registry {
     capabilities: Vec<&'static Capability>,
     commands: HashMap<&'static str, &'static CommandType>,
+    /// Types of records by their numbers.
+    records: [Option<&'static RecordType>; 256],
     /// Types of events by both of their names.
     events: HashMap<&'static str, &'static EventType>,
     permissions: Vec<&'static CatalogueEntry>,
@@ -48,9 +50,14 @@ impl Registry {
         check(&capabilities);
         let commands = capabilities.iter().flat_map(|one| one.commands);
         let events = capabilities.iter().flat_map(|one| one.events);
+        let mut records = [None; 256];
+        for record in capabilities.iter().flat_map(|one| one.records) {
+            records[usize::from(record.kind)] = Some(record);
+        }
         Self {
             commands: commands.map(|command| (command.name, command)).collect(),
             events: events.flat_map(|one| [(one.audit_name, one), (one.name, one)]).collect(),
+            records,
             permissions: catalogue(extensions),
             capabilities,
         }
@@ -81,7 +88,7 @@ impl Registry {
 
     /// The type of record with this number.
     pub(crate) fn record(&self, kind: u8) -> Result<&'static RecordType, StorageError> {
-        let known = self.records().find(|record| record.kind == kind);
+        let known = self.records[usize::from(kind)];
         known.ok_or_else(|| StorageError::Damaged(format!("unknown kind of record {kind}")))
     }
 

@@ -232,6 +232,7 @@ impl Tenant {
     pub(super) fn save(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
         context.put::<Self>((), self)?;
         context.tenant_changed();
+        super::organizations::quota::configure(context, &self.settings)?;
         audit::configure_retention(context, &self.settings)
     }
 

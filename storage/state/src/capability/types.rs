@@ -3,14 +3,14 @@
 use janua_base::codec;
 use janua_base::error::StorageError;
 
-use crate::command::{ApplyError, Command, Reply};
+use crate::command::{ApplyError, Charge, Command, Reply};
 #[cfg(any(test, feature = "testing"))]
 use crate::testing::golden;
 use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 
 use crate::one_time_token::TokenPayload;
-use crate::record::{self, Record};
+use crate::record::{self, Bound, QuotaShare, Record};
 use crate::state_machine::ApplyContext;
 
 /// A registered command.
@@ -21,6 +21,7 @@ pub struct CommandType {
     pub since: u16,
     /// True if a restricted session may propose it outside its organization.
     pub(crate) allows_restricted_session: bool,
+    pub(crate) charge: Charge,
     apply: fn(&mut ApplyContext<'_, '_>, &[u8]) -> Result<EncodedReply, ApplyError>,
     #[cfg(any(test, feature = "testing"))]
     pub(crate) format: golden::CommandFormat,
@@ -40,6 +41,7 @@ impl CommandType {
             name: C::NAME,
             since: C::SINCE,
             allows_restricted_session: C::ALLOWS_RESTRICTED_SESSION,
+            charge: C::CHARGE,
             apply: apply::<C>,
             #[cfg(any(test, feature = "testing"))]
             format: golden::CommandFormat::of::<C>(),
@@ -69,6 +71,10 @@ fn apply<C: Command>(
 pub struct RecordType {
     /// Number of the type in keys.
     pub kind: u8,
+    /// Returns the path of the Rust type.
+    pub name: fn() -> &'static str,
+    pub bound: Bound,
+    pub(crate) quota_share: ReadShare,
     /// True if a restored cluster deletes its records.
     pub single_use: bool,
     /// True if its records belong to an organization, with which their keys begin.
@@ -82,11 +88,17 @@ pub struct RecordType {
 /// Called with the key and the value of the record.
 type RemoveRecord = fn(&mut ApplyContext<'_, '_>, &[u8], &[u8]) -> Result<(), ApplyError>;
 
+/// Called with the key and the value of the record.
+type ReadShare = fn(&[u8], &[u8]) -> Result<Option<QuotaShare>, StorageError>;
+
 impl RecordType {
     /// Registers a type of record.
     pub const fn of<R: Record>() -> Self {
         Self {
             kind: R::KIND,
+            name: std::any::type_name::<R>,
+            bound: R::BOUND,
+            quota_share: R::quota_share,
             single_use: R::SINGLE_USE,
             of_organization: R::OF_ORGANIZATION,
             expires: |value| Ok(record::decode::<R>(value)?.expires()),

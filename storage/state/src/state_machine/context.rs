@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, SessionId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
+use janua_base::rate::Rate;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
@@ -17,7 +18,7 @@ use crate::capability::organizations::access::SessionRequest;
 use crate::capability::organizations::{Features, Organization};
 use crate::capability::sessions::{LOGGED_IN, LOGIN_FAILED, Session};
 use crate::capability::users::User;
-use crate::command::{ApplyError, Rejection};
+use crate::command::{ApplyError, Charge, Rejection};
 use crate::effect::{Effect, Topic};
 use crate::event::{EventType, PendingEvent};
 use crate::expiry;
@@ -27,12 +28,16 @@ use crate::view::View;
 
 /// The records of one tenant, the shard's time, and the principal.
 pub struct ApplyContext<'c, 't> {
-    transaction: &'c mut Transaction<'t>,
+    pub(crate) transaction: &'c mut Transaction<'t>,
     /// The tenant whose records the command changes.
     pub tenant: TenantNumber,
     /// Time of the shard.
     pub now: Timestamp,
     pub principal: Principal,
+    /// The budget in which the command counts. `apply` sets it if it depends on the content of the command.
+    pub charge: Charge,
+    /// The setting `limits.account_changes`.
+    pub(crate) account_changes: Rate,
     /// IP address of the client.
     pub(crate) address: Option<IpAddr>,
     /// The way of the mails that the command writes itself.
@@ -46,7 +51,7 @@ pub struct ApplyContext<'c, 't> {
     /// The organization in which the party acts.
     organization: Option<OrganizationId>,
     /// Events of the command, each with its tenant.
-    events: Vec<(TenantNumber, PendingEvent)>,
+    pub(crate) events: Vec<(TenantNumber, PendingEvent)>,
     /// Reads of loops that may change little. They count for the cost of the entry.
     pub(crate) reads: usize,
     /// In a dry run, the cost of the earlier parts of the command.
@@ -66,6 +71,8 @@ impl<'c, 't> ApplyContext<'c, 't> {
             tenant,
             now,
             principal,
+            charge: Charge::Shared,
+            account_changes: Rate::OFF,
             address: None,
             mail_channel: Channel::Mail,
             default_self_service: Features::default(),
@@ -95,7 +102,7 @@ impl<'c, 't> ApplyContext<'c, 't> {
 
     /// True if there is a record with this key.
     pub fn contains<R: Record>(&self, key: R::Key<'_>) -> Result<bool, StorageError> {
-        Ok(self.transaction.get(&record::key::<R>(self.tenant, key))?.is_some())
+        self.view().contains::<R>(key)
     }
 
     /// Reads all records whose keys begin with these parts.
@@ -113,6 +120,20 @@ impl<'c, 't> ApplyContext<'c, 't> {
             })?;
         }
         Ok(found)
+    }
+
+    /// The size of all records whose keys begin with these parts, in bytes.
+    pub fn size_of<R: Record>(&self, parts: impl KeyPart) -> Result<usize, StorageError> {
+        let mut size = 0;
+        self.transaction.scan(
+            &record::range::<R>(self.tenant, parts),
+            None,
+            &mut |key, value| {
+                size += key.len() + value.len();
+                ControlFlow::Continue(())
+            },
+        )?;
+        Ok(size)
     }
 
     /// The current user, and their session.

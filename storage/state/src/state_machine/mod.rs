@@ -10,18 +10,20 @@ mod tests;
 
 pub use context::ApplyContext;
 pub use shard_time::ShardTime;
-pub use size::MAX_CHANGES;
+pub use size::{MAX_CHANGES, MAX_READ_BYTES, MAX_REPLY_BYTES};
 
 use janua_base::error::StorageError;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 
-use crate::authorization::Authorization;
+use crate::authorization::{Authorization, Principal};
+use crate::budget;
+use crate::capability::organizations::quota;
 use crate::capability::{self, audit};
-use crate::command::{ApplyError, EncodedCommand, Outcome, Proposal};
+use crate::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::event::Origin;
-use crate::idempotency::{self, CommandResult};
+use crate::idempotency::{self, CommandResult, Retention};
 use crate::record::Record;
 
 /// Applies one proposal. A rejected command leaves only its idempotency record. A storage error leaves no
@@ -38,7 +40,8 @@ pub fn apply(
         default_self_service,
         origin,
         authorization,
-        idempotency_keys,
+        mut idempotency_keys,
+        account_changes,
         secrets,
         command,
         ..
@@ -47,12 +50,22 @@ pub fn apply(
     context.mail_channel = mail_channel;
     context.default_self_service = default_self_service;
     context.seed = seed;
+    context.account_changes = account_changes;
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
     }
-    let result = match run(&mut context, &authorization, &origin, &command) {
+    let result = run(&mut context, &authorization, &origin, &command);
+    context.lift_read_limit();
+    let result = match result {
         Ok(reply) => CommandResult::Reply(reply),
-        Err(ApplyError::FailedAttempt(rejection)) => CommandResult::FailedAttempt(rejection),
+        Err(ApplyError::FailedAttempt(rejection)) => {
+            quota::count(&mut context)?;
+            CommandResult::FailedAttempt(rejection)
+        }
+        Err(ApplyError::Storage(StorageError::ReadLimit)) => {
+            context.discard();
+            CommandResult::Rejected(Rejection::TooManyBytes)
+        }
         Err(ApplyError::Rejected(rejection)) => {
             context.discard();
             CommandResult::Rejected(rejection)
@@ -62,10 +75,20 @@ pub fn apply(
             return Err(error);
         }
     };
+    budget::charge_steps(&mut context)?;
     let events = context.take_events();
+    let is_accepted = matches!(result, CommandResult::Reply(_));
+    let is_change = is_accepted && (context.charge != Charge::Exempt || !events.is_empty());
     audit::append(&mut context, &origin, &seed, events)?;
     context.tenant = tenant;
+    let has_client_key = idempotency_keys.iter().any(|key| key.retention == Retention::Client);
+    if has_client_key && !is_change && !budget::take_outcome(&mut context, result.size())? {
+        idempotency_keys.retain(|key| key.retention == Retention::Node);
+    }
     idempotency::record(&mut context, &idempotency_keys, secrets, &result)?;
+    if is_change {
+        budget::charge(&mut context, &command.name)?;
+    }
     context.accept();
     Ok(Outcome::new(result.into_result()))
 }
@@ -98,10 +121,19 @@ fn run(
     if !command_type.allows_restricted_session {
         authorization.require_within_restriction(context)?;
     }
+    context.charge = command_type.charge;
+    context.transaction.reset_read_bytes();
+    if context.charge != Charge::Exempt && context.principal != Principal::System {
+        context.transaction.max_read_bytes = MAX_READ_BYTES;
+    }
     let reply = command_type.apply(context, &command.content)?;
     context.require_recorded_impacts()?;
     context.update_users()?;
-    context.require_entry_size()?;
+    let exceeded = quota::count(context)?;
+    context.require_entry_size(&reply.content)?;
+    quota::require(context, &exceeded)?;
+    // Last, so that a failed attempt is counted also beyond the budget.
+    budget::require(context, &command.name)?;
     Ok(reply)
 }
 

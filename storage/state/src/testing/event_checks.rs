@@ -14,6 +14,8 @@ const BOOKKEEPING: &[(u8, &str)] = &[
     (37, "counter of wrong codes"),
     (44, "code for a phone number"),
     (45, "counter of codes"),
+    (46, "budget of changes"),
+    (47, "use of the storage quota"),
     (51, "marker of an ended session"),
     (64, "recorded outcome"),
     (65, "index of recorded outcomes"),

@@ -1,6 +1,7 @@
 //! A state machine in memory, for the tests of the core and of extensions. It fails a test whose command changes a tenant
 //! without an event.
 
+mod bound_checks;
 mod commands;
 mod event_checks;
 pub mod golden;
@@ -17,6 +18,7 @@ use std::time::Duration;
 use janua_base::encryption::{Encrypted, Key};
 use janua_base::ids::{DeviceId, SessionId, TenantNumber, UserId};
 use janua_base::key_part::KeyPart;
+use janua_base::rate::Rate;
 use janua_base::refresh_token::{PresentedToken, TokenHashes};
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
@@ -26,6 +28,7 @@ use crate::authorization::{Authorization, Principal};
 use crate::capability::audit;
 use crate::capability::mfa::{LoginOutcome, NewLogin};
 use crate::capability::organizations::Features;
+use crate::capability::organizations::quota;
 use crate::capability::passwords::{self, LockoutPolicy, RecordFailedLogin};
 use crate::capability::sessions::{
     AccessGrant, NewSession, Refresh, RefreshedSession, Session, StartedSession,
@@ -65,6 +68,7 @@ pub struct World {
     pub now: Timestamp,
     pub origin: Origin,
     pub default_self_service: Features,
+    pub account_changes: Rate,
     pub idempotency_keys: Vec<IdempotencyKey>,
     /// The kinds of records of an extension whose changes need no event.
     pub bookkeeping: &'static [u8],
@@ -85,6 +89,7 @@ impl World {
             now: START,
             origin: Origin::default(),
             default_self_service: Features::all(),
+            account_changes: Rate::OFF,
             idempotency_keys: Vec::new(),
             bookkeeping: &[],
             successors: BTreeMap::new(),
@@ -126,6 +131,7 @@ impl World {
             seed: [self.records.len() as u8; 32],
             mail_channel: Channel::Mail,
             default_self_service: self.default_self_service,
+            account_changes: self.account_changes,
             origin: self.origin.clone(),
             authorization,
             idempotency_keys: self.idempotency_keys.clone(),
@@ -133,11 +139,15 @@ impl World {
             command,
         };
         let command = proposal.command.name.clone();
+        let principal = proposal.authorization.principal;
         let mut transaction = Transaction::new(&self.records);
         let outcome = apply(&mut transaction, proposal).expect("no fault");
         let changes = transaction.finish();
         event_checks::check_events(&command, self, &changes);
+        let added = changes.writes.keys().filter(|key| !self.records.contains_key(*key));
+        let added: Vec<_> = added.cloned().collect();
         self.write(changes);
+        bound_checks::check_added(self, principal, &added);
         outcome
     }
 
@@ -186,6 +196,7 @@ impl World {
         let mut context =
             ApplyContext::new(&mut transaction, TENANT, self.now, &Principal::System.into());
         drop(change(&mut context).expect("a change"));
+        quota::count(&mut context).expect("no fault");
         transaction.accept();
         let changes = transaction.finish();
         self.write(changes);

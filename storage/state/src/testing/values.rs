@@ -147,6 +147,7 @@ pub fn new_organization(id: OrganizationId, number: impl std::fmt::Display) -> O
         domain: None,
         logo: None,
         plan: "free".into(),
+        storage_quota: None,
         subscription_status: "active".into(),
         external_id: None,
         metadata: "{}".into(),

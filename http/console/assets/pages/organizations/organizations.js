@@ -22,7 +22,18 @@ import {
   tabs,
   time,
 } from '../../components/index.js';
-import { action, capitalize, formatNumber, html, link, plural, request, t, useQuery } from '../../lib/index.js';
+import {
+  action,
+  capitalize,
+  formatBytes,
+  formatNumber,
+  html,
+  link,
+  plural,
+  request,
+  t,
+  useQuery,
+} from '../../lib/index.js';
 import { FEATURES } from './features.js';
 import { roleChoices, roleName, Roles, useRoles } from './roles.js';
 import { Directory, SingleSignOn } from './single-sign-on.js';
@@ -165,6 +176,23 @@ function featureFields(shared) {
   return [{ name: 'features', label: t('Members can set up'), type: 'checks', choices: FEATURES, hint }];
 }
 
+/**
+ * @param {TabProps['organization']} organization
+ * @returns {FieldOf<'PATCH /organizations/{orgId}'>}
+ */
+function quotaField({ storageUsed, storageQuota }) {
+  return {
+    name: 'storageQuota',
+    label: t('Storage quota in bytes'),
+    type: 'number',
+    hint: t('Uses {used} of {quota}. Empty restores the default.', {
+      used: formatBytes(storageUsed),
+      quota: formatBytes(storageQuota),
+    }),
+    isHalf: true,
+  };
+}
+
 /** @param {TabProps} props */
 function Settings({ organization, tenant }) {
   const { id: orgId, name, memberCount } = organization;
@@ -196,7 +224,7 @@ function Settings({ organization, tenant }) {
     next: () => link('organizations'),
   });
   return html`
-    <${FormCard} action=${section(t('Profile'), PROFILE)} />
+    <${FormCard} action=${section(t('Profile'), [...PROFILE, quotaField(organization)])} />
     <${FormCard} action=${section(t('Features'), featureFields(tenant.settings.organizations.selfService))} />
     <${FormCard} action=${section(t('Rules'), RULES)} />
     ${actionCard(t('Danger zone'), [remove])}`;

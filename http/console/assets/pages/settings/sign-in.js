@@ -45,6 +45,7 @@ const REGISTRATION = {
         { value: 'servers', label: t('Only your servers') },
       ],
     },
+    { name: 'settings.organizations.storageQuota', label: t('Bytes that an organization may store'), type: 'number' },
     { name: 'settings.requireVerifiedEmail', label: t('Require a verified email address'), type: 'checkbox' },
     { name: 'settings.magicLinkSignup', label: t('Allow sign-up by magic link'), type: 'checkbox' },
     { name: 'settings.hideExistingAccounts', label: t('Hide whether an address has an account'), type: 'checkbox' },

@@ -64,7 +64,7 @@ fn manager_of(
     }
     let Some(user) = context.get::<User>(user)? else { return Ok(None) };
     let owner = context.view().organization_by_address(&user.profile.email)?;
-    Ok(owner.map(|owner| owner.id).filter(|owner| candidates.contains(owner)))
+    Ok(owner.filter(|owner| candidates.contains(owner)))
 }
 
 /// The organizations that may read an event. The first one that is no host of a guest is the organization of the event.

@@ -115,6 +115,7 @@ fn member(view: &View<'_>, event: &PendingEvent) -> Found {
 fn organization(view: &View<'_>, event: &PendingEvent) -> Found {
     let Some(id) = event.organization else { return Ok(None) };
     let Some(organization) = view.get::<Organization>(id)? else { return Ok(None) };
+    let storage = view.storage_of(id)?.unwrap_or_default();
     let settings = serde_json::json!({
         "allowedDomains": organization.settings.allowed_domains,
         "ssoRequired": organization.settings.sso_required,
@@ -131,6 +132,8 @@ fn organization(view: &View<'_>, event: &PendingEvent) -> Found {
         .with("settings", settings)
         .with("createdAt", organization.created.to_string())
         .with("memberCount", view.member_counts(id)?.total)
+        .with("storageQuota", storage.quota)
+        .with("storageUsed", storage.used)
         .with("subscriptionStatus", organization.subscription_status)
         .with("externalId", organization.external_id)
         .with("features", organization.features.iter().collect::<Vec<_>>())

@@ -12,6 +12,9 @@ use crate::capability::users::User;
 pub(super) const LISTED_FIELDS: [&str; 6] =
     ["email", "firstName", "lastName", "avatar", "status", "lastActiveAt"];
 
+/// Maximum size of a value as JSON, unless a server has chosen it. The longest URL fits, with its quotes.
+const MAX_VALUE_BYTES: usize = 2050;
+
 /// The fields of a resource at the time of an event.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Snapshot {
@@ -53,6 +56,15 @@ impl Snapshot {
         let directory_id = kept.map(|(organization, id)| (organization, id.to_owned()));
         Self { directory_id, ..self }
             .with("externalId", user.shown_external_id().filter(|id| is_kept(id)))
+    }
+
+    /// Removes the large values that are not trusted, and lists their names in `omittedFields`.
+    pub(super) fn without_large_values(mut self, is_trusted: impl Fn(&str) -> bool) -> Self {
+        let large = self
+            .fields
+            .extract_if(.., |(name, json)| json.len() > MAX_VALUE_BYTES && !is_trusted(name));
+        let omitted: Vec<_> = large.map(|(name, _)| name).collect();
+        if omitted.is_empty() { self } else { self.with("omittedFields", omitted) }
     }
 
     /// Replaces every value by null.

@@ -15,7 +15,7 @@ use super::start_session;
 use super::verification::{find_first_factor, unlock};
 use crate::capability::sessions::{NewSession, StartedSession};
 use crate::capability::users::User;
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 
@@ -45,6 +45,7 @@ pub(super) fn mark_unconfirmed(
 
 impl Command for Disown {
     const NAME: &'static str = "mfa.disown";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = StartedSession;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<StartedSession, ApplyError> {

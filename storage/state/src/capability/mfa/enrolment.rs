@@ -14,7 +14,7 @@ use crate::capability::device_tokens;
 use crate::capability::passwords::{LockoutPolicy, confirmed_user};
 use crate::capability::sessions::{self, EndReason, Method};
 use crate::capability::users::{self, User};
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::event::PendingEvent;
 use crate::notice::{Notice, NoticeKind};
 use crate::state_machine::ApplyContext;
@@ -65,6 +65,7 @@ pub struct RenewBackupCodes {
 
 impl Command for Enroll {
     const NAME: &'static str = "mfa.enroll";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -83,6 +84,7 @@ impl Command for Enroll {
 
 impl Command for Enable {
     const NAME: &'static str = "mfa.enable";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -112,6 +114,7 @@ impl Command for Enable {
 
 impl Command for Disable {
     const NAME: &'static str = "mfa.disable";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -186,6 +189,7 @@ pub(crate) fn reset(context: &mut ApplyContext<'_, '_>, user: &mut User) -> Resu
 
 impl Command for RenewBackupCodes {
     const NAME: &'static str = "mfa.renew_backup_codes";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

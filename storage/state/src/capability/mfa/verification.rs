@@ -18,7 +18,7 @@ use crate::capability::passkeys::{Assertion, CeremonyPurpose};
 use crate::capability::passwords::{ACCOUNT_LOCKED, Lockout, LockoutPolicy};
 use crate::capability::sessions::{LOGIN_FAILED, Method, NewSession, StartedSession};
 use crate::capability::users::{Status, User};
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::event::PendingEvent;
 use crate::one_time_token::OneTimeToken;
 use crate::record::{self, Bound, Record};
@@ -135,6 +135,7 @@ impl Command for VerifySecondFactor {
 
 impl Command for StepUp {
     const NAME: &'static str = "mfa.step_up";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -9,13 +9,15 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
+use janua_base::codec::SkippedText;
 use janua_base::error::StorageError;
 use janua_base::ids::{ConnectionId, OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 
 use super::timeouts::Timeout;
-use super::{Member, Organization, select};
+use super::{Member, Memberships, Organization};
 use crate::capability::sessions::{Method, Session};
+use crate::capability::single_sign_on::Connection;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Rejection};
 use crate::permission::Permission;
@@ -50,7 +52,7 @@ impl View<'_> {
     /// True if a normalized address is in a verified domain of the organization. A member with such an address is a
     /// managed member; every other member is a guest.
     pub fn manages(&self, organization: OrganizationId, email: &str) -> Result<bool, StorageError> {
-        Ok(self.organization_by_address(email)?.is_some_and(|owner| owner.id == organization))
+        Ok(self.organization_by_address(email)? == Some(organization))
     }
 
     /// True if the address of a user is in a verified domain of the organization.
@@ -65,7 +67,7 @@ impl View<'_> {
     /// The organization that has verified the domain of a user's address.
     pub(super) fn manager_of(&self, user: UserId) -> Result<Option<OrganizationId>, StorageError> {
         let Some(user) = self.get::<User>(user)? else { return Ok(None) };
-        Ok(self.organization_by_address(&user.profile.email)?.map(|owner| owner.id))
+        self.organization_by_address(&user.profile.email)
     }
 }
 
@@ -165,13 +167,14 @@ pub(crate) fn membership_of_token(
             authorized => authorized.map(Some),
         };
     }
-    let memberships = view.rules_of(session.user)?;
-    let Some((selected, member)) = select(&memberships, session.organization) else {
+    let Some(id) = view.default_organization(session.user, session.organization)? else {
         return Ok(None);
     };
-    match view.get::<Organization>(selected.id)? {
-        Some(organization) if meets_rules(view, &organization, member, request)? => {
-            Ok(Some(member.clone()))
+    match (view.get::<Organization>(id)?, view.get::<Member>((id, session.user))?) {
+        (Some(organization), Some(member))
+            if meets_rules(view, &organization, &member, request)? =>
+        {
+            Ok(Some(member))
         }
         _ => Ok(None),
     }
@@ -179,15 +182,17 @@ pub(crate) fn membership_of_token(
 
 /// Checks that the organization which manages a user accepts a login, or the refresh of a session.
 pub(crate) fn accept_login(view: &View<'_>, login: Authentication<'_>) -> Result<(), ApplyError> {
-    let memberships = view.rules_of(login.user)?;
-    if !memberships.iter().any(|(organization, _)| organization.settings.sso_required) {
+    if !view.contains::<Memberships>(login.user)? {
         return Ok(());
     }
-    let manager = view.manager_of(login.user)?;
-    match memberships.iter().find(|(organization, _)| Some(organization.id) == manager) {
-        Some((organization, member)) => require_single_sign_on(view, organization, member, login),
-        None => Ok(()),
+    let Some(id) = view.manager_of(login.user)? else { return Ok(()) };
+    if let Some(organization) = view.get::<Organization<SkippedText>>(id)?
+        && organization.settings.sso_required
+        && let Some(member) = view.get::<Member>((id, login.user))?
+    {
+        return require_single_sign_on(view, &organization, &member, login);
     }
+    Ok(())
 }
 
 fn require_address(organization: &Organization, address: Option<IpAddr>) -> Result<(), Rejection> {
@@ -216,14 +221,16 @@ fn require_single_sign_on<Text>(
     if member.is_owner() && has_passkey && view.manages_user(organization.id, member.user)? {
         return Ok(());
     }
-    let connections = view.connections_of(organization.id)?;
-    let mut enabled = connections.iter().filter(|connection| connection.is_enabled).peekable();
-    let is_accepted = match (enabled.peek(), login.connection) {
-        (Some(_), Some((_, used))) => enabled.any(|connection| connection.id == used),
-        (Some(_), None) => false,
-        (None, Some((owner, _))) => owner == organization.id,
-        (None, None) => login.methods.contains(&Method::Federated),
+    if let Some((_, used)) = login.connection
+        && view.get::<Connection>((organization.id, used))?.is_some_and(|used| used.is_enabled)
+    {
+        return Ok(());
+    }
+    let is_federated = match login.connection {
+        Some((owner, _)) => owner == organization.id,
+        None => login.methods.contains(&Method::Federated),
     };
+    let is_accepted = is_federated && view.enabled_connections(organization.id)?.is_empty();
     if is_accepted { Ok(()) } else { Err(Rejection::SsoRequired.into()) }
 }
 

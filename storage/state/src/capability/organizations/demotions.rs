@@ -67,7 +67,7 @@ pub(crate) fn retain_for_address(
     profile: &Profile,
 ) -> Result<(), StorageError> {
     if let Some(manager) = context.view().organization_by_address(&profile.email)?
-        && let Some(member) = context.get::<Member>((manager.id, profile.id))?
+        && let Some(member) = context.get::<Member>((manager, profile.id))?
     {
         member.retain_demotion(context, &[profile.email.as_bytes()])?;
     }

@@ -8,7 +8,7 @@ use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Member, event, search};
+use super::{Member, Memberships, event, search};
 use crate::capability::users::{self, Profile, Status, User};
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -56,6 +56,7 @@ pub(crate) fn mark_earlier_memberships(
     email: &str,
     owned_until: Option<Timestamp>,
 ) -> Result<(), StorageError> {
+    context.lift_read_limit();
     let Some(User { profile, status, .. }) = context.get::<User>(id)? else { return Ok(()) };
     let frozen = FrozenAccount { profile, status };
     for (organization, member) in context.view().organizations_of(id)? {
@@ -70,7 +71,9 @@ pub(crate) fn mark_earlier_memberships(
             admission = Admission::Hidden;
             context.put::<FrozenAccount>((organization.id, id), &frozen)?;
         }
-        context.put::<Member>((organization.id, id), &Member { admission, ..member })?;
+        let member = Member { admission, ..member };
+        Memberships::update(context, &member)?;
+        context.put::<Member>((organization.id, id), &member)?;
     }
     Ok(())
 }
@@ -92,7 +95,9 @@ pub(crate) fn reveal_membership(
     search::add(context, organization, &account.profile)?;
     let updated = event(users::UPDATED, user, organization).without_origin();
     context.record(updated.with("fields", "email,firstName,lastName,avatar"));
-    context.put::<Member>(key, &Member { admission: Admission::BeforeProof, ..member })
+    let member = Member { admission: Admission::BeforeProof, ..member };
+    Memberships::update(context, &member)?;
+    context.put::<Member>(key, &member)
 }
 
 /// Removes a member from the search index of the organization, with the frozen account.

@@ -20,7 +20,7 @@ use crate::capability::email_verification;
 use crate::capability::roles::{self, RoleId};
 use crate::capability::sessions::{self, Method, NewSession, StartedSession};
 use crate::capability::users::{EmailOwner, NewUser, Profile};
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::{TokenMail, Urgency};
@@ -324,6 +324,7 @@ impl Command for ResendInvitation {
 
 impl Command for RevokeInvitation {
     const NAME: &'static str = "organizations.revoke_invitation";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

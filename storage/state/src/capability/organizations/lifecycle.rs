@@ -3,14 +3,15 @@
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
+use super::memberships::TimeoutUpdate;
 use super::{
     CREATED, DELETED, ExternalIdOwner, Features, Member, MemberCounts, Organization, Removal,
-    Settings, SlugOwner, UPDATED, event, require_owner,
+    Settings, SlugOwner, UPDATED, event, quota, require_owner,
 };
 use crate::capability::roles::{RoleId, SystemRole};
 use crate::capability::scim;
 use crate::capability::users::User;
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
 
@@ -46,6 +47,8 @@ pub struct Changes {
     pub plan: Option<String>,
     /// Status of its subscription. Only a server can change it.
     pub subscription_status: Option<String>,
+    /// Maximum size of its records. Only a server can change it.
+    pub storage_quota: Option<Option<u64>>,
     /// Id in the tenant's application. Only a server can change it, and the following fields except the settings.
     pub external_id: Option<Option<String>>,
     /// A JSON object in text form, which replaces the old one.
@@ -103,6 +106,10 @@ impl Command for Create {
                 return Err(Rejection::SlugTaken.into());
             }
         }
+        if organization.storage_quota.is_some() && !context.principal.is_server() {
+            return Err(Rejection::ServerFields.into());
+        }
+        quota::start(context, id)?;
         organization.created = context.now;
         organization.set_server_fields(context, (None, "{}", Features::default(), None))?;
         context.put::<SlugOwner>(&organization.slug, &SlugOwner(id))?;
@@ -127,6 +134,13 @@ impl Command for Update {
         let mut changes = self.changes;
         if context.user_session().is_ok() {
             (changes.plan, changes.subscription_status) = (None, None);
+        }
+        // A member may send back the quota that the organization shows.
+        if let Some(sent) = changes.storage_quota.take_if(|_| !context.principal.is_server())
+            && sent != before.storage_quota
+            && sent != Some(context.view().quota_of(&before)?)
+        {
+            return Err(Rejection::ServerFields.into());
         }
         let mut organization = changes.merge_into(before.clone());
         if organization.settings.session_timeout != before.settings.session_timeout {
@@ -154,6 +168,9 @@ impl Command for Update {
             context
                 .record(updated.with("fields", changed(&before, &organization).join(",").as_str()));
             context.put::<Organization>(organization.id, &organization)?;
+        }
+        if organization.settings.session_timeout != before.settings.session_timeout {
+            TimeoutUpdate::start(context, organization.id)?;
         }
         Ok(organization)
     }
@@ -203,6 +220,7 @@ impl Changes {
             subscription_status: self
                 .subscription_status
                 .unwrap_or(organization.subscription_status),
+            storage_quota: self.storage_quota.unwrap_or(organization.storage_quota),
             external_id: self.external_id.unwrap_or(organization.external_id),
             metadata: self.metadata.unwrap_or(organization.metadata),
             features: self.features.unwrap_or(organization.features),
@@ -253,6 +271,7 @@ fn changed(before: &Organization, after: &Organization) -> Vec<&'static str> {
         ("logo", before.logo != after.logo),
         ("plan", before.plan != after.plan),
         ("subscriptionStatus", before.subscription_status != after.subscription_status),
+        ("storageQuota", before.storage_quota != after.storage_quota),
         ("externalId", before.external_id != after.external_id),
         ("metadata", before.metadata != after.metadata),
         ("features", before.features != after.features),
@@ -268,6 +287,7 @@ fn changed(before: &Organization, after: &Organization) -> Vec<&'static str> {
 
 impl Command for Delete {
     const NAME: &'static str = "organizations.delete";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

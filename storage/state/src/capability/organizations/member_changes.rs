@@ -9,7 +9,7 @@ use super::members::{OWNER, member};
 use super::{Member, Organization, access, find};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::capability::users::{Status, User};
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::permission::Permissions;
 use crate::state_machine::ApplyContext;
 
@@ -95,6 +95,10 @@ impl Command for SetRole {
         }
         roles::require_grantable(context, id, before.roles(), &before.permissions)?;
         roles::require_grantable(context, id, after.roles(), &after.permissions)?;
+        if after.permissions.iter().all(|one| before.permissions.iter().any(|held| held == one)) {
+            // A demotion must not depend on other changes.
+            context.charge = Charge::Separate;
+        }
         after.require_owner_besides(context, &before)?;
         after.replace(context, &before)?;
         Ok(after)
@@ -103,6 +107,7 @@ impl Command for SetRole {
 
 impl Command for RemoveMember {
     const NAME: &'static str = "organizations.remove_member";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -118,6 +123,7 @@ impl Command for RemoveMember {
 
 impl Command for Leave {
     const NAME: &'static str = "organizations.leave";
+    const CHARGE: Charge = Charge::Exempt;
     const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 
@@ -160,6 +166,7 @@ pub(super) fn is_locked_out(
 
 impl Command for Transfer {
     const NAME: &'static str = "organizations.transfer";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = Organization;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Organization, ApplyError> {

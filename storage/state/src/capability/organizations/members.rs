@@ -3,8 +3,6 @@
 //! Invariant: an organization has an owner, with three exceptions: a server has created it without one, its rules have
 //! locked out the last owner, or the account of the last owner has given way to the owner of its address.
 
-use std::collections::BTreeSet;
-
 use janua_base::codec::SkippedText;
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
@@ -17,8 +15,8 @@ use super::earlier_memberships::{self, Admission};
 use super::lifecycle::MAX_PER_USER;
 use super::role_sources::RoleSources;
 use super::{
-    MEMBER_ADDED, MEMBER_REMOVED, Organization, ROLE_CHANGED, authors, demotions, event, invitees,
-    search, withdrawal,
+    MEMBER_ADDED, MEMBER_REMOVED, Memberships, Organization, ROLE_CHANGED, authors, demotions,
+    event, invitees, search, withdrawal,
 };
 use crate::capability::roles::{Role, RoleId, SystemRole};
 use crate::capability::users::{Profile, User};
@@ -67,18 +65,6 @@ impl Reply for Member {
     fn user(&self) -> Option<UserId> {
         Some(self.user)
     }
-}
-
-/// The organizations of a user. The record is absent if there are none.
-///
-/// Decision: each request of the user reads them. One record is cached, unlike a range of records.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Memberships(BTreeSet<OrganizationId>);
-
-impl Record for Memberships {
-    const KIND: u8 = 27;
-    const BOUND: Bound = Bound::Per("User");
-    type Key<'a> = UserId;
 }
 
 impl Member {
@@ -134,10 +120,9 @@ impl Member {
             return Err(Rejection::MemberAlreadyExists.into());
         }
         MemberCounts::require_seat(context, self.organization)?;
-        let mut ids = context.view().organization_ids(self.user)?;
-        require_room(&context.view(), self.user, ids.len())?;
-        ids.insert(self.organization);
-        context.put::<Memberships>(self.user, &Memberships(ids))?;
+        let present = context.view().organization_ids(self.user)?.len();
+        require_room(&context.view(), self.user, present)?;
+        Memberships::update(context, self)?;
         search::add(context, self.organization, profile)?;
         invitees::revoke(context, &profile.email, self.organization)?;
         if context.principal.is_server() {
@@ -170,13 +155,7 @@ impl Member {
     pub(super) fn delete(&self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
         context.end_membership(self)?;
         context.delete::<Self>((self.organization, self.user));
-        let mut ids = context.view().organization_ids(self.user)?;
-        ids.remove(&self.organization);
-        if ids.is_empty() {
-            context.delete::<Memberships>(self.user);
-        } else {
-            context.put::<Memberships>(self.user, &Memberships(ids))?;
-        }
+        Memberships::remove(context, self)?;
         earlier_memberships::forget_account(context, self)?;
         self.count(context, Some(self), None)?;
         authors::report_remaining(context, self)?;
@@ -306,23 +285,7 @@ impl Member {
     }
 }
 
-/// The membership with which a session acts if a request names no organization: the selected one, else the only one.
-/// A hidden membership does not count.
-pub fn select<Text>(
-    memberships: &[(Organization<Text>, Member)],
-    selected: Option<OrganizationId>,
-) -> Option<&(Organization<Text>, Member)> {
-    let mut known = memberships.iter().filter(|(_, member)| member.admission != Admission::Hidden);
-    let chosen = known.clone().find(|(organization, _)| Some(organization.id) == selected);
-    chosen.or_else(|| known.next().filter(|_| known.next().is_none()))
-}
-
 impl View<'_> {
-    /// The ids of a user's organizations, including those that are being removed.
-    pub fn organization_ids(&self, user: UserId) -> Result<BTreeSet<OrganizationId>, StorageError> {
-        Ok(self.get::<Memberships>(user)?.unwrap_or_default().0)
-    }
-
     /// The owner of an organization with the lowest id.
     pub fn first_owner(&self, id: OrganizationId) -> Result<Option<UserId>, StorageError> {
         Ok(self.first::<RoleHolder>((id, OWNER), 1)?.pop().map(|(_, RoleHolder(user))| user))
@@ -336,7 +299,7 @@ impl View<'_> {
         self.read_memberships(user)
     }
 
-    /// The organizations of a user without their texts, each with the membership. Each request of a session reads them.
+    /// The organizations of a user without their texts, each with the membership.
     pub fn rules_of(
         &self,
         user: UserId,

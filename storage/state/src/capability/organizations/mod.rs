@@ -13,6 +13,8 @@ mod invitees;
 mod lifecycle;
 mod member_changes;
 mod members;
+mod memberships;
+pub mod quota;
 mod removal;
 mod role_sources;
 pub(crate) mod search;
@@ -40,8 +42,9 @@ pub(crate) use invitees::revoke as revoke_invitation;
 pub use invitees::{AcceptListedInvitation, Invitee};
 pub use lifecycle::{Changes, Create, Delete, SettingsChanges, Update};
 pub use member_changes::{AddMember, Leave, RemoveMember, SetRole, Transfer};
-pub use members::{Member, Memberships, select};
+pub use members::Member;
 pub(crate) use members::{member, require_owner};
+pub use memberships::Memberships;
 pub use removal::Removal;
 pub use role_sources::{LoginGroup, RoleSources};
 pub use search::{ListFilter, SearchEntry};
@@ -84,6 +87,9 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<ExternalIdOwner>(),
         RecordType::of::<Member>(),
         RecordType::of::<Memberships>(),
+        RecordType::of::<memberships::TimeoutUpdate>(),
+        RecordType::of::<quota::StorageUse>(),
+        RecordType::of::<quota::TenantQuota>(),
         RecordType::of::<RoleHolder>(),
         RecordType::of::<SearchEntry>(),
         RecordType::of::<FrozenAccount>(),
@@ -104,6 +110,7 @@ pub const CAPABILITY: Capability = Capability {
         CREATED,
         UPDATED,
         DELETED,
+        quota::WARNING,
         MEMBER_ADDED,
         MEMBER_REMOVED,
         MEMBER_SUSPENDED,
@@ -227,6 +234,8 @@ pub struct Organization<Text = String> {
     pub metadata: Text,
     /// The features that its members may set up, besides those of the tenant's `organizations.selfService`.
     pub features: Features,
+    /// Maximum size of its records in bytes; `None` for the default of the tenant.
+    pub storage_quota: Option<u64>,
     /// The number of members at which nobody else can join.
     pub max_members: Option<u32>,
     /// The rules for its members.

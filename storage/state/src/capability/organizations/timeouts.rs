@@ -6,8 +6,9 @@
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
 
-use super::{Member, Organization, Settings};
+use super::{Member, Memberships, Organization, Settings};
 use crate::capability::sessions::Session;
 use crate::command::Rejection;
 use crate::view::View;
@@ -43,6 +44,26 @@ impl<Text> Settings<Text> {
     }
 }
 
+/// The setting of an organization, as it applies to one member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct IdleLimit {
+    duration_ms: u64,
+    cutoff: Option<Timestamp>,
+    since: Timestamp,
+}
+
+impl IdleLimit {
+    pub(super) fn of<Text>(organization: &Organization<Text>, member: &Member) -> Option<Self> {
+        let changed = organization.settings.session_timeout_changed;
+        let cutoff = organization.settings.idle_cutoff.filter(|cutoff| member.joined <= *cutoff);
+        Some(Self {
+            duration_ms: organization.settings.timeout_ms().or(cutoff.map(|_| u64::MAX))?,
+            cutoff,
+            since: changed.map_or(member.joined, |changed| changed.max(member.joined)),
+        })
+    }
+}
+
 /// The timeout of one organization for one member.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Timeout {
@@ -62,21 +83,17 @@ impl Timeout {
         organization: &Organization,
         member: &Member,
     ) -> Result<Option<Self>, StorageError> {
-        let Some(timeout) = Self::of_guest(organization, member) else { return Ok(None) };
-        Ok(Some(Self { is_managed: view.manages_user(organization.id, member.user)?, ..timeout }))
+        let Some(limit) = IdleLimit::of(organization, member) else { return Ok(None) };
+        Ok(Some(Self::new(
+            organization.id,
+            limit,
+            view.manages_user(organization.id, member.user)?,
+        )))
     }
 
-    fn of_guest<Text>(organization: &Organization<Text>, member: &Member) -> Option<Self> {
-        let changed = organization.settings.session_timeout_changed;
-        let cutoff = organization.settings.idle_cutoff.filter(|cutoff| member.joined <= *cutoff);
-        let duration_ms = organization.settings.timeout_ms().or(cutoff.map(|_| u64::MAX))?;
-        Some(Self {
-            organization: organization.id,
-            duration_ms,
-            cutoff,
-            since: changed.map_or(member.joined, |changed| changed.max(member.joined)),
-            is_managed: false,
-        })
+    fn new(organization: OrganizationId, limit: IdleLimit, is_managed: bool) -> Self {
+        let IdleLimit { duration_ms, cutoff, since } = limit;
+        Self { organization, duration_ms, cutoff, since, is_managed }
     }
 
     fn resolution(&self) -> u64 {
@@ -122,15 +139,16 @@ pub struct Timeouts(Vec<Timeout>);
 impl Timeouts {
     /// Reads the timeouts of a user.
     pub fn of(view: &View<'_>, user: UserId) -> Result<Self, StorageError> {
-        let mut timeouts = Vec::new();
-        for (organization, member) in view.rules_of(user)? {
-            timeouts.extend(Timeout::of_guest(&organization, &member));
+        let Memberships(all) = view.get::<Memberships>(user)?.unwrap_or_default();
+        if all.iter().all(|summary| summary.idle_limit.is_none()) {
+            return Ok(Self::default());
         }
-        let manager = if timeouts.is_empty() { None } else { view.manager_of(user)? };
-        for timeout in &mut timeouts {
-            timeout.is_managed = manager == Some(timeout.organization);
-        }
-        Ok(Self(timeouts))
+        let manager = view.manager_of(user)?;
+        let timeouts = all.iter().filter_map(|summary| {
+            let id = summary.organization;
+            Some(Timeout::new(id, summary.idle_limit?, manager == Some(id)))
+        });
+        Ok(Self(timeouts.collect()))
     }
 
     /// Maximum age of the recorded last activity, in milliseconds.

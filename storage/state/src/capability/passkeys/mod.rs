@@ -19,7 +19,7 @@ use crate::capability::device_tokens;
 use crate::capability::mfa::{self, LoginOutcome, NewLogin};
 use crate::capability::sessions::Method;
 use crate::capability::users::{self, User};
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
 use crate::one_time_token::OneTimeToken;
@@ -228,6 +228,7 @@ impl Passkey {
 
 impl Command for Begin {
     const NAME: &'static str = "passkeys.begin";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -303,6 +304,7 @@ impl Command for Rename {
 
 impl Command for Remove {
     const NAME: &'static str = "passkeys.remove";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -8,7 +8,7 @@ use super::{
     CREATED, CustomRoleId, DELETED, RoleId, SystemRole, UPDATED, require_grantable, require_known,
 };
 use crate::capability::organizations::{self, Member, RoleHolder, SetRole};
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::EventType;
 use crate::permission::Permissions;
 use crate::record::{Bound, Record};
@@ -216,6 +216,7 @@ impl Command for UpdateRole {
 
 impl Command for DeleteRole {
     const NAME: &'static str = "roles.delete";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -258,6 +259,7 @@ impl Command for AssignRole {
 
 impl Command for UnassignRole {
     const NAME: &'static str = "roles.unassign";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = Member;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Member, ApplyError> {

@@ -97,6 +97,7 @@ impl View<'_> {
             return Ok(Grants::default());
         }
         let definitions = self.definitions()?;
+        let mut seen = BTreeSet::new();
         for role in member.roles() {
             match role {
                 RoleId::System(role) => {
@@ -104,7 +105,12 @@ impl View<'_> {
                 }
                 RoleId::Custom(id) => {
                     if let Some(role) = self.get::<Role>((member.organization, id))? {
-                        let permissions = definitions.effective(role.permissions);
+                        let mut permissions = definitions.effective(role.permissions);
+                        // Only the first source counts, so many roles do not multiply the size of the result.
+                        if member.further_roles.len() > 1 {
+                            permissions
+                                .retain(|one| !seen.contains(one) && seen.insert(one.clone()));
+                        }
                         grants.push(Grant::Custom(RoleId::Custom(id), permissions));
                     }
                 }

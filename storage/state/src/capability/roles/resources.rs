@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{RESOURCE_GRANTED, RESOURCE_REVOKED, require_grantable, require_known};
 use crate::capability::organizations::{self, Member};
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::Detail;
 use crate::pagination::{MAX_RECORDS_READ, Page, PageBuilder, PageRequest};
 use crate::permission::Permissions;
@@ -34,8 +34,8 @@ pub struct ResourceGrant {
 impl Record for ResourceGrant {
     const KIND: u8 = 136;
     const BOUND: Bound = Bound::Quota;
-    /// Number of the list, and the resource.
-    type Key<'a> = (u64, &'a str);
+    /// Organization and number of the list, and the resource.
+    type Key<'a> = ((OrganizationId, u64), &'a str);
 }
 
 impl Reply for ResourceGrant {
@@ -62,6 +62,7 @@ impl Record for ResourceList {
 /// the last one removes the record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResourceRemoval {
+    organization: OrganizationId,
     number: u64,
     since: Timestamp,
 }
@@ -76,7 +77,8 @@ impl Record for ResourceRemoval {
     }
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
-        let range = record::range::<ResourceGrant>(context.tenant, self.number);
+        let range =
+            record::range::<ResourceGrant>(context.tenant, (self.organization, self.number));
         let keys = context.first_keys(&range, REMOVED_AT_ONCE)?;
         if keys.len() < REMOVED_AT_ONCE {
             context.delete::<Self>(self.number);
@@ -120,13 +122,14 @@ impl Command for GrantResource {
         let mut list = context.get::<ResourceList>((organization, user))?.unwrap_or(new);
         list.length += u32::from(before.is_none());
         context.put::<ResourceList>((organization, user), &list)?;
-        context.put::<ResourceGrant>((list.number, &grant.resource), &grant)?;
+        context.put::<ResourceGrant>(((organization, list.number), &grant.resource), &grant)?;
         Ok(grant)
     }
 }
 
 impl Command for RevokeResource {
     const NAME: &'static str = "roles.revoke_resource";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -135,7 +138,7 @@ impl Command for RevokeResource {
         let (Some(_), Some(list)) = (before, context.get::<ResourceList>(key)?) else {
             return Err(Rejection::NotFound.into());
         };
-        context.delete::<ResourceGrant>((list.number, &self.resource));
+        context.delete::<ResourceGrant>(((organization, list.number), &self.resource));
         context.put::<ResourceList>(key, &ResourceList { length: list.length - 1, ..list })?;
         let event = organizations::event(RESOURCE_REVOKED, self.user, organization);
         context.record(event.with("resourceId", self.resource.as_str()));
@@ -166,7 +169,8 @@ pub(super) fn end_membership(
     let key = (member.organization, member.user);
     let Some(ResourceList { number, .. }) = context.get(key)? else { return Ok(()) };
     context.delete::<ResourceList>(key);
-    Ok(context.put::<ResourceRemoval>(number, &ResourceRemoval { number, since: context.now })?)
+    let removal = ResourceRemoval { organization: member.organization, number, since: context.now };
+    Ok(context.put::<ResourceRemoval>(number, &removal)?)
 }
 
 impl View<'_> {
@@ -179,7 +183,8 @@ impl View<'_> {
         let Some(list) = self.get::<ResourceList>((member.organization, member.user))? else {
             return Ok(None);
         };
-        let mut found = self.get::<ResourceGrant>((list.number, resource))?;
+        let mut found =
+            self.get::<ResourceGrant>(((member.organization, list.number), resource))?;
         if let Some(grant) = &mut found {
             self.definitions()?.remove_deleted(&mut grant.permissions);
         }
@@ -196,7 +201,7 @@ impl View<'_> {
             return Ok(Page { items: Vec::new(), total: 0, next: None });
         };
         let definitions = self.definitions()?;
-        let range = record::range::<ResourceGrant>(self.tenant, list.number);
+        let range = record::range::<ResourceGrant>(self.tenant, (member.organization, list.number));
         let page = PageBuilder::new(request, MAX_RECORDS_READ).with_total(list.length);
         self.page_of_range(&range, page, |value| {
             let mut grant: ResourceGrant = record::decode(value)?;

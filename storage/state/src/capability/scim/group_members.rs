@@ -11,8 +11,8 @@ use super::{GroupId, ScimGroup, Scope, groups, roles};
 use crate::capability::organizations::{Member, Organization};
 use crate::capability::roles::RoleId;
 use crate::capability::users::User;
-use crate::command::{ApplyError, Command, Rejection};
-use crate::record::{Bound, Record};
+use crate::command::{ApplyError, Charge, Command, Rejection};
+use crate::record::{self, Bound, QuotaShare, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -21,6 +21,9 @@ const CHUNK: usize = 500;
 
 /// Maximum number of records with the pending changes of one group.
 const MAX_CHUNKS: usize = 500;
+
+/// Size of the keys and the index entry of one member.
+const MEMBER_BYTES: usize = 128;
 
 /// A member of a group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,6 +74,14 @@ impl Record for PendingMembers {
     const BOUND: Bound = Bound::Quota;
     const OF_ORGANIZATION: bool = true;
     type Key<'a> = (Scope, (GroupId, u32));
+
+    /// A new member counts at once with the size of its two later records.
+    fn quota_share(key: &[u8], value: &[u8]) -> Result<Option<QuotaShare>, StorageError> {
+        let Self { scope, changes, .. } = record::decode(value)?;
+        let added = changes.iter().filter(|change| matches!(change, MemberChange::Add(_))).count();
+        let bytes = key.len() + value.len() + added * MEMBER_BYTES;
+        Ok(scope.organization().map(|organization| QuotaShare { organization, bytes }))
+    }
 
     fn expires(&self) -> Option<Timestamp> {
         Some(self.since)
@@ -329,6 +340,7 @@ pub struct ContinueGroup {
 
 impl Command for ContinueGroup {
     const NAME: &'static str = "scim.continue_group";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -11,6 +11,7 @@ mod group_members;
 mod groups;
 mod index;
 mod remapping;
+mod removals;
 mod requests;
 mod roles;
 mod status;

@@ -12,7 +12,7 @@ use super::roles::{self, GroupRoles};
 use super::{GroupId, ScimGroup, Scope};
 use crate::capability::organizations::{Member, Organization, RoleSources};
 use crate::capability::single_sign_on;
-use crate::command::{ApplyError, Command};
+use crate::command::{ApplyError, Charge, Command};
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
@@ -155,6 +155,7 @@ pub struct ContinueRemapping;
 
 impl Command for ContinueRemapping {
     const NAME: &'static str = "scim.continue_remapping";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

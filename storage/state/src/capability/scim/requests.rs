@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{DirectoryState, Scope};
 use crate::capability::single_sign_on::SetupLink;
-use crate::command::{ApplyError, Command};
+use crate::command::{ApplyError, Charge, Command};
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
@@ -61,6 +61,7 @@ pub struct RecordRequest {
 
 impl Command for RecordRequest {
     const NAME: &'static str = "scim.record_request";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

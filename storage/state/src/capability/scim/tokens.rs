@@ -11,7 +11,7 @@ use crate::capability::administrators::Ending;
 use crate::capability::api_keys;
 use crate::capability::organizations::{self, Credential, Feature, Member, withdrawal};
 use crate::capability::roles::Grants;
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::permission::{Permission, Permissions};
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -173,6 +173,7 @@ pub struct RevokeToken;
 
 impl Command for IssueToken {
     const NAME: &'static str = "scim.issue_token";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = IssuedToken;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<IssuedToken, ApplyError> {
@@ -217,6 +218,7 @@ fn record(context: &mut ApplyContext<'_, '_>, organization: OrganizationId) {
 
 impl Command for RevokeToken {
     const NAME: &'static str = "scim.revoke_token";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -94,7 +94,7 @@ impl View<'_> {
         profile: &Profile,
     ) -> Result<Option<OrganizationId>, StorageError> {
         let Some(manager) = self.organization_by_address(&profile.email)? else { return Ok(None) };
-        Ok(self.get::<ScimUser>((Scope::Organization(manager.id), profile.id))?.map(|_| manager.id))
+        Ok(self.get::<ScimUser>((Scope::Organization(manager), profile.id))?.map(|_| manager))
     }
 
     /// Rejects a user whom a directory manages.

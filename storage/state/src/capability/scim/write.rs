@@ -4,7 +4,7 @@ use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
 use super::group_members::{self, Pace};
-use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, users};
+use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, removals, users};
 use crate::capability::organizations::Feature;
 use crate::command::{ApplyError, Command, Reply};
 use crate::impact::Impact;
@@ -77,7 +77,8 @@ impl Command for Write {
     const NAME: &'static str = "scim.write";
     type Reply = ResourceIds;
 
-    fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceIds, ApplyError> {
+    fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceIds, ApplyError> {
+        removals::exempt(context, &mut self.changes)?;
         let pace = Pace::of(self.changes.len());
         let ids = self.changes.into_iter().map(|change| change.apply(context, pace));
         ids.collect::<Result<_, _>>().map(ResourceIds)

@@ -15,7 +15,7 @@ use super::{EndReason, Session, end, start};
 use crate::capability::organizations::Timeouts;
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::users::User;
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -243,6 +243,7 @@ impl RecordVisit {
 
 impl Command for RecordVisit {
     const NAME: &'static str = "sessions.record_visit";
+    const CHARGE: Charge = Charge::Exempt;
     const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 

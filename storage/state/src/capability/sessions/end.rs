@@ -14,7 +14,7 @@ use super::{LOGGED_OUT, NewCookie, REVOKED, Session, refresh};
 use crate::capability;
 use crate::capability::organizations::{Timeouts, access};
 use crate::capability::users::User;
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::event::PendingEvent;
 use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -132,6 +132,7 @@ pub struct EndAll {
 
 impl Command for EndAll {
     const NAME: &'static str = "sessions.end_all";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
@@ -160,6 +161,7 @@ impl Command for EndAll {
 
 impl Command for LogOut {
     const NAME: &'static str = "sessions.log_out";
+    const CHARGE: Charge = Charge::Exempt;
     const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 
@@ -179,6 +181,7 @@ impl Command for LogOut {
 
 impl Command for Revoke {
     const NAME: &'static str = "sessions.revoke";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -204,6 +207,7 @@ pub(crate) fn revoke(
 
 impl Command for RevokeOthers {
     const NAME: &'static str = "sessions.revoke_others";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {

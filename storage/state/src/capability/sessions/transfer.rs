@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::{Holder, Method, NewSession, Session, StartedSession, start};
 use crate::capability::upstream::CODE_TTL_MS;
 use crate::capability::users::User;
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::one_time_token::{Grant, OneTimeToken, TokenPayload};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
@@ -58,6 +58,7 @@ impl TokenPayload for SessionTransfer {
 
 impl Command for Transfer {
     const NAME: &'static str = "sessions.transfer";
+    const CHARGE: Charge = Charge::Separate;
     const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();
 

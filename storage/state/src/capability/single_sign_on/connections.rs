@@ -18,7 +18,7 @@ use crate::capability::administrators::Ending;
 use crate::capability::organizations::{self, Feature, Member, Withdrawal};
 use crate::capability::roles::{self, RoleId, SystemRole};
 use crate::capability::scim::Remapping;
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::notice::Item;
 use crate::permission::Permissions;
@@ -245,6 +245,9 @@ impl Command for UpdateConnection {
     type Reply = Connection;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Connection, ApplyError> {
+        if self.changes == (ConnectionChanges { is_enabled: Some(false), ..Default::default() }) {
+            context.charge = Charge::Separate;
+        }
         require_authority(context, SetupChange::Connection)?;
         let before = find(context, self.id)?;
         let disables = self.changes.is_enabled == Some(false);
@@ -284,6 +287,7 @@ impl Command for UpdateConnection {
 
 impl Command for DeleteConnection {
     const NAME: &'static str = "single_sign_on.delete_connection";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::authority::{SetupChange, require_authority};
 use super::{DOMAIN_ADDED, DOMAIN_REMOVED, DOMAIN_VERIFIED};
 use crate::capability::organizations::{self, Features, Organization};
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::EventType;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -174,6 +174,7 @@ impl Command for VerifyDomain {
 
 impl Command for RemoveDomain {
     const NAME: &'static str = "single_sign_on.remove_domain";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
@@ -195,9 +196,9 @@ impl View<'_> {
     pub fn organization_by_address(
         &self,
         email: &str,
-    ) -> Result<Option<Organization>, StorageError> {
+    ) -> Result<Option<OrganizationId>, StorageError> {
         match self.get::<DomainOwner>(domain_of(email))? {
-            Some(DomainOwner(id)) => self.get(id),
+            Some(DomainOwner(id)) => Ok(self.contains::<Organization>(id)?.then_some(id)),
             None => Ok(None),
         }
     }

@@ -18,7 +18,7 @@ use crate::capability::organizations::{
     self, Credential, Feature, Features, InvitationLimits, withdrawal,
 };
 use crate::capability::{api_keys, roles};
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::{OutgoingMessage, Urgency};
 use crate::permission::{Permission, Permissions};
@@ -204,6 +204,7 @@ impl Command for CreateSetupLink {
 
 impl Command for RevokeSetupLinks {
     const NAME: &'static str = "single_sign_on.revoke_setup_links";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

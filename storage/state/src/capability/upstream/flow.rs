@@ -6,7 +6,7 @@ use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
 use crate::capability::single_sign_on::saml::ReceivedResponse;
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::state_machine::ApplyContext;
 use crate::subject_index::Subject;
@@ -97,6 +97,7 @@ pub struct Release {
 
 impl Command for Begin {
     const NAME: &'static str = "oauth.begin";
+    const CHARGE: Charge = Charge::Separate;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

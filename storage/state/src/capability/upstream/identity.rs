@@ -12,7 +12,7 @@ use super::{LINKED, UNLINKED};
 use crate::capability::organizations::Member;
 use crate::capability::single_sign_on::{Connection, ConnectionOwner};
 use crate::capability::users::{Profile, User};
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::event::PendingEvent;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -244,6 +244,7 @@ impl Identity {
 
 impl Command for Unlink {
     const NAME: &'static str = "oauth.unlink";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

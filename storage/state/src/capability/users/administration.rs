@@ -15,7 +15,7 @@ use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::{self, Lockout};
 use crate::capability::sessions::{self, EndReason};
 use crate::capability::{email_verification, mfa, phones, upstream};
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::PendingEvent;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
@@ -266,6 +266,7 @@ fn unlock(context: &mut ApplyContext<'_, '_>, user: &User) -> Result<(), ApplyEr
 
 impl Command for EndSessions {
     const NAME: &'static str = "users.end_sessions";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = u32;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<u32, ApplyError> {
@@ -279,6 +280,7 @@ impl Command for EndSessions {
 
 impl Command for Delete {
     const NAME: &'static str = "users.delete";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

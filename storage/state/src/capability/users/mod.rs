@@ -38,7 +38,7 @@ use crate::capability::organizations;
 use crate::capability::passkeys::Passkey;
 use crate::capability::passwords::confirmed_user;
 use crate::capability::phones;
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::Resource;
 use crate::event_type::details::{EMAIL, FIELDS, METHOD, PROVIDER};
@@ -348,6 +348,7 @@ impl Changes {
 
 impl Command for DeleteOwnAccount {
     const NAME: &'static str = "users.delete_own_account";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

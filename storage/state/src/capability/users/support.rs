@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::User;
 use crate::capability::{passkeys, sessions, upstream};
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::DetailType;
 use crate::state_machine::ApplyContext;
@@ -39,6 +39,7 @@ pub struct RemoveCredential {
 
 impl Command for RemoveCredential {
     const NAME: &'static str = "users.remove_credential";
+    const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -1,5 +1,6 @@
 //! The effect of commands on records, one proposal at a time.
 
+mod account_changes;
 mod accounts;
 mod administrators;
 mod api_keys;
@@ -22,6 +23,7 @@ mod organizations;
 mod ownership;
 mod phones;
 mod proof_validity;
+mod read_bytes;
 mod refresh;
 mod remaining_commands;
 mod repetitions;

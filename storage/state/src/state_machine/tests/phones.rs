@@ -71,6 +71,7 @@ impl World {
             seed: [0; 32],
             mail_channel: Channel::Mail,
             default_self_service: Default::default(),
+            account_changes: Rate::OFF,
             origin: Origin::default(),
             authorization: request.principal.into(),
             idempotency_keys: Vec::new(),

@@ -1,7 +1,9 @@
 //! Users and groups of a directory.
 
 mod authority;
+mod budgets;
 mod events;
+mod quota;
 
 use janua_base::ids::OrganizationId;
 

@@ -6,8 +6,8 @@ use janua_base::ids::ConnectionId;
 use janua_base::pkce::Proof;
 
 use super::*;
+use crate::capability::organizations::SettingsChanges;
 use crate::capability::organizations::access::{self, SessionRequest};
-use crate::capability::organizations::{SettingsChanges, select};
 use crate::capability::sessions::{Expire, Method, SelectOrganization, Session, SessionTransfer};
 use crate::capability::single_sign_on::{AddDomain, Connection};
 use crate::capability::upstream::RedeemCode;
@@ -188,8 +188,7 @@ fn an_application_obtains_a_session_only_within_the_rules() {
 fn a_session_selects_one_of_several_organizations() {
     let mut world = World::with_organization(&[]);
     let selection = |world: &World, selected| {
-        let memberships = world.view().organizations_of(user(1)).expect("no fault");
-        select(&memberships, selected).map(|(organization, _)| organization.id)
+        world.view().default_organization(user(1), selected).expect("no fault")
     };
     assert_eq!(selection(&world, None), Some(org(1)), "the only one");
     world.propose_as(acting(1), create(2)).expect("an organization");

@@ -6,7 +6,7 @@ use janua_base::rate::Rate;
 use super::*;
 use crate::capability::email_verification::AccountProof;
 use crate::capability::limits::{ActionLimit, Bucket};
-use crate::capability::organizations::{FrozenAccount, select};
+use crate::capability::organizations::FrozenAccount;
 use crate::capability::sessions::SelectOrganization;
 use crate::capability::single_sign_on::{Connection, CreateConnection};
 
@@ -34,8 +34,7 @@ impl World {
     }
 
     fn selected_for(&self, number: u8) -> Option<OrganizationId> {
-        let memberships = self.view().organizations_of(user(number)).expect("no fault");
-        select(&memberships, None).map(|(organization, _)| organization.id)
+        self.view().default_organization(user(number), None).expect("no fault")
     }
 
     fn shown_name(&self, number: u8) -> Option<String> {

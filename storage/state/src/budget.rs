@@ -1,0 +1,259 @@
+//! Budgets of changes. Events remain for ever by default, so a quota of records does not limit repeated changes.
+//!
+//! Invariant: each command of a user, a directory or a setup link has a payer. `apply` checks and charges its budget; a
+//! command only declares its [`Charge`]. Anonymous requests count for their IP address, before they reach the log.
+//!
+//! Decision: the cost is known only after the events are written. A command therefore needs room for one change, and may
+//! leave a debt.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, TenantNumber};
+use janua_base::rate::Rate;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::authorization::Principal;
+use crate::capability::limits::{Bucket, Level};
+use crate::capability::{Capability, RecordType};
+use crate::command::{ApplyError, Charge, Rejection};
+use crate::record::{Bound, Record};
+use crate::state_machine::ApplyContext;
+
+/// Registration of the records.
+pub const CAPABILITY: Capability =
+    Capability { records: &[RecordType::of::<Debt>()], ..Capability::EMPTY };
+
+/// The written bytes that count as one change.
+const CHANGE_BYTES: u64 = 32 << 10;
+
+/// The multiple of its quota that an organization may write in a day. The accounts and events of a full directory take
+/// three times the size of its records.
+const QUOTAS_PER_DAY: u64 = 4;
+
+/// The size for which an event of a background step counts, with its indexes.
+const EVENT_BYTES: u64 = 2048;
+
+/// Maximum debt, in whole budgets. A larger one dates from before a change of the clock or the setting.
+const MAX_DEBT: u64 = 8;
+
+const DAY: Duration = Duration::from_secs(24 * 3600);
+
+/// Purposes of budgets. A separate budget has the name of its command.
+const SHARED: &str = "";
+const OUTCOMES: &str = "outcomes";
+const REPORTS: &str = "reports";
+
+/// The used part of a budget.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Debt {
+    /// Time at which the whole budget is available again, in Unix microseconds.
+    ends: u64,
+}
+
+impl Record for Debt {
+    const KIND: u8 = 46;
+    const BOUND: Bound = Bound::Expiry(&["account_changes"]);
+    /// The payer, the bucket and the purpose.
+    type Key<'a> = ([u8; 16], (u8, &'a str));
+
+    /// The record remains for another minute, so that a series of changes needs one removal.
+    fn expires(&self) -> Option<Timestamp> {
+        Some(Timestamp(self.ends / 1000).after(Duration::from_secs(60)))
+    }
+}
+
+/// A number of changes that a payer may make at once, and that returns evenly.
+struct Budget<'p> {
+    payer: [u8; 16],
+    bucket: Bucket,
+    purpose: &'p str,
+    rate: Rate,
+}
+
+impl<'p> Budget<'p> {
+    /// The budget of the principal. The users of the cluster itself are administrators, and have none.
+    fn of_principal(
+        context: &ApplyContext<'_, '_>,
+        purpose: &'p str,
+    ) -> Result<Option<Self>, StorageError> {
+        let rate = context.account_changes;
+        if rate.count() == 0 || context.tenant == TenantNumber::CLUSTER {
+            return Ok(None);
+        }
+        match (context.principal, context.organization_id()) {
+            (Principal::User { user, .. }, _) => Ok(Some(Self {
+                payer: *user.as_bytes(),
+                bucket: Bucket::AccountChanges,
+                purpose,
+                rate,
+            })),
+            (Principal::ScimClient { .. } | Principal::SetupLink(_), Some(id)) => {
+                Self::of_organization(context, id, purpose)
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// The budget of an organization. It has at least the size of an account's.
+    fn of_organization(
+        context: &ApplyContext<'_, '_>,
+        id: OrganizationId,
+        purpose: &'p str,
+    ) -> Result<Option<Self>, StorageError> {
+        let min = context.account_changes.count();
+        if min == 0 {
+            return Ok(None);
+        }
+        let Some(storage) = context.view().storage_of(id)? else { return Ok(None) };
+        let count = storage.quota.saturating_mul(QUOTAS_PER_DAY) / CHANGE_BYTES;
+        let rate = Rate::new(u32::try_from(count).unwrap_or(u32::MAX).max(min), DAY);
+        let payer = storage.payer.map_or(*id.as_bytes(), |user| *user.as_bytes());
+        Ok(Some(Self { payer, bucket: Bucket::OrganizationChanges, purpose, rate }))
+    }
+
+    fn key(&self) -> <Debt as Record>::Key<'p> {
+        (self.payer, (self.bucket as u8, self.purpose))
+    }
+
+    /// Time in which the whole budget returns, in microseconds.
+    fn window(&self) -> u64 {
+        self.rate.per().min(DAY).as_micros() as u64
+    }
+
+    /// Time in which the budget for these bytes returns, in microseconds. An account pays for whole changes.
+    fn cost(&self, bytes: u64) -> u64 {
+        let is_account = self.bucket == Bucket::AccountChanges;
+        let bytes = if is_account { bytes.max(1).next_multiple_of(CHANGE_BYTES) } else { bytes };
+        (self.window() / u64::from(self.rate.count())).saturating_mul(bytes) / CHANGE_BYTES
+    }
+
+    /// Time until the whole budget is available, in microseconds.
+    fn debt(&self, context: &ApplyContext<'_, '_>) -> Result<u64, StorageError> {
+        let ends = context.get::<Debt>(self.key())?.map_or(0, |debt| debt.ends);
+        let debt = ends.saturating_sub(context.now.0.saturating_mul(1000));
+        Ok(if debt > MAX_DEBT * self.window() { 0 } else { debt })
+    }
+
+    /// The rejection of another change, if the debt would exceed this number of whole budgets.
+    fn rejection(
+        &self,
+        context: &ApplyContext<'_, '_>,
+        budgets: u64,
+    ) -> Result<Option<Rejection>, StorageError> {
+        let debt = self.debt(context)?;
+        let excess = (debt + self.cost(CHANGE_BYTES)).saturating_sub(budgets * self.window());
+        let full_at = context.now.after(Duration::from_micros(debt));
+        let level = Level { bucket: self.bucket, limit: self.rate.count(), remaining: 0, full_at };
+        let retry_after = Duration::from_micros(excess);
+        Ok((excess > 0).then_some(Rejection::LimitReached { retry_after, level: Some(level) }))
+    }
+
+    fn charge(&self, context: &mut ApplyContext<'_, '_>, bytes: u64) -> Result<(), StorageError> {
+        let debt = (self.debt(context)? + self.cost(bytes)).min(MAX_DEBT * self.window());
+        let ends = context.now.0.saturating_mul(1000).saturating_add(debt);
+        context.put::<Debt>(self.key(), &Debt { ends })
+    }
+
+    /// Charges the budget. Returns false instead if it is used up.
+    fn take(&self, context: &mut ApplyContext<'_, '_>, bytes: u64) -> Result<bool, StorageError> {
+        let has_room = self.rejection(context, 1)?.is_none();
+        if has_room {
+            self.charge(context, bytes)?;
+        }
+        Ok(has_room)
+    }
+}
+
+/// Rejects a command whose budget is used up.
+pub(crate) fn require(context: &ApplyContext<'_, '_>, command: &str) -> Result<(), ApplyError> {
+    let purpose = match context.charge {
+        Charge::Shared => SHARED,
+        Charge::Separate => command,
+        Charge::Exempt => return Ok(()),
+    };
+    let Some(budget) = Budget::of_principal(context, purpose)? else { return Ok(()) };
+    if let Some(rejection) = budget.rejection(context, 1)? {
+        return Err(rejection.into());
+    }
+    // One change of a member can start steps with an event for every other member. The second budget is a reserve,
+    // so that a busy directory does not stop the members.
+    if let Some(id) = context.organization_id().filter(|_| purpose == SHARED)
+        && let Some(budget) = Budget::of_organization(context, id, SHARED)?
+        && let Some(rejection) = budget.rejection(context, 2)?
+    {
+        return Err(rejection.into());
+    }
+    Ok(())
+}
+
+/// True if the common budget of an organization has room for a change.
+pub(crate) fn has_room(
+    context: &ApplyContext<'_, '_>,
+    id: OrganizationId,
+) -> Result<bool, StorageError> {
+    let Some(budget) = Budget::of_organization(context, id, SHARED)? else { return Ok(true) };
+    Ok(budget.rejection(context, 1)?.is_none())
+}
+
+/// Charges everything that an accepted command has written: records, events, indexes and its outcome.
+pub(crate) fn charge(
+    context: &mut ApplyContext<'_, '_>,
+    command: &str,
+) -> Result<(), StorageError> {
+    let budget = match (context.charge, context.organization_id()) {
+        (Charge::Shared, _) => Budget::of_principal(context, SHARED)?,
+        (Charge::Separate, _) => Budget::of_principal(context, command)?,
+        (Charge::Exempt, Some(id)) if !context.principal.is_server() => {
+            Budget::of_organization(context, id, SHARED)?
+        }
+        (Charge::Exempt, _) => None,
+    };
+    let Some(budget) = budget else { return Ok(()) };
+    let sizes =
+        context.transaction.writes().filter_map(|(key, value)| Some(key.len() + value?.len()));
+    let bytes: usize = sizes.sum();
+    budget.charge(context, bytes as u64)
+}
+
+/// Charges the events of a background step to their organizations.
+pub(crate) fn charge_steps(context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    if context.principal != Principal::System {
+        return Ok(());
+    }
+    let mut sizes = BTreeMap::new();
+    for (tenant, event) in &context.events {
+        if let Some(id) = event.organization {
+            *sizes.entry((*tenant, id)).or_insert(0) += EVENT_BYTES;
+        }
+    }
+    for ((tenant, id), bytes) in sizes {
+        context.tenant = tenant;
+        if let Some(budget) = Budget::of_organization(context, id, SHARED)? {
+            budget.charge(context, bytes)?;
+        }
+    }
+    Ok(())
+}
+
+/// Charges the recorded outcome of a request that has changed nothing. Returns false if it must not be recorded.
+pub(crate) fn take_outcome(
+    context: &mut ApplyContext<'_, '_>,
+    reply_bytes: usize,
+) -> Result<bool, StorageError> {
+    let bytes = CHANGE_BYTES.max(reply_bytes as u64);
+    Budget::of_principal(context, OUTCOMES)?.map_or(Ok(true), |budget| budget.take(context, bytes))
+}
+
+/// Charges the reports that a background job adds for an organization, such as results of deliveries. They may have the
+/// size of its quota in a day. Returns false beyond that; the job must then stop.
+pub fn take_reports(
+    context: &mut ApplyContext<'_, '_>,
+    organization: OrganizationId,
+    bytes: usize,
+) -> Result<bool, StorageError> {
+    let budget = Budget::of_organization(context, organization, REPORTS)?;
+    budget.map_or(Ok(true), |budget| budget.take(context, bytes as u64 * QUOTAS_PER_DAY))
+}
