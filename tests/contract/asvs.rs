@@ -7,8 +7,8 @@ use janua_tests::program::workspace;
 
 use crate::layout::all_sources;
 
-/// The number of requirements of levels 1 and 2 in the chapters V6, V7, V9 and V10.
-const REQUIREMENTS: usize = 89;
+/// The number of requirements of levels 1 and 2 in the chapters V2, V6 to V10, V13 and V16, with 1.3.6.
+const REQUIREMENTS: usize = 137;
 
 const RESULTS: [&str; 5] = ["met", "setting", "partly", "not met", "n/a"];
 
