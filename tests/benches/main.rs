@@ -85,6 +85,8 @@ enum Row {
     Scim,
     /// CPU time and memory of the worst body for each endpoint
     WorstInput,
+    /// CPU time and memory of each endpoint in the largest state, and the bytes that each party can store
+    WorstState,
     /// CPU of an idle node with many tenants, against one tenant
     Tenants,
     /// POST /auth/refresh at three nodes, against an etcd of three
@@ -169,6 +171,7 @@ async fn measure(row: Row, effort: Effort, table: &mut Table) {
         Row::Streams => rows::streams::measure(effort, table).await,
         Row::Scim => rows::scim::measure(effort, table).await,
         Row::WorstInput => rows::worst_input::measure(table).await,
+        Row::WorstState => rows::worst_state::measure(effort, table).await,
         Row::Tenants => rows::tenants::measure(effort, table).await,
         Row::ClusterRefresh => rows::cluster::rates::refresh(effort, table).await,
         Row::ClusterMe => rows::cluster::rates::me(effort, table).await,

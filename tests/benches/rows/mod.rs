@@ -22,8 +22,10 @@ pub mod tenants;
 pub mod webhook_queue;
 pub mod webhooks;
 pub mod worst_input;
+pub mod worst_state;
 
 mod clients;
+mod meter;
 mod population;
 
 use std::ops::Range;
@@ -55,6 +57,16 @@ pub fn shipped() -> Setup {
 /// The same, with passwords that cost little, for rows that need many users or logins.
 fn cheap_logins() -> Setup {
     shipped().with("passwords.memory_kib", 8).with("passwords.iterations", 1)
+}
+
+/// The value of `tenancy.organization_self_service` that grants every feature.
+const ALL_FEATURES: &str = "sso,scim,webhooks";
+
+/// Turns off the rate limits that only delay a large state, and grants all features to all organizations.
+fn without_rate_limits(setup: Setup) -> Setup {
+    let limits = ["scim", "oauth", "invitations", "account_changes", "tenants_per_address"];
+    let setup = limits.iter().fold(setup, |setup, name| setup.with(&format!("limits.{name}"), 0));
+    setup.with("tenancy.organization_self_service", ALL_FEATURES)
 }
 
 /// Runs clients against a node, which must accept every request. Returns the clients for the next round.

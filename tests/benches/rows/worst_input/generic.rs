@@ -15,21 +15,19 @@ use super::shapes::{self, SIZE, Shape};
 const FORM: &str = "application/x-www-form-urlencoded";
 
 /// The owner of an organization, with resources that paths can name.
-struct Owner {
-    user: User,
-    browser: Visitor,
+pub struct Owner {
+    pub user: User,
+    pub browser: Visitor,
     /// Values of path parameters.
-    ids: BTreeMap<&'static str, String>,
+    pub ids: BTreeMap<&'static str, String>,
 }
 
 impl Owner {
-    async fn new(node: &Node, name: &str) -> Self {
+    /// Registers a user, who creates an organization.
+    pub async fn new(node: &Node, name: &str) -> Self {
         let user = node.register(name).await;
         let organization = user.session.creates_organization(name).await;
-        let mut browser = Visitor::open(node, "/ui/sign-in").await;
-        browser
-            .submit("/ui/sign-in", &[("email", &user.email), ("password", &user.password)])
-            .await;
+        let browser = node.signed_in(&user).await;
         let mut ids = BTreeMap::from([
             ("orgId", organization),
             ("userId", user.id.clone()),
@@ -49,7 +47,13 @@ impl Owner {
         Self { user, browser, ids }
     }
 
-    fn request(&self, node: &Node, endpoint: &Endpoint) -> RequestBuilder {
+    /// Creates a request without a body. `prefers_session` chooses the credential if the endpoint accepts both.
+    pub fn request(
+        &self,
+        node: &Node,
+        endpoint: &Endpoint,
+        prefers_session: bool,
+    ) -> RequestBuilder {
         let method = Method::from_bytes(endpoint.method.as_str().as_bytes()).expect("a method");
         let segments = endpoint.path.split('/').map(|segment| match segment.strip_prefix('{') {
             Some(name) => {
@@ -67,6 +71,14 @@ impl Owner {
             Access::Public | Access::Service => request,
             Access::Session => request.bearer_auth(&self.user.session.access_token),
             Access::Operator | Access::OperatorOr(_) => request.bearer_auth(node.keys().operator),
+            Access::SessionOr(_)
+            | Access::Organization(_)
+            | Access::TenantOrOrganization(_)
+            | Access::ClientOr(_)
+                if prefers_session =>
+            {
+                request.bearer_auth(&self.user.session.access_token)
+            }
             _ => request.header("X-API-Key", node.keys().secret),
         }
     }
@@ -142,7 +154,24 @@ fn describe_form(endpoint: &Endpoint) -> (Value, Value) {
     (json!({ "components": { "schemas": schemas } }), json!({ "requestBody": body }))
 }
 
-fn encode(media_type: &str, body: &Value) -> String {
+/// The usual body of an endpoint, and its variants with one hostile field.
+pub fn bodies_of(
+    document: &Value,
+    endpoint: &Endpoint,
+    owner: &Owner,
+) -> (Value, Vec<(String, Value)>) {
+    let (document, operation) = if endpoint.is_documented {
+        let method = endpoint.method.as_str().to_lowercase();
+        (document.clone(), document["paths"][endpoint.path][method].clone())
+    } else {
+        describe_form(endpoint)
+    };
+    let schema = &operation["requestBody"]["content"][endpoint.media_types[0]]["schema"];
+    bodies(&document, schema, owner, SIZE)
+}
+
+/// Encodes a body as JSON or as a form.
+pub fn encode(media_type: &str, body: &Value) -> String {
     if media_type != FORM {
         return body.to_string();
     }
@@ -162,14 +191,7 @@ pub async fn measure(meter: &mut Meter) {
     for (number, endpoint) in endpoints.iter().enumerate() {
         let owner = Owner::new(&meter.node, &format!("owner-{number}")).await;
         let media_type = endpoint.media_types[0];
-        let (document, operation) = if endpoint.is_documented {
-            let method = endpoint.method.as_str().to_lowercase();
-            (document.clone(), document["paths"][endpoint.path][method].clone())
-        } else {
-            describe_form(endpoint)
-        };
-        let schema = &operation["requestBody"]["content"][media_type]["schema"];
-        let (usual, mut variants) = bodies(&document, schema, &owner, SIZE);
+        let (usual, mut variants) = bodies_of(&document, endpoint, &owner);
         for (shape, value) in shapes::objects() {
             let mut body = usual.as_object().expect("an object").clone();
             body.extend(value.as_object().expect("an object").clone());
@@ -179,7 +201,7 @@ pub async fn measure(meter: &mut Meter) {
         for (input, body) in variants {
             let body = encode(media_type, &body);
             let request = |node: &Node| {
-                owner.request(node, endpoint).header("Content-Type", media_type).body(body)
+                owner.request(node, endpoint, false).header("Content-Type", media_type).body(body)
             };
             meter.measure(&name, &input, request).await;
         }

@@ -94,10 +94,9 @@ fn from_hex(text: &str) -> Vec<u8> {
     (0..text.len()).step_by(2).map(digits).collect()
 }
 
-/// Replaces the samples in the golden file, and keeps its comments.
+/// Replaces the golden file.
 fn write(formats: &[(String, &Format)]) {
-    let mut text: String =
-        read().split_inclusive('\n').filter(|line| line.starts_with('#')).collect();
+    let mut text = String::new();
     for (name, format) in formats {
         text.extend((format.samples)().iter().map(|sample| format!("{name} {}\n", to_hex(sample))));
     }
