@@ -262,7 +262,10 @@ async fn authenticate(
                 ClientRequest { app, endpoint, headers, body, claims, credentials, admitted };
             endpoint.protocol.authenticate(request).await
         }
-        Access::Public => anonymous(app, &claims, admitted).await,
+        Access::Public => {
+            let caller = anonymous(app, &claims, admitted).await?;
+            browser::recognize(app, endpoint, claimed.headers, caller).await
+        }
     }
 }
 

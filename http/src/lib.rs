@@ -22,6 +22,7 @@ pub mod document;
 pub mod endpoint;
 pub mod error;
 pub mod event_stream;
+mod fetch_destination;
 pub mod fields;
 pub mod flow_cookie;
 mod forwarding;

@@ -36,8 +36,8 @@ use crate::observe::{Finished, InFlightGuard};
 use crate::output::Response;
 use crate::request_head::RequestHead;
 use crate::{
-    access, client_address, cors, event_stream, head_checks, idempotency, loopback, observe,
-    request_id, response_headers, session_stream,
+    access, client_address, cors, event_stream, fetch_destination, head_checks, idempotency,
+    loopback, observe, request_id, response_headers, session_stream,
 };
 
 /// Returns the response to a request from `peer` on a listener.
@@ -169,6 +169,7 @@ async fn handle<'a, B: Stream>(
     }
     let (endpoint, parameters) = app.find(request.listener, &request.method, request.uri.path())?;
     context.endpoint = Some(endpoint);
+    fetch_destination::check(endpoint, &request.headers)?;
     if let Some(redirect) = loopback::redirect(app, endpoint, request) {
         return Ok(redirect);
     }
@@ -303,7 +304,7 @@ fn count(
     };
     let (limit_status, taken) = app.limits.take(limit, &subject);
     context.counted = Some(limit_status);
-    if endpoint.limit == Limit::Revocation {
+    if matches!(endpoint.limit, Limit::Revocation | Limit::ClientRevocation(_)) {
         context.exceeded = taken.err();
         return Ok(());
     }

@@ -56,6 +56,11 @@ pub trait Protocol: Sync {
         false
     }
 
+    /// True if scripts of this server's origin may fetch the pages. Otherwise browsers may only navigate to them.
+    fn serves_scripts(&self) -> bool {
+        true
+    }
+
     /// Rewrites the head of a request, for example to convert a parameter into a header. It runs
     /// once, on the node that receives the request from the client.
     fn prepare(&self, _app: &App, _endpoint: &Endpoint, _head: &mut Parts) {}

@@ -6,7 +6,8 @@ use janua_actors::proposal::PreparedCommand;
 use janua_base::ids::{OrganizationId, SessionId, UserId};
 use janua_base::secret::{Purpose, Secret};
 use janua_openid_state::{
-    Access, Approval, Client, CodeBinding, GrantId, IssueCode, OpenPushed, Push, PushedRequest,
+    Access, Approval, Client, ClientId, CodeBinding, GrantId, IssueCode, OpenPushed, Push,
+    PushedRequest,
 };
 use janua_state::command::Rejection;
 
@@ -108,15 +109,18 @@ impl Provider {
         Ok(found.map(|request| request.parameters))
     }
 
-    /// Verifies an `id_token_hint`.
+    /// Verifies an `id_token_hint`. It is valid only while the grant exists under which it was issued.
     pub async fn id_token_hint(&self, token: &str) -> Result<Option<IdTokenHint>, RequestError> {
         let keys = self.keys_of(token, ID_TOKEN).await?;
-        Ok(keys.and_then(|keys| {
+        let verified = keys.and_then(|keys| {
             let claims = keys.public.verify(token).ok()?.claims;
             let text = |name: &str| claims.get(name)?.as_str();
             let (user, session) = (text("sub")?.parse().ok()?, text("sid")?.parse().ok()?);
             let hint = IdTokenHint { user, session, client_id: text("aud")?.into() };
-            (text("iss")? == self.issuer()).then_some(hint)
-        }))
+            (text("iss")? == self.issuer()).then_some((hint, claims.get("iat")?.as_u64()?))
+        });
+        let Some((hint, issued)) = verified else { return Ok(None) };
+        let grant = self.grant(hint.user, ClientId::of(&hint.client_id)).await?;
+        Ok(grant.filter(|grant| grant.created.unix_seconds() <= issued).map(|_| hint))
     }
 }

@@ -5,12 +5,14 @@ use std::ops::ControlFlow;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::{AcceptedCommand, PreparedCommand};
+use janua_base::codec;
 use janua_base::error::StorageError;
-use janua_base::secret::{Purpose, Secret};
+use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_openid_state::{
     Client, ClientId, ClientResource, ClientSettings, CreateClient, DeleteClient, GrantType,
-    ResourceServer, RotateSecret, Source, UpdateClient,
+    Registration, ResourceServer, RotateSecret, Source, UpdateClient,
 };
+use janua_services::fair::Network;
 use janua_state::command::Rejection;
 use janua_state::pagination::{Page, PageRequest};
 use janua_state::view::View;
@@ -80,10 +82,10 @@ impl Provider {
         Err(OAuthError::new(ErrorCode::InvalidClient, "The client is unknown or disabled"))
     }
 
-    /// True if the tenant knows a client. The records may be stale.
-    pub fn knows_client(&self, id: ClientId) -> Result<bool, RequestError> {
+    /// True if a server of the tenant has created a client. The records may be stale.
+    pub fn has_own_limit(&self, id: ClientId) -> Result<bool, RequestError> {
         let records = self.tenant.shard().follow()?;
-        Ok(Client::is_known(&self.tenant.view(&records), id)?)
+        Ok(self.tenant.view(&records).get::<Client>(id)?.is_some_and(|it| !it.is_self_registered()))
     }
 
     /// Finds a stored client, also a disabled one.
@@ -118,23 +120,30 @@ impl Provider {
         context: &Context,
         settings: ClientSettings,
     ) -> Result<(Client, Option<Secret>), RequestError> {
-        self.create(context, settings, Some(self.shared.options.unused_registrations)).await
+        let key = self.tenant.encryption_key().await?.derive("openid registrant");
+        let options = &self.shared.options;
+        let registration = Registration {
+            sender: SecretHash(key.mac(&codec::encode(&context.ip.map(Network::of))?)),
+            max_unused: options.unused_registrations,
+            max_of_sender: options.unused_registrations_per_address,
+        };
+        self.create(context, settings, Some(registration)).await
     }
 
     async fn create(
         &self,
         context: &Context,
         settings: ClientSettings,
-        max_unused: Option<u32>,
+        registration: Option<Registration>,
     ) -> Result<(Client, Option<Secret>), RequestError> {
         let created = self.tenant.propose_with(context, async {
-            let party = self.party(max_unused.is_some());
+            let party = self.party(registration.is_some());
             let source = context.authorization.principal.url_source();
             self.check_with_addresses(&settings, &ClientSettings::default(), party, source).await?;
             // The first login then need not wait for them.
             self.current_keys().await?;
             let (id, secret) = (self.new_id(ClientId::new), self.new_secret(Purpose::ClientSecret));
-            let create = CreateClient { id, settings, secret: secret.hash(), max_unused };
+            let create = CreateClient { id, settings, secret: secret.hash(), registration };
             Ok(PreparedCommand::new(&create)?.with_secrets(secret))
         });
         with_secret(created.await.map_err(explain_organization)?)

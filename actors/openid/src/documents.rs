@@ -6,6 +6,7 @@ use std::time::Duration;
 use http::header::{ACCEPT, CACHE_CONTROL};
 use http::{HeaderMap, StatusCode};
 use janua_actors::error::RequestError;
+use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
 use janua_openid_state::{AuthMethod, Client, ClientSettings, GrantType};
@@ -29,8 +30,8 @@ const MAX_TTL: Duration = Duration::from_secs(24 * 3600);
 /// Maximum number of documents in the cache of a node.
 const MAX_DOCUMENTS: usize = 1024;
 
-/// Valid documents by their URL, each with its expiry.
-pub(crate) struct Documents(Cache<String, (Timestamp, Arc<ClientSettings>)>);
+/// Valid documents by tenant and URL, each with its expiry.
+pub(crate) struct Documents(Cache<(TenantNumber, String), (Timestamp, Arc<ClientSettings>)>);
 
 impl Default for Documents {
     fn default() -> Self {
@@ -42,7 +43,8 @@ impl Provider {
     /// Returns the client that the document at a URL describes.
     pub(crate) async fn document_client(&self, url: &str) -> Result<Client, OAuthError> {
         let Documents(cache) = &self.shared.documents;
-        if let Some((expires, settings)) = cache.get(url)
+        let key = (self.tenant.number(), url.to_owned());
+        if let Some((expires, settings)) = cache.get(&key)
             && expires > self.now()
         {
             return Ok(Client::of_document(url, ClientSettings::clone(&settings)));
@@ -50,7 +52,7 @@ impl Provider {
         let response = self.fetch_document(url).await?;
         let settings = self.read_document(url, response.body())?;
         let expires = self.now().after(time_to_live(response.headers()));
-        cache.insert(url.to_owned(), (expires, Arc::new(settings.clone())));
+        cache.insert(key, (expires, Arc::new(settings.clone())));
         Ok(Client::of_document(url, settings))
     }
 

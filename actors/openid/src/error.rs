@@ -7,6 +7,16 @@ use janua_base::error::StorageError;
 use janua_openid_state::Denial;
 use janua_state::command::Rejection;
 
+/// Maximum number of characters of a text in an error. It may repeat the input of a stranger.
+const MAX_TEXT_LENGTH: usize = 256;
+
+/// Cuts a text to the length that an error may show.
+pub fn shorten(text: &mut String) {
+    if let Some((end, _)) = text.char_indices().nth(MAX_TEXT_LENGTH) {
+        text.replace_range(end.., "...");
+    }
+}
+
 /// The value of the parameter `error`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ErrorCode {
@@ -77,7 +87,11 @@ pub enum OAuthError {
 impl OAuthError {
     /// Creates an error whose description says what to correct.
     pub fn new(code: ErrorCode, description: impl Into<Cow<'static, str>>) -> Self {
-        Self::Rejected(code, description.into())
+        let mut description = description.into();
+        if let Cow::Owned(text) = &mut description {
+            shorten(text);
+        }
+        Self::Rejected(code, description)
     }
 }
 

@@ -3,7 +3,7 @@
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_base::ids::UserId;
-use janua_openid_state::{Client, ClientId, Grant, GrantId, GrantInfo, RevokeGrant};
+use janua_openid_state::{ClientId, Grant, GrantId, GrantInfo, RevokeGrant};
 use janua_state::capability::users::User;
 use janua_state::command::Rejection;
 use janua_state::pagination::{Page, PageRequest};
@@ -15,9 +15,9 @@ impl Provider {
     pub async fn grant(
         &self,
         user: UserId,
-        client: &Client,
+        client: ClientId,
     ) -> Result<Option<Grant>, RequestError> {
-        self.read(|view| view.get::<Grant>((user, client.id))).await
+        self.read(|view| view.get::<Grant>((user, client))).await
     }
 
     /// Lists the grants of a user, oldest first.

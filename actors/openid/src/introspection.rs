@@ -2,11 +2,22 @@
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
-use janua_openid_state::{Client, Family, RevokeFamily, Verdict, same_identifier};
+use janua_base::secret::SecretHash;
+use janua_base::timestamp::Timestamp;
+use janua_openid_state::{
+    Client, ClientId, Family, FamilyKey, RevokeFamily, SpentId, Verdict, same_identifier,
+};
 use serde_json::Value;
 
 use crate::Provider;
 use crate::claims::Claims;
+
+/// The effect of a revocation.
+enum Revocation {
+    Family(FamilyKey),
+    /// A token of client credentials, with its expiry.
+    Token(SecretHash, Timestamp),
+}
 
 impl Provider {
     /// Describes a token that is active and that the client may see.
@@ -47,20 +58,44 @@ impl Provider {
         client: &Client,
         token: &str,
     ) -> Result<(), RequestError> {
+        match self.find_revocation(client.id, token).await? {
+            Some(Revocation::Family(key)) => {
+                self.tenant.propose(context, RevokeFamily { key }).await
+            }
+            Some(Revocation::Token(id, expires)) => {
+                self.spend(context, id, expires).await.map(drop)
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// True if the revocation of a token by a client would have an effect.
+    pub async fn can_revoke(&self, client: ClientId, token: &str) -> Result<bool, RequestError> {
+        Ok(self.find_revocation(client, token).await?.is_some())
+    }
+
+    async fn find_revocation(
+        &self,
+        client: ClientId,
+        token: &str,
+    ) -> Result<Option<Revocation>, RequestError> {
         if let Some(token) = self.parse_refresh_token(token) {
             let presented = token.presented();
-            return match self.check(|view| Family::of_token(view, client.id, &presented)).await? {
-                Verdict::Accepted(family) => {
-                    self.tenant.propose(context, RevokeFamily { key: family.key() }).await
-                }
-                Verdict::Denied(_) => Ok(()),
+            return match self.check(|view| Family::of_token(view, client, &presented)).await? {
+                Verdict::Accepted(family) => Ok(Some(Revocation::Family(family.key()))),
+                Verdict::Denied(_) => Ok(None),
             };
         }
-        let own = self.verify(token).await?.filter(|token| token.client_id == client.client_id());
-        let Some(token) = own else { return Ok(()) };
-        match token.family() {
-            Some(key) => self.tenant.propose(context, RevokeFamily { key }).await,
-            None => self.spend(context, token.revocation(), token.expires()).await.map(drop),
-        }
+        let own = self.verify(token).await?.filter(|it| ClientId::of(&it.client_id) == client);
+        let Some(token) = own else { return Ok(None) };
+        self.read(|view| match token.family() {
+            Some(key) => Ok(view.get::<Family>(key)?.map(|_| Revocation::Family(key))),
+            None => {
+                let (id, expires) = (token.revocation(), token.expires());
+                let is_valid = expires > self.now() && view.get::<SpentId>(id)?.is_none();
+                Ok(is_valid.then_some(Revocation::Token(id, expires)))
+            }
+        })
+        .await
     }
 }

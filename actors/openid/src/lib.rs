@@ -55,7 +55,7 @@ pub use self::client_metadata::ClientMetadata;
 pub use self::clients::RequestedResource;
 pub use self::device::{DeviceCodes, POLL_INTERVAL};
 pub use self::dpop::DpopProof;
-pub use self::error::{ErrorCode, OAuthError};
+pub use self::error::{ErrorCode, OAuthError, shorten};
 pub use self::jwt::CLIENT_ALGORITHMS;
 use self::logout::{LogoutMessage, LogoutSender};
 pub use self::resources::NewResourceServer;
@@ -69,6 +69,8 @@ const TOKEN_CACHE_BYTES: usize = 8 * 1024 * 1024;
 pub struct ProviderOptions {
     /// Maximum number of a tenant's self-registered clients without a grant.
     pub unused_registrations: u32,
+    /// Maximum number of those from one IP address.
+    pub unused_registrations_per_address: u32,
     /// Maximum number of grants of a user.
     pub grants_per_user: u32,
     /// Times of the further back-channel logout requests, since the first failure.
@@ -81,6 +83,7 @@ impl Default for ProviderOptions {
     fn default() -> Self {
         Self {
             unused_registrations: 10_000,
+            unused_registrations_per_address: 1000,
             grants_per_user: 200,
             logout_retries: [5, 60, 600].map(Duration::from_secs).into(),
             admin_url: None,

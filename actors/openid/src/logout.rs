@@ -18,6 +18,7 @@ use janua_actors::shard::watch_leadership;
 use janua_actors::tenant::TenantRef;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_openid_state::{Client, Logout, LogoutDelivery, ReportLogout};
+use janua_services::fair::Party;
 use janua_services::outbound::DeliveryRequest;
 use janua_state::command::Rejection;
 use janua_state::record;
@@ -226,7 +227,12 @@ impl Provider {
     ) -> Result<bool, RequestError> {
         let client = self.read(|view| Client::of_user(view, logout.user, delivery.client)).await?;
         let Some(client) = client else { return Ok(true) };
-        let party = self.party(client.is_self_registered());
+        // A user can register any number of clients with a silent server.
+        let party = if client.is_self_registered() {
+            Party::of_user(self.tenant.number(), logout.user).in_background()
+        } else {
+            Party::of_tenant(self.tenant.number())
+        };
         let (client_id, Client { id, settings, source, .. }) = (client.client_id(), client);
         let Some(url) = settings.backchannel_logout_uri else { return Ok(true) };
         let sender = &self.shared.logout_client;

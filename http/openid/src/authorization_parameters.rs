@@ -13,13 +13,10 @@ use janua_openid_actors::{
 use janua_openid_state::{Client, GrantType};
 use janua_pages::hosted_flow::parameter;
 
-use crate::parameters::Parameters;
+use crate::parameters::{Parameters, check_length};
 
 /// Prefix of the `request_uri` of a pushed request (RFC 9126 §2.2).
 pub(crate) const PUSHED_PREFIX: &str = "urn:ietf:params:oauth:request_uri:";
-
-/// Maximum length of `state`, in bytes.
-pub(crate) const MAX_STATE_LENGTH: usize = 2048;
 
 /// The parameters that have an effect, except `client_id` and `request_uri`.
 pub(crate) const NAMES: [&str; 18] = [
@@ -43,17 +40,6 @@ pub(crate) const NAMES: [&str; 18] = [
     "dpop_jkt",
 ];
 
-/// Maximum lengths in bytes.
-const MAX_LENGTHS: [(&str, usize); 7] = [
-    ("state", MAX_STATE_LENGTH),
-    ("nonce", 512),
-    ("login_hint", 512),
-    ("organization", 128),
-    ("dpop_jkt", 43),
-    ("scope", 8192),
-    ("ui_locales", 512),
-];
-
 /// Returns the destination of the response. An error of this function must not cause a redirect.
 pub(crate) fn callback(
     provider: &Provider,
@@ -62,13 +48,14 @@ pub(crate) fn callback(
 ) -> Result<Callback, OAuthError> {
     let redirect_uri = parameter(text, "redirect_uri");
     let redirect_uri = redirect_uri.ok_or_else(|| invalid("Send redirect_uri exactly once"))?;
+    check_length("redirect_uri", &redirect_uri)?;
     if !provider.allows_redirect(client, &client.settings.redirect_uris, &redirect_uri) {
         return Err(invalid(
             "redirect_uri is not registered; add it to the redirect URIs of the client",
         ));
     }
     let is_form_post = parameter(text, "response_mode").is_some_and(|mode| mode == "form_post");
-    let state = parameter(text, "state").filter(|state| state.len() <= MAX_STATE_LENGTH);
+    let state = parameter(text, "state").filter(|state| check_length("state", state).is_ok());
     Ok(Callback { redirect_uri, state, is_form_post })
 }
 
@@ -135,12 +122,7 @@ fn check_protocol(client: &Client, parameters: &Parameters) -> Result<(), OAuthE
         let reason = "Add authorization_code to the grant types of the client";
         return Err(OAuthError::new(ErrorCode::UnauthorizedClient, reason));
     }
-    let is_too_long =
-        |(name, max): &(&str, usize)| parameters.get(name).is_some_and(|value| value.len() > *max);
-    match MAX_LENGTHS.into_iter().find(is_too_long) {
-        Some((name, max)) => Err(invalid(format!("{name} must have at most {max} bytes"))),
-        None => Ok(()),
-    }
+    Ok(())
 }
 
 fn challenge(client: &Client, parameters: &Parameters) -> Result<Option<Challenge>, OAuthError> {
@@ -195,7 +177,7 @@ async fn hinted_user(
     match provider.id_token_hint(token).await? {
         Some(hint) if hint.client_id == client.client_id() => Ok(Some(hint.user)),
         _ => Err(invalid(
-            "id_token_hint must be an ID token that this client has received from this issuer",
+            "id_token_hint must be an ID token that this client has received under its current grant",
         )),
     }
 }

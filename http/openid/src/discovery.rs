@@ -12,6 +12,7 @@ use janua_openid_state::{AuthMethod, GrantType, scopes};
 use serde_json::json;
 use url::Url;
 
+use crate::parameters::check_length;
 use crate::protocol::{LIMIT, NOT_FOUND, oauth_error, provider, respond};
 
 /// The link relation of an issuer (Discovery §2).
@@ -106,6 +107,7 @@ async fn webfinger(call: Call, _: Empty) -> Result<Raw, Error> {
     let [resource] = &resources[..] else {
         return Err(oauth_error(OAuthError::new(ErrorCode::InvalidRequest, "Send one resource")));
     };
+    check_length("resource", resource).map_err(oauth_error)?;
     if !resource.starts_with("acct:") {
         return Err(Error::new(NOT_FOUND, "Send a resource such as acct:user@example.com"));
     }

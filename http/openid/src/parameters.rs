@@ -11,13 +11,46 @@ use crate::protocol::oauth_error;
 /// Maximum number of parameters of a request.
 const MAX_PARAMETERS: usize = 100;
 
+/// Rejects a value above the maximum length of its parameter, which is the same at all endpoints.
+pub(crate) fn check_length(name: &str, value: &str) -> Result<(), OAuthError> {
+    let max = match name {
+        "dpop_jkt" => 43,
+        "organization" => 128,
+        "nonce" | "login_hint" | "ui_locales" | "prompt" => 512,
+        "state" | "client_id" | "acr_values" => 2048,
+        "redirect_uri" | "post_logout_redirect_uri" | "resource" => 4096,
+        "token" | "access_token" | "id_token_hint" | "client_assertion" | "request" => 32 * 1024,
+        _ => 8192,
+    };
+    if value.len() <= max {
+        return Ok(());
+    }
+    let description = format!("{} must have at most {max} bytes", displayed(name));
+    Err(OAuthError::new(ErrorCode::InvalidRequest, description))
+}
+
+/// Returns a name for an error description, which may reach a client through a redirect.
+fn displayed(name: &str) -> String {
+    format!("{name:.40}").replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "?")
+}
+
 /// Parameters with a value. An empty one counts as absent.
 #[derive(Clone, Default)]
 pub struct Parameters(Vec<(String, String)>);
 
 impl Parameters {
-    /// Decodes a form. A repeated parameter is an error.
+    /// Decodes a form. A repeated or too long parameter is an error.
     pub fn parse(form: &[u8]) -> Result<Self, OAuthError> {
+        let parameters = Self::parse_unbounded(form)?;
+        parameters.check_lengths().map(|()| parameters)
+    }
+
+    pub(crate) fn check_lengths(&self) -> Result<(), OAuthError> {
+        self.iter().try_for_each(|(name, value)| check_length(name, value))
+    }
+
+    /// Decodes a form whose lengths the caller checks.
+    pub(crate) fn parse_unbounded(form: &[u8]) -> Result<Self, OAuthError> {
         let mut parameters = Self::default();
         for (name, value) in url::form_urlencoded::parse(form).filter(|(_, it)| !it.is_empty()) {
             if parameters.0.len() == MAX_PARAMETERS {
@@ -29,9 +62,7 @@ impl Parameters {
                 let is_resource = name == "resource";
                 let code =
                     if is_resource { ErrorCode::InvalidTarget } else { ErrorCode::InvalidRequest };
-                // The description may reach a client through a redirect.
-                let name = name.replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "?");
-                return Err(OAuthError::new(code, format!("Send {name:.40} only once")));
+                return Err(OAuthError::new(code, format!("Send {} only once", displayed(&name))));
             }
             parameters.0.push((name.into_owned(), value.into_owned()));
         }

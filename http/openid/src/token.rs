@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use janua_http::call::Call;
-use janua_http::endpoint::{Access, Endpoint, post};
+use janua_http::endpoint::{Access, Endpoint, Limit, post};
 use janua_http::error::Error;
 use janua_http::output::Raw;
 use janua_openid_actors::{ErrorCode, OAuthError, POLL_INTERVAL, TokenGrant, TokenRequest};
@@ -11,13 +11,9 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::parameters::Parameters;
-use crate::protocol::{LIMIT, authenticate, dpop_key, oauth_error, provider, respond};
-
-/// Maximum length of the id or slug of an organization.
-const MAX_ORGANIZATION_BYTES: usize = 63;
-
-/// Maximum length of a parameter that a command contains as text.
-const MAX_PARAMETER_BYTES: usize = 8192;
+use crate::protocol::{
+    BUCKET, LIMIT, authenticate, client_of_form, dpop_key, oauth_error, provider, respond,
+};
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -28,8 +24,13 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         post("/tenants/{tenantId}/oauth/introspect", Access::Client, LIMIT, introspect)
             .describes("Describe a token")
             .served_by_replicas(),
-        post("/tenants/{tenantId}/oauth/revoke", Access::Client, LIMIT, revoke)
-            .describes("Revoke a token"),
+        post(
+            "/tenants/{tenantId}/oauth/revoke",
+            Access::Client,
+            Limit::ClientRevocation(&BUCKET),
+            revoke,
+        )
+        .describes("Revoke a token"),
     ]
 }
 
@@ -60,12 +61,6 @@ fn read_grant<'a>(client: &Client, form: &'a Parameters) -> Result<TokenGrant<'a
         OAuthError::new(ErrorCode::UnsupportedGrantType, description)
     })?;
     require_grant_type(client, grant_type)?;
-    for name in ["scope", "resource", "redirect_uri"] {
-        if form.get(name).is_some_and(|value| value.len() > MAX_PARAMETER_BYTES) {
-            let description = format!("{name} must have at most {MAX_PARAMETER_BYTES} bytes");
-            return Err(OAuthError::new(ErrorCode::InvalidRequest, description));
-        }
-    }
     Ok(match grant_type {
         GrantType::AuthorizationCode => TokenGrant::Code {
             code: form.required("code")?,
@@ -106,10 +101,6 @@ async fn start_device(call: Call, form: Parameters) -> Result<Raw, Error> {
     require_grant_type(&client, GrantType::DeviceCode).map_err(oauth_error)?;
     let access = provider.access(&client, form.get("scope"), form.get("resource")).await;
     let (access, organization) = (access.map_err(oauth_error)?, form.get("organization"));
-    if organization.is_some_and(|name| name.len() > MAX_ORGANIZATION_BYTES) {
-        let description = "organization must be the id or slug of an organization";
-        return Err(oauth_error(OAuthError::new(ErrorCode::InvalidRequest, description)));
-    }
     let codes = provider.start_device(&call.context(), &client, access, organization).await?;
     let page = provider.endpoint("device");
     let response = json!({
@@ -139,6 +130,13 @@ async fn introspect(call: Call, form: Parameters) -> Result<Raw, Error> {
 
 async fn revoke(call: Call, form: Parameters) -> Result<Raw, Error> {
     let provider = provider(&call)?;
+    if let Err(exceeded) = call.require_within_limit() {
+        // The authentication may fetch keys and spend an assertion, so this check comes first.
+        match client_of_form(&call.headers, &form).zip(form.get("token")) {
+            Some((client, token)) if provider.can_revoke(client, token).await? => {}
+            _ => return Err(exceeded),
+        }
+    }
     let client = authenticate(&call, &provider, &form, "revoke").await?;
     provider.revoke(&call.context(), &client, form.required("token").map_err(oauth_error)?).await?;
     respond(StatusCode::OK, &json!({}))

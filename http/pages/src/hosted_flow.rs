@@ -23,6 +23,9 @@ const MAX_STATE_LENGTH: usize = 512;
 /// Maximum length of `return_to` and of `login_hint`.
 const MAX_TEXT_LENGTH: usize = 512;
 
+/// Maximum length of a host.
+const MAX_RECEIVER_LENGTH: usize = 254;
+
 /// Maximum length of a pending request. It must fit into the head of an HTTP request.
 pub const MAX_PENDING_LENGTH: usize = 10 * 1024;
 
@@ -49,7 +52,7 @@ pub struct HostedFlow {
     /// Address at which the flow ends without a code, in place of the account page: a path below the public URL, or a
     /// URL with its origin.
     pub return_to: Option<String>,
-    /// Request of another site that waits at `return_to` for the login. It is opaque here.
+    /// Request of another site that waits at `return_to` for the login. It is `<receiver>.<opaque text>`.
     ///
     /// Invariant: the arrival at `return_to` proves nothing. That endpoint checks the session and the time of its login.
     pub pending: Option<String>,
@@ -65,6 +68,15 @@ pub fn parameter(query: &str, name: &str) -> Option<String> {
     let mut values = pairs.filter(|(known, value)| known == name && !value.is_empty());
     let (_, value) = values.next()?;
     values.next().is_none().then(|| value.into_owned())
+}
+
+/// Returns the part of a URL that tells a user its receiver: the host. A private scheme selects a program, so it is included.
+pub fn receiver_of(url: &str) -> String {
+    let Ok(url) = Url::parse(url) else { return String::new() };
+    match (url.scheme(), url.host_str().unwrap_or_default()) {
+        ("https" | "http", host) => host.into(),
+        (scheme, host) => format!("{scheme}://{host:.64}"),
+    }
 }
 
 impl HostedFlow {
@@ -170,11 +182,16 @@ impl HostedFlow {
         Some((url.join("/").ok()?.into(), url.host_str()?.to_owned()))
     }
 
-    /// Returns the host that receives the login, or the private scheme of a native application.
+    /// Returns the [name](receiver_of) of the application that receives the login.
+    ///
+    /// Invariant: the endpoint at `return_to` rejects a pending request whose receiver was changed.
     pub fn receiver(&self) -> Option<String> {
-        let url = Url::parse(self.redirect.as_ref()?.as_str()).ok()?;
-        let host = url.host_str().filter(|_| matches!(url.scheme(), "http" | "https"));
-        Some(host.unwrap_or(url.scheme()).to_owned())
+        if self.return_to.is_none() {
+            return Some(receiver_of(self.redirect.as_ref()?.as_str()));
+        }
+        let (name, _) = self.pending.as_ref()?.rsplit_once('.')?;
+        let is_plain = name.bytes().all(|byte| byte.is_ascii_graphic());
+        (is_plain && (1..=MAX_RECEIVER_LENGTH).contains(&name.len())).then(|| name.into())
     }
 
     /// Returns the same parameters with an identity provider.

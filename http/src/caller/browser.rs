@@ -1,10 +1,12 @@
 //! Browsers: callers with the cookie of a session.
 
 use http::HeaderMap;
+use janua_actors::error::RequestError;
+use janua_actors::session::Usage;
 
 use super::{Caller, Credential};
 use crate::app::App;
-use crate::endpoint::Endpoint;
+use crate::endpoint::{Endpoint, Limit};
 use crate::error::Error;
 
 /// Authenticates an anonymous caller by the cookie for its tenant, if the protocol of the endpoint accepts one.
@@ -23,4 +25,24 @@ pub(super) async fn authenticate(
     // Boxed to keep the future small, because most requests have no cookie.
     let session = Box::pin(caller.tenant()?.authenticate_browser(&cookie, endpoint.usage)).await?;
     Ok(Caller { credential: Credential::Session(session), named_tenant: true, ..caller })
+}
+
+/// Adds the session of a valid cookie to the caller of a public page, so that the request counts for that session.
+pub(super) async fn recognize(
+    app: &App,
+    endpoint: &Endpoint,
+    headers: &HeaderMap,
+    mut caller: Caller,
+) -> Result<Caller, Error> {
+    if !matches!(endpoint.limit, Limit::Free | Limit::Authentication)
+        && let Some(tenant) = &caller.tenant
+        && let Some(cookie) = endpoint.protocol.session_cookie(app, headers, tenant.id())
+    {
+        match Box::pin(tenant.authenticate_browser(&cookie, Usage::Passive)).await {
+            Ok(session) => caller.credential = Credential::Session(session),
+            Err(RequestError::Rejected(..)) => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(caller)
 }

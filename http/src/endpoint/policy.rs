@@ -104,6 +104,8 @@ pub enum Limit {
     Revocation,
     /// A separate bucket for the clients of a protocol and for secret keys. Other callers count in `api`.
     Clients(&'static Bucket),
+    /// The bucket of `Clients`, with the rule of `Revocation`.
+    ClientRevocation(&'static Bucket),
     /// No limit: documents and health checks.
     Free,
 }
@@ -115,7 +117,7 @@ impl Limit {
             Self::Authentication => "auth",
             Self::Api => "api",
             Self::Revocation => "revocation",
-            Self::Clients(bucket) => bucket.name,
+            Self::Clients(bucket) | Self::ClientRevocation(bucket) => bucket.name,
             Self::Free => "free",
         }
     }

@@ -101,7 +101,9 @@ impl Limits {
         let mut clients = BTreeMap::new();
         let declared: BTreeMap<_, _> = declared.map(|limit| (limit.name(), limit)).collect();
         for limit in declared.values() {
-            let Limit::Clients(bucket) = limit else { continue };
+            let (Limit::Clients(bucket) | Limit::ClientRevocation(bucket)) = limit else {
+                continue;
+            };
             let rate = rates.clients.get(bucket.name).unwrap_or(&bucket.default_rate);
             clients.entry(bucket.name).or_insert_with(|| Meter::new(*rate, ticks.clone()));
         }
@@ -137,12 +139,14 @@ impl Limits {
             Limit::Free => (self.peek(subject), Ok(())),
             Limit::Authentication => self.take_authentication(subject),
             Limit::Api | Limit::Revocation => self.take_api("api", self.api.as_ref(), subject),
-            Limit::Clients(bucket) => match (subject.api, self.clients.get(bucket.name)) {
-                (Key::Client(_) | Key::ClientAt(..) | Key::SecretKey(_), Some(meter)) => {
-                    self.take_api(bucket.name, meter.as_ref(), subject)
+            Limit::Clients(bucket) | Limit::ClientRevocation(bucket) => {
+                match (subject.api, self.clients.get(bucket.name)) {
+                    (Key::Client(_) | Key::ClientAt(..) | Key::SecretKey(_), Some(meter)) => {
+                        self.take_api(bucket.name, meter.as_ref(), subject)
+                    }
+                    _ => self.take_api("api", self.api.as_ref(), subject),
                 }
-                _ => self.take_api("api", self.api.as_ref(), subject),
-            },
+            }
         }
     }
 

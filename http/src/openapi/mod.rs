@@ -231,7 +231,7 @@ fn conditions(endpoint: &Endpoint) -> String {
         Limit::Revocation => {
             return format!("{needed} Counts in the bucket `api`, which rejects no revocation.");
         }
-        Limit::Clients(bucket) => bucket.name,
+        Limit::Clients(bucket) | Limit::ClientRevocation(bucket) => bucket.name,
         Limit::Free => return format!("{needed} Counts in no bucket."),
     };
     format!("{needed} Counts in the bucket `{bucket}`.")

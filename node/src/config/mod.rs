@@ -187,6 +187,7 @@ sections! {
     /// The OpenID provider.
     openid: Openid {
         unused_registrations: Number<1, 1_000_000>,
+        unused_registrations_per_address: Number<1, 1_000_000>,
         grants_per_user: Number<1, 500>,
         logout_retries: Vec<Span>,
     }

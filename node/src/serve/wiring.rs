@@ -204,6 +204,9 @@ fn extension_options(config: &Config) -> ExtensionOptions {
         },
         openid: ProviderOptions {
             unused_registrations: saturate(config.openid.unused_registrations),
+            unused_registrations_per_address: saturate(
+                config.openid.unused_registrations_per_address,
+            ),
             grants_per_user: saturate(config.openid.grants_per_user),
             logout_retries: config.openid.logout_retries.iter().map(|retry| retry.0).collect(),
             admin_url: config.admin_url().map(|url| url.as_str().into()),

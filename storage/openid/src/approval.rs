@@ -123,13 +123,22 @@ impl Approval {
             return Err(Rejection::InsufficientPermissions.into());
         }
         let earlier = view.get::<Grant>((session.user, client.id))?;
-        let is_granted = earlier.is_some_and(|grant| grant.covers(&self.access));
+        let is_granted = earlier.is_some_and(|grant| grant.covers(&self.access, organization));
         if !(self.has_consented || settings.is_first_party || is_granted) {
             return Err(Rejection::Stale.into());
         }
 
         let Self { access, address, max_grants, .. } = self;
-        let grant = Grant::extend(context, session.user, &client, &access, self.grant, max_grants)?;
+        let consented = organization.filter(|_| self.has_consented);
+        let grant = Grant::extend(
+            context,
+            session.user,
+            &client,
+            &access,
+            consented,
+            self.grant,
+            max_grants,
+        )?;
         let needs_membership = settings.organization.is_some() || access.has(scopes::ORGANIZATION);
         let member = member.filter(|_| needs_membership);
         let server = access.resource.map_or(Ok(None), |id| context.get::<ResourceServer>(id))?;

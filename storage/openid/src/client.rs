@@ -194,6 +194,8 @@ pub struct Client {
     /// Number of changes of the settings.
     pub revision: u32,
     pub created: Timestamp,
+    /// The [sender](crate::Registration::sender) of a registration.
+    pub registrant: Option<SecretHash>,
     /// Time at which a registration without a grant is deleted.
     pub expires: Option<Timestamp>,
 }
@@ -247,6 +249,7 @@ impl Client {
             history: RightsHistory::default(),
             revision: 0,
             created,
+            registrant: None,
             expires: None,
         }
     }

@@ -31,8 +31,9 @@ pub(crate) struct UnusedRegistrations(u32);
 
 impl Record for UnusedRegistrations {
     const KIND: u8 = 201;
-    const BOUND: Bound = Bound::Single;
-    type Key<'a> = ();
+    const BOUND: Bound = Bound::Per("Client");
+    /// A sender, or `None` for all.
+    type Key<'a> = Option<SecretHash>;
 }
 
 /// Index of the registrations without a grant, by their expiry.
@@ -42,7 +43,8 @@ pub(crate) struct UnusedClient(ClientId);
 impl Record for UnusedClient {
     const KIND: u8 = 217;
     const BOUND: Bound = Bound::Per("Client");
-    type Key<'a> = (Timestamp, ClientId);
+    /// Each client is listed under its sender and under `None`.
+    type Key<'a> = (Option<SecretHash>, (Timestamp, ClientId));
 }
 
 /// Creates a client.
@@ -52,8 +54,33 @@ pub struct CreateClient {
     pub settings: ClientSettings,
     /// Hash of the secret, in case the client needs one.
     pub secret: SecretHash,
-    /// Set if the client registers itself: the number of registrations without a grant at which it replaces the oldest.
-    pub max_unused: Option<u32>,
+    /// Set if the client registers itself.
+    pub registration: Option<Registration>,
+}
+
+/// The sender of a registration, and the limits of registrations without a grant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Registration {
+    /// Keyed digest of the IP address.
+    pub sender: SecretHash,
+    pub max_unused: u32,
+    pub max_of_sender: u32,
+}
+
+impl Registration {
+    /// Deletes the oldest unused client of the sender, else of the tenant, if their number is at its limit.
+    fn make_room(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        for (sender, max) in [(Some(self.sender), self.max_of_sender), (None, self.max_unused)] {
+            if context.get::<UnusedRegistrations>(sender)?.unwrap_or_default().0 >= max
+                && let Some((_, UnusedClient(id))) =
+                    context.view().first::<UnusedClient>(sender, 1)?.pop()
+                && let Some(oldest) = context.get::<Client>(id)?
+            {
+                return oldest.delete(context);
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Replaces the settings of a client, unless they have changed since the proposer read them.
@@ -84,18 +111,15 @@ impl Command for CreateClient {
     type Reply = Client;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Client, ApplyError> {
-        let unused = context.get::<UnusedRegistrations>(())?.unwrap_or_default();
-        if self.max_unused.is_some_and(|max| unused.0 >= max)
-            && let Some((_, UnusedClient(id))) = context.view().first::<UnusedClient>((), 1)?.pop()
-            && let Some(oldest) = context.get::<Client>(id)?
-        {
-            oldest.delete(context)?;
+        if let Some(registration) = self.registration {
+            registration.make_room(context)?;
         }
-        let source = if self.max_unused.is_some() { Source::Registration } else { Source::Api };
+        let source = if self.registration.is_some() { Source::Registration } else { Source::Api };
         require_organization(context, &self.settings)?;
         context.require(self.settings.impact(&ClientSettings::default()))?;
         let mut client = Client::new(self.id, source, self.settings, context.now);
         client.secret = client.settings.auth_method.has_secret().then_some(self.secret);
+        client.registrant = self.registration.map(|registration| registration.sender);
         client.set_unused(context, true)?;
         context.record_author::<Client>(client.id, Ending::listed("client", client.id))?;
         client.save(context, CLIENT_CREATED)?;
@@ -184,17 +208,25 @@ impl Client {
         if self.source != Source::Registration || self.expires.is_some() == is_unused {
             return Ok(false);
         }
-        if let Some(expires) = self.expires.take() {
-            context.delete::<UnusedClient>((expires, self.id));
-        } else {
-            let expires = context.now.after(UNUSED_TTL);
-            context.put::<UnusedClient>((expires, self.id), &UnusedClient(self.id))?;
-            self.expires = Some(expires);
+        let expires = self.expires.unwrap_or(context.now.after(UNUSED_TTL));
+        self.expires = is_unused.then_some(expires);
+        for sender in [None, self.registrant] {
+            let key = (sender, (expires, self.id));
+            let UnusedRegistrations(count) =
+                context.get::<UnusedRegistrations>(sender)?.unwrap_or_default();
+            let count = if is_unused {
+                context.put::<UnusedClient>(key, &UnusedClient(self.id))?;
+                count + 1
+            } else {
+                context.delete::<UnusedClient>(key);
+                count.saturating_sub(1)
+            };
+            if count == 0 {
+                context.delete::<UnusedRegistrations>(sender);
+            } else {
+                context.put::<UnusedRegistrations>(sender, &UnusedRegistrations(count))?;
+            }
         }
-        let UnusedRegistrations(count) =
-            context.get::<UnusedRegistrations>(())?.unwrap_or_default();
-        let count = if is_unused { count + 1 } else { count.saturating_sub(1) };
-        context.put::<UnusedRegistrations>((), &UnusedRegistrations(count))?;
         Ok(true)
     }
 

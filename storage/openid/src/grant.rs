@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use janua_base::error::StorageError;
-use janua_base::ids::UserId;
+use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::audit::Snapshot;
 use janua_state::capability::users::User;
@@ -22,6 +22,9 @@ use crate::{Access, Client, ClientId, Family, GrantId, ResourceServerId, Source,
 /// The number of families that the erasure of a user reads at a time.
 const FAMILIES_AT_ONCE: usize = 1000;
 
+/// Maximum number of organizations of a grant. Above it, the oldest one needs consent again.
+const MAX_ORGANIZATIONS: usize = 100;
+
 /// A user's authorization of a client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grant {
@@ -30,6 +33,8 @@ pub struct Grant {
     pub client: ClientId,
     /// The client of a metadata document, as of the last authorization.
     document: Option<Box<Client>>,
+    /// The organizations that consent pages have named.
+    organizations: Vec<OrganizationId>,
     resources: Vec<ResourceServerId>,
     /// Each scope with the resource server that defines it.
     scopes: Vec<(Option<ResourceServerId>, String)>,
@@ -71,9 +76,10 @@ fn qualified(access: &Access) -> impl Iterator<Item = (Option<ResourceServerId>,
 }
 
 impl Grant {
-    /// True if the user has granted the resource and all scopes.
-    pub fn covers(&self, access: &Access) -> bool {
-        access.resource.is_none_or(|resource| self.resources.contains(&resource))
+    /// True if the user has granted the resource and all scopes, in this organization.
+    pub fn covers(&self, access: &Access, organization: Option<OrganizationId>) -> bool {
+        organization.is_none_or(|id| self.organizations.contains(&id))
+            && access.resource.is_none_or(|resource| self.resources.contains(&resource))
             && qualified(access).all(|scope| self.scopes.contains(&scope))
     }
 
@@ -124,21 +130,26 @@ impl Grant {
         })
     }
 
-    /// Adds scopes and a resource to a user's grant, or creates it as `id`. Above `max` grants, the least recently used
-    /// one ends.
+    /// Adds scopes, a resource and an organization to a user's grant, or creates it as `id`. Above `max` grants, the least
+    /// recently used one ends.
     pub(crate) fn extend(
         context: &mut ApplyContext<'_, '_>,
         user: UserId,
         client: &Client,
         access: &Access,
+        organization: Option<OrganizationId>,
         id: GrantId,
         max: u32,
     ) -> Result<Self, StorageError> {
         let (mut grant, event) = match context.get::<Self>((user, client.id))? {
-            Some(grant) if grant.covers(access) => (grant, None),
+            Some(grant) if grant.covers(access, organization) => (grant, None),
             Some(grant) => (grant, Some(GRANT_UPDATED)),
             None => (Self::create(context, id, user, client.id, max)?, Some(GRANT_CREATED)),
         };
+        grant.organizations.extend(organization.filter(|new| !grant.organizations.contains(new)));
+        if grant.organizations.len() > MAX_ORGANIZATIONS {
+            grant.organizations.remove(0);
+        }
         grant.resources.extend(access.resource.filter(|new| !grant.resources.contains(new)));
         let added: Vec<_> = qualified(access).filter(|new| !grant.scopes.contains(new)).collect();
         grant.scopes.extend(added);
@@ -168,8 +179,18 @@ impl Grant {
         context.put::<ClientUser>((client, user), &ClientUser(user))?;
         update_expiry(context, client)?;
         let (created, last_used) = (context.now, context.now);
-        let (resources, scopes) = (Vec::new(), Vec::new());
-        Ok(Self { id, user, client, document: None, resources, scopes, created, last_used })
+        let (organizations, resources, scopes) = Default::default();
+        Ok(Self {
+            id,
+            user,
+            client,
+            document: None,
+            organizations,
+            resources,
+            scopes,
+            created,
+            last_used,
+        })
     }
 
     pub(crate) fn record_use(
@@ -219,11 +240,6 @@ impl Grant {
 }
 
 impl Client {
-    /// True if the tenant stores the client, or a grant of its metadata document.
-    pub fn is_known(view: &View<'_>, id: ClientId) -> Result<bool, StorageError> {
-        Ok(view.get::<Self>(id)?.is_some() || !view.first::<ClientUser>(id, 1)?.is_empty())
-    }
-
     /// Reads a stored client, or the metadata document in a user's grant.
     pub fn of_user(
         view: &View<'_>,

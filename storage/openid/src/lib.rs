@@ -36,7 +36,9 @@ pub use self::claims::UserClaims;
 pub use self::client::{
     AuthMethod, Client, ClientResource, ClientSettings, GrantType, Source, Username,
 };
-pub use self::client_changes::{CreateClient, DeleteClient, RotateSecret, UpdateClient};
+pub use self::client_changes::{
+    CreateClient, DeleteClient, Registration, RotateSecret, UpdateClient,
+};
 pub use self::code::{CodeBinding, IssueCode, RedeemCode};
 pub use self::device::{
     DEVICE_TTL, DecideDevice, DeviceAuthorization, DeviceRequest, RedeemDevice, StartDevice,

@@ -52,7 +52,12 @@ fn settings() -> ClientSettings {
 }
 
 fn create_client(id: ClientId, max_unused: Option<u32>) -> CreateClient {
-    CreateClient { id, settings: settings(), secret: token(0), max_unused }
+    let registration = max_unused.map(|max_unused| Registration {
+        sender: token(1),
+        max_unused,
+        max_of_sender: 10,
+    });
+    CreateClient { id, settings: settings(), secret: token(0), registration }
 }
 
 fn access(scope: &str) -> Access {

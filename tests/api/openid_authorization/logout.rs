@@ -4,9 +4,9 @@ use serde_json::json;
 
 use super::{Application, Fields, OAUTH, SIGNED_OUT, Tab, encode, scene};
 
-const RETURN: (&str, &str) = ("post_logout_redirect_uri", SIGNED_OUT);
+pub(super) const RETURN: (&str, &str) = ("post_logout_redirect_uri", SIGNED_OUT);
 
-fn address(fields: Fields<'_>) -> String {
+pub(super) fn address(fields: Fields<'_>) -> String {
     format!("{OAUTH}/logout?{}", encode(fields))
 }
 

@@ -3,6 +3,7 @@
 mod consent;
 mod devices;
 mod guests;
+mod limits;
 mod login_methods;
 mod logins;
 mod logout;
@@ -10,6 +11,7 @@ mod organizations;
 mod pushed;
 mod requests;
 mod self_registration;
+mod unverified_clients;
 
 use std::collections::BTreeMap;
 
@@ -69,6 +71,20 @@ impl Application {
             answer(node.server(Method::POST, "/clients").json(&body)).await.expect_ok(201);
         let secret = created.data()["secret"].as_str().unwrap_or_default().into();
         Self { api: node.api.clone(), id: created.text_of("id"), secret }
+    }
+
+    /// Lets a public client register itself.
+    async fn register(node: &Node) -> Self {
+        node.configure(json!({ "openidProvider": { "dynamicRegistration": true } })).await;
+        let metadata = json!({
+            "redirect_uris": [BACK], "post_logout_redirect_uris": [SIGNED_OUT], "token_endpoint_auth_method": "none",
+        });
+        let registered = node.api.post(&format!("{OAUTH}/register"), metadata).await;
+        Self {
+            api: node.api.clone(),
+            id: registered.member("client_id").into(),
+            secret: String::new(),
+        }
     }
 
     /// Returns the parameters of a valid request, with changes. An empty value counts as absent.
@@ -210,6 +226,13 @@ impl Tab {
 
     async fn decide(&mut self, decision: &str) {
         self.submit(PAGE, &[("decision", decision)]).await;
+    }
+
+    /// Answers the page that asks before a redirect.
+    async fn leave(&mut self, decision: &str) {
+        self.expect_form("/ui/leave");
+        assert_eq!((self.page().status, self.page().header("refresh")), (200, ""));
+        self.submit("/ui/leave", &[("decision", decision)]).await;
     }
 
     fn page(&self) -> &Response {

@@ -40,6 +40,7 @@ async fn a_client_registers_itself_and_is_marked_as_unverified() {
 
     let mut tab = signed_in(&node).await;
     tab.open(&agent.address(&[("code_challenge", ""), ("code_challenge_method", "")])).await;
+    tab.leave("allow").await;
     tab.expect_error("invalid_request");
     for (api, is_open) in [("https://closed.example", false), ("https://mcp.example", true)] {
         let scopes = json!([{ "name": "tools", "description": "Use your tools" }]);
@@ -47,6 +48,7 @@ async fn a_client_registers_itself_and_is_marked_as_unverified() {
         answer(node.server(Method::POST, "/resource-servers").json(&body)).await.expect_ok(201);
         tab.open(&agent.address(&[("resource", api), ("scope", "")])).await;
         if !is_open {
+            tab.leave("allow").await;
             tab.expect_error("invalid_target");
         }
     }
@@ -152,6 +154,8 @@ async fn a_client_is_described_by_the_document_at_its_id() {
     tab.expect_problem("invalid_client");
     node.configure(json!({ "openidProvider": { "clientMetadataDocuments": true } })).await;
 
+    tab.open(&agent.address(&[("prompt", "none")])).await;
+    tab.leave("deny").await;
     tab.open(&agent.address(&[])).await;
     for text in ["Authorize Agent", "Unverified application.", ">127.0.0.1<"] {
         tab.0.expect_text(text);
@@ -215,9 +219,9 @@ async fn a_self_registered_client_cannot_lead_to_this_server() {
     let mut tab = Tab::new(&node).await;
     tab.open(&agent.address(&[("redirect_uri", own), ("response_mode", "form_post")])).await;
     tab.expect_problem("not registered");
-    for (uri, location) in [(own, ""), (other_port, other_port)] {
+    for (uri, is_offered) in [(own, false), (other_port, true)] {
         let query = super::encode(&[("client_id", &agent.id), ("post_logout_redirect_uri", uri)]);
-        let request = tab.0.request(Method::GET, &format!("{OAUTH}/logout?{query}"));
-        assert_eq!(answer(request).await.header("location"), location);
+        tab.open(&format!("{OAUTH}/logout?{query}")).await;
+        assert_eq!((tab.page().status, tab.has_form("/ui/leave")), (200, is_offered));
     }
 }

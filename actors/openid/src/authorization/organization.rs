@@ -58,7 +58,7 @@ pub(super) fn select(
 }
 
 /// Returns the organization that the request or the client names.
-fn named(
+pub(super) fn named(
     view: &View<'_>,
     request: &AuthorizationRequest,
     client: &Client,

@@ -26,13 +26,21 @@ pub trait Pending: Serialize + DeserializeOwned {
 }
 
 impl Provider {
-    /// Encrypts a request into a text that needs no escaping in a URL.
-    pub async fn encrypt_pending<P: Pending>(&self, request: &P) -> Result<String, RequestError> {
+    /// Encrypts a request, as `<receiver>.<ciphertext>`. The login pages show `receiver` unless it is empty. A request
+    /// with a changed receiver cannot be decrypted.
+    pub async fn encrypt_pending<P: Pending>(
+        &self,
+        request: &P,
+        receiver: &str,
+    ) -> Result<String, RequestError> {
         let key = self.pending_key().await?;
         let bytes = codec::encode(&(self.now().after(TTL), request))?;
-        let encrypted =
-            key.encrypt(self.tenant.node().clock.random(), P::NAME.as_bytes(), &bytes)?;
-        Ok(URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?))
+        let encrypted = key.encrypt(
+            self.tenant.node().clock.random(),
+            &associated_data::<P>(receiver),
+            &bytes,
+        )?;
+        Ok(format!("{receiver}.{}", URL_SAFE_NO_PAD.encode(codec::encode(&encrypted)?)))
     }
 
     /// Decrypts a request; `None` if it has expired or this tenant has not issued it.
@@ -46,7 +54,12 @@ impl Provider {
     }
 }
 
+fn associated_data<P: Pending>(receiver: &str) -> Vec<u8> {
+    format!("{}\n{receiver}", P::NAME).into_bytes()
+}
+
 fn decrypt<P: Pending>(key: &Key, text: &str) -> Option<(Timestamp, P)> {
+    let (receiver, text) = text.rsplit_once('.')?;
     let encrypted: Encrypted = codec::decode(&URL_SAFE_NO_PAD.decode(text).ok()?).ok()?;
-    codec::decode(&key.decrypt(P::NAME.as_bytes(), &encrypted).ok()?).ok()
+    codec::decode(&key.decrypt(&associated_data::<P>(receiver), &encrypted).ok()?).ok()
 }

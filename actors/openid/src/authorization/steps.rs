@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
 use janua_base::timestamp::Timestamp;
-use janua_openid_state::Client;
+use janua_openid_state::{Client, Grant};
 use janua_services::upstream::LoginDemand;
 use janua_state::capability::organizations::Organization;
 use janua_state::capability::organizations::access::SessionRequest;
@@ -75,7 +75,21 @@ impl Provider {
         if needs_login(request, caller, now)? {
             return Ok(Step::Login);
         }
-        let needs_consent = self.needs_consent(request, client, caller).await?;
+        let records = self.tenant.shard().read().await?;
+        let view = self.tenant.view(&records);
+        let session = SessionRequest { session: &active.session, address: Some(address), now };
+        let selection = organization::select(&view, request, client, &active.user, session);
+        let grant = view.get::<Grant>((caller.user(), client.id))?;
+        let is_granted = grant.is_some_and(|grant| match &selection {
+            Ok(Selection::Done(selected)) => {
+                grant.covers(&request.access, selected.as_ref().map(|it| it.id))
+            }
+            // The consent for one organization reveals nothing about the membership in another.
+            _ if client.is_self_registered() => organization::named(&view, request, client)
+                .is_ok_and(|named| grant.covers(&request.access, named)),
+            _ => grant.covers(&request.access, None),
+        });
+        let needs_consent = needs_consent(request, client, is_granted);
         // Invariant: the error of a silent request reveals no membership to a client that lacks the user's consent.
         if request.prompt.none
             && needs_consent
@@ -87,17 +101,6 @@ impl Provider {
             let reason = "The session of a guest authorizes only the clients of its organization";
             return Err(OAuthError::new(ErrorCode::AccessDenied, reason));
         }
-        let selection = {
-            let records = self.tenant.shard().read().await?;
-            let session = SessionRequest { session: &active.session, address: Some(address), now };
-            organization::select(
-                &self.tenant.view(&records),
-                request,
-                client,
-                &active.user,
-                session,
-            )
-        };
         let organization = match selection {
             Ok(Selection::Done(organization)) => organization,
             Ok(Selection::Needs(step)) => return Ok(step),
@@ -117,28 +120,18 @@ impl Provider {
         }
         Ok(Step::Ready(organization.map(|organization| organization.id)))
     }
+}
 
-    async fn needs_consent(
-        &self,
-        request: &AuthorizationRequest,
-        client: &Client,
-        caller: &SessionCaller,
-    ) -> Result<bool, OAuthError> {
-        // Anybody can send a user the code of a device.
-        let Some(callback) = request.callback() else { return Ok(true) };
-        if client.settings.is_first_party {
-            return Ok(false);
-        }
-        // Any program on the user's device can receive such a redirect (RFC 8252 §8.6). The code goes only to the URI
-        // of this request, so the client's other URIs do not matter.
-        let can_be_impersonated =
-            client.is_public() && !callback.redirect_uri.starts_with("https:");
-        if request.prompt.consent || can_be_impersonated {
-            return Ok(true);
-        }
-        let grant = self.grant(caller.user(), client).await?;
-        Ok(!grant.is_some_and(|grant| grant.covers(&request.access)))
+fn needs_consent(request: &AuthorizationRequest, client: &Client, is_granted: bool) -> bool {
+    // Anybody can send a user the code of a device.
+    let Some(callback) = request.callback() else { return true };
+    if client.settings.is_first_party {
+        return false;
     }
+    // Any program on the user's device can receive such a redirect (RFC 8252 §8.6). The code goes only to the URI
+    // of this request, so the client's other URIs do not matter.
+    let can_be_impersonated = client.is_public() && !callback.redirect_uri.starts_with("https:");
+    request.prompt.consent || can_be_impersonated || !is_granted
 }
 
 fn needs_login(

@@ -33,7 +33,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         get(PATH, Access::Session, Limit::Api, show)
             .describes("Hosted page: the applications that the user has authorized"),
-        post(PATH, Access::Session, Limit::Api, revoke)
+        post(PATH, Access::Session, Limit::Revocation, revoke)
             .describes("Hosted page: revoke the access of an application")
             .errors(&[Code::InsufficientPermissions, Code::ResourceNotFound]),
     ]

@@ -10,11 +10,12 @@ use janua_openid_actors::{ErrorCode, OAuthError, Provider};
 use janua_openid_state::Client;
 use janua_pages::hosted_flow::parameter;
 
+use super::departure::{Arrival, Departure};
 use super::interaction::Interaction;
-use super::response::Responder;
 use super::views::{self, Subject};
 use super::{FormText, first_page};
 use crate::authorization_parameters::{self, PUSHED_PREFIX, invalid};
+use crate::parameters::check_length;
 use crate::protocol;
 
 const PATH: &str = "/tenants/{tenantId}/oauth/authorize";
@@ -28,11 +29,11 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn by_query(call: Call, _: Empty) -> Result<Raw, Error> {
-    start(&call, &call.query, false).await
+    start(&call, &call.query, Arrival::Navigation).await
 }
 
 async fn by_form(call: Call, FormText(text): FormText) -> Result<Raw, Error> {
-    start(&call, &text, true).await
+    start(&call, &text, Arrival::ForeignForm).await
 }
 
 /// The parameters of a request: those that the browser has sent, or those of a pushed request.
@@ -41,7 +42,7 @@ struct Source {
     pushed: Option<String>,
 }
 
-async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
+async fn start(call: &Call, sent: &str, arrival: Arrival) -> Result<Raw, Error> {
     let provider = protocol::provider(call)?;
     let mut subject = Subject {
         client_name: None,
@@ -51,6 +52,7 @@ async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
     let trusted = async {
         let id =
             subject.client_id.as_deref().ok_or_else(|| invalid("Send client_id exactly once"))?;
+        check_length("client_id", id)?;
         let client = provider.client(id).await?;
         subject.client_name = Some(client.settings.name.clone());
         let source = source(call, &provider, &client, sent).await?;
@@ -72,17 +74,17 @@ async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
         }
         Ok(request) => {
             let caller = page.visit(call).await?;
-            let interaction = Interaction { call, provider, page, client, request, caller };
-            // Browsers omit the cookies from the form of another site, but send them after a redirect.
-            if is_form && interaction.caller.is_none() {
+            let interaction =
+                Interaction { call, provider, page, client, request, caller, arrival };
+            if arrival == Arrival::ForeignForm && interaction.caller.is_none() {
                 return interaction.reload().await;
             }
             return interaction.advance().await;
         }
         Err(error) => error,
     };
-    Responder { provider: &provider, page: &page, callback: &callback, follows_form: false }
-        .error(error)
+    let departure = Departure::new(&client, &callback).with_result(&provider, Err(error))?;
+    departure.send(page, call.session().ok(), arrival).await
 }
 
 async fn source(

@@ -7,7 +7,6 @@ use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
-use janua_http::limits::key::Network;
 use janua_http::output::Raw;
 use janua_openid_actors::{AuthorizationRequest, LoginRequirements, OAuthError, Prompt, Target};
 use janua_pages::form_errors::FormErrors;
@@ -17,12 +16,16 @@ use janua_pages::page::Page;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use super::departure::Arrival;
 use super::interaction::Interaction;
 use super::texts::Texts;
 use super::{first_page, views};
 use crate::protocol;
 
 const PATH: &str = "/tenants/{tenantId}/oauth/device";
+
+/// Maximum length of a wrong code that the page shows again.
+const MAX_REPEATED_LETTERS: usize = 32;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -59,9 +62,7 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
         return render(page, StatusCode::OK, "");
     };
     // A code in the address is a guess like one in the form.
-    let subject = call.caller.rate_limit_subject(Network::of(call.client));
-    let (status, counted) = call.app.limits.take(Limit::Authentication, &subject);
-    counted.map_err(|error| error.counted(status))?;
+    protocol::count(&call, Limit::Authentication)?;
     enter(&call, page, &user_code).await
 }
 
@@ -92,13 +93,15 @@ async fn enter(call: &Call, page: Page, user_code: &str) -> Result<Raw, Error> {
         target: Target::Device { user_code: device.user_code },
     };
     let caller = page.visit(call).await?;
-    Interaction { call, provider, page, client, request, caller }.advance().await
+    Interaction { call, provider, page, client, request, caller, arrival: Arrival::HostedForm }
+        .advance()
+        .await
 }
 
 fn reject(mut page: Page, user_code: &str) -> Result<Raw, Error> {
     let text = Texts::of(page.frame.language).device_code_wrong;
     page.frame.form_errors = FormErrors::field(page.frame.t, "user_code", text);
-    render(page, StatusCode::BAD_REQUEST, user_code)
+    render(page, StatusCode::BAD_REQUEST, &format!("{user_code:.MAX_REPEATED_LETTERS$}"))
 }
 
 fn render(mut page: Page, status: StatusCode, user_code: &str) -> Result<Raw, Error> {

@@ -4,6 +4,7 @@ use garde::Validate;
 use janua_actors::error::RequestError;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::OrganizationId;
+use janua_base::secret::Secret;
 use janua_http::call::Call;
 use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
@@ -13,13 +14,13 @@ use janua_openid_actors::{
     AuthorizationRequest, Completion, ErrorCode, OAuthError, Provider, Step, Target,
 };
 use janua_openid_state::Client;
-use janua_pages::hosted_flow::MAX_PENDING_LENGTH;
+use janua_pages::hosted_flow::{MAX_PENDING_LENGTH, receiver_of};
 use janua_pages::page::{Page, see_other};
 use janua_state::command::Rejection;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::response::Responder;
+use super::departure::{Arrival, Departure};
 use super::texts::Texts;
 use super::views::{self, Subject};
 use crate::authorization_parameters::invalid;
@@ -48,6 +49,8 @@ struct AuthorizationForm {
     user: String,
     /// Answer of the consent page: `allow` or `deny`.
     decision: String,
+    /// Id of the organization that the consent page has named.
+    shown_organization: String,
     /// Id of the selected organization.
     organization: String,
     /// Action: `verify` or `cancel`.
@@ -63,6 +66,7 @@ pub(super) struct Interaction<'a> {
     pub request: AuthorizationRequest,
     /// The browser's session.
     pub caller: Option<SessionCaller>,
+    pub arrival: Arrival,
 }
 
 async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -95,7 +99,12 @@ async fn resume(
         }
     };
     let caller = page.visit(call).await?;
-    let interaction = Interaction { call, provider, page, client, request, caller };
+    let arrival = match &form {
+        Some(form) if !form.decision.is_empty() => Arrival::Decision,
+        _ if request.has_shown_page => Arrival::HostedForm,
+        _ => Arrival::Navigation,
+    };
+    let interaction = Interaction { call, provider, page, client, request, caller, arrival };
     match form {
         Some(form) => interaction.submit(form).await,
         None => interaction.advance().await,
@@ -170,7 +179,12 @@ impl Interaction<'_> {
         }
         match self.next_step().await {
             Ok(Step::Consent(organization)) if form.decision == "allow" => {
-                self.complete(organization.map(|organization| organization.id), true).await
+                let organization = organization.map(|organization| organization.id);
+                // The default organization of the session may have changed since the page was shown.
+                if organization != form.shown_organization.parse().ok() {
+                    return self.advance().await;
+                }
+                self.complete(organization, true).await
             }
             Ok(Step::ConsentBeforeError(error)) if form.decision == "allow" => {
                 self.fail(error).await
@@ -215,8 +229,8 @@ impl Interaction<'_> {
             Ok(code) => code,
             Err(error) => return self.fail(error).await,
         };
-        match self.responder().zip(code) {
-            Some((responder, code)) => responder.code(&code),
+        match code {
+            Some(code) => self.respond(Ok(code)).await,
             None => {
                 let t = Texts::of(self.page.frame.language);
                 views::result(&self.page, "check", t.device_done_title, t.device_done_lead)
@@ -225,9 +239,9 @@ impl Interaction<'_> {
     }
 
     /// Ends the request with an error, which the client or the device receives.
-    async fn fail(&self, error: OAuthError) -> Result<Raw, Error> {
-        if let Some(responder) = self.responder() {
-            return responder.error(error);
+    async fn fail(self, error: OAuthError) -> Result<Raw, Error> {
+        if self.request.callback().is_some() {
+            return self.respond(Err(error)).await;
         }
         match error {
             OAuthError::Rejected(ErrorCode::AccessDenied, _) => self.deny_device().await,
@@ -252,9 +266,11 @@ impl Interaction<'_> {
         }
     }
 
-    fn responder(&self) -> Option<Responder<'_>> {
-        let (callback, follows_form) = (self.request.callback()?, self.request.has_shown_page);
-        Some(Responder { provider: &self.provider, page: &self.page, callback, follows_form })
+    async fn respond(self, result: Result<Secret, OAuthError>) -> Result<Raw, Error> {
+        let callback = self.request.callback().ok_or_else(Error::internal)?;
+        let departure =
+            Departure::new(&self.client, callback).with_result(&self.provider, result)?;
+        departure.send(self.page, self.caller.as_ref(), self.arrival).await
     }
 
     /// Redirects to a hosted page, whose flow returns to this one.
@@ -268,7 +284,9 @@ impl Interaction<'_> {
     /// Puts the request into the flow, so that every link and form of the page continues it.
     async fn keep_pending(&mut self, has_shown_page: bool) -> Result<(), OAuthError> {
         let request = AuthorizationRequest { has_shown_page, ..self.request.clone() };
-        let pending = self.provider.encrypt_pending(&request).await?;
+        let receiver = request.callback().map(|callback| receiver_of(&callback.redirect_uri));
+        let pending =
+            self.provider.encrypt_pending(&request, &receiver.unwrap_or_default()).await?;
         if pending.len() > MAX_PENDING_LENGTH {
             return Err(invalid("The request is too large; shorten state or scope"));
         }

@@ -1,7 +1,6 @@
 //! Logout at the request of a client (OpenID Connect RP-Initiated Logout).
 
 use askama::Template;
-use garde::Validate;
 use http::StatusCode;
 use janua_actors::runtime::SessionCaller;
 use janua_base::ids::SessionId;
@@ -10,20 +9,19 @@ use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
 use janua_http::error::{Code, Error};
 use janua_http::input::{Empty, Form};
 use janua_http::output::Raw;
-use janua_openid_actors::{OAuthError, Pending, Provider};
+use janua_openid_actors::{Callback, OAuthError, Pending, Provider};
+use janua_openid_state::Client;
 use janua_pages::cookies::Cookie;
 use janua_pages::frame::Frame;
 use janua_pages::notice::{Anchor, Notice};
-use janua_pages::page::{Page, see_other};
+use janua_pages::page::Page;
 use janua_pages::texts::fill;
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
-use super::response::{leave, with_query};
+use super::departure::{Arrival, Departure};
 use super::texts::Texts;
 use super::views::{self, Subject};
-use super::{FormText, first_page};
-use crate::authorization_parameters::MAX_STATE_LENGTH;
+use super::{DecisionForm, FormText, first_page};
 use crate::parameters::Parameters;
 use crate::protocol;
 
@@ -33,16 +31,18 @@ const PATH: &str = "/ui/logout";
 /// The endpoints below the issuer.
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
-        get(ENDPOINT, Access::Public, Limit::Api, by_query).describes("Start a logout"),
-        post(ENDPOINT, Access::Public, Limit::Api, by_form).describes("Start a logout with a form"),
+        get(ENDPOINT, Access::Public, Limit::Revocation, by_query).describes("Start a logout"),
+        post(ENDPOINT, Access::Public, Limit::Revocation, by_form)
+            .describes("Start a logout with a form"),
     ]
 }
 
 /// The hosted page of a pending logout.
 pub(super) fn pages() -> Vec<Endpoint> {
     vec![
-        get(PATH, Access::Public, Limit::Api, show).describes("Hosted page: confirm a logout"),
-        post(PATH, Access::Public, Limit::Api, decide)
+        get(PATH, Access::Public, Limit::Revocation, show)
+            .describes("Hosted page: confirm a logout"),
+        post(PATH, Access::Public, Limit::Revocation, decide)
             .describes("Hosted page: sign out, or stay signed in")
             .errors(&[Code::InsufficientPermissions]),
     ]
@@ -64,7 +64,7 @@ enum Destination {
     /// The same page, which also explains that the requested address was rejected.
     Rejected,
     /// A registered address of the client, with `state`.
-    Client(String),
+    Client(Departure),
 }
 
 impl Pending for LogoutRequest {
@@ -77,16 +77,7 @@ struct Question<'a> {
     page: &'a Frame,
     t: &'static Texts,
     lead: String,
-}
-
-/// Fields of the form that confirms a logout.
-#[derive(Default, Deserialize, Validate, ToSchema)]
-#[serde(rename_all = "camelCase", default)]
-#[garde(allow_unvalidated)]
-struct LogoutForm {
-    form_token: String,
-    /// Answer: `allow` or `deny`.
-    decision: String,
+    departure: Option<&'a Departure>,
 }
 
 async fn by_query(call: Call, _: Empty) -> Result<Raw, Error> {
@@ -98,12 +89,16 @@ async fn by_form(call: Call, FormText(text): FormText) -> Result<Raw, Error> {
 }
 
 async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
+    // A form may come from a browser with a session, whose cookie follows after the redirect.
+    if !is_form {
+        limit_without_session(call)?;
+    }
     let (provider, mut page) = (protocol::provider(call)?, first_page(call, sent).await?);
-    let request = match parse(&provider, sent).await {
+    let request = match parse(call, &provider, sent).await {
         Ok(request) => request,
         Err(error) => return views::problem(&page, Subject::default(), error),
     };
-    page.frame.flow.pending = Some(provider.encrypt_pending(&request).await?);
+    page.frame.flow.pending = Some(provider.encrypt_pending(&request, "").await?);
     let caller = page.session(call).await?;
     // Browsers omit the cookies from the form of another site, but send them after a redirect.
     if is_form && caller.is_none() {
@@ -112,8 +107,16 @@ async fn start(call: &Call, sent: &str, is_form: bool) -> Result<Raw, Error> {
     advance(call, page, request, caller).await
 }
 
-async fn parse(provider: &Provider, sent: &str) -> Result<LogoutRequest, OAuthError> {
-    let parameters = Parameters::parse(sent.as_bytes())?;
+/// Applies the rate limit to a browser that has no session to end.
+fn limit_without_session(call: &Call) -> Result<(), Error> {
+    if call.session().is_ok() { Ok(()) } else { call.require_within_limit() }
+}
+
+async fn parse(call: &Call, provider: &Provider, sent: &str) -> Result<LogoutRequest, OAuthError> {
+    let parameters = Parameters::parse_unbounded(sent.as_bytes())?;
+    if parameters.check_lengths().is_err() {
+        return Ok(LogoutRequest { session: None, destination: Destination::Rejected });
+    }
     let named = parameters.get("client_id");
     let (session, client_id) = match parameters.get("id_token_hint") {
         Some(token) => {
@@ -126,27 +129,37 @@ async fn parse(provider: &Provider, sent: &str) -> Result<LogoutRequest, OAuthEr
     let Some(uri) = parameters.get("post_logout_redirect_uri") else {
         return Ok(LogoutRequest { session, destination: Destination::Page });
     };
-    let destination = match parameters.get("state") {
-        _ if !is_registered(provider, client_id.as_deref(), uri).await? => Destination::Rejected,
-        Some(state) if state.len() > MAX_STATE_LENGTH => Destination::Rejected,
-        Some(state) => Destination::Client(with_query(uri, &[("state", state)])),
-        None => Destination::Client(uri.into()),
+    let destination = match find_client(call, provider, client_id).await? {
+        Some(client)
+            if provider.allows_redirect(
+                &client,
+                &client.settings.post_logout_redirect_uris,
+                uri,
+            ) =>
+        {
+            let state = parameters.get("state").map(String::from);
+            let callback = Callback { redirect_uri: uri.into(), state, is_form_post: false };
+            Destination::Client(Departure::new(&client, &callback))
+        }
+        _ => Destination::Rejected,
     };
     Ok(LogoutRequest { session, destination })
 }
 
-async fn is_registered(
+async fn find_client(
+    call: &Call,
     provider: &Provider,
-    client_id: Option<&str>,
-    uri: &str,
-) -> Result<bool, OAuthError> {
-    let Some(client_id) = client_id else { return Ok(false) };
-    match provider.client(client_id).await {
-        Ok(client) => {
-            Ok(provider.allows_redirect(&client, &client.settings.post_logout_redirect_uris, uri))
-        }
-        Err(OAuthError::Rejected(..)) => Ok(false),
-        Err(error) => Err(error),
+    client_id: Option<String>,
+) -> Result<Option<Client>, OAuthError> {
+    let Some(client_id) = client_id else { return Ok(None) };
+    // No limit rejects the logout of a session. The fetch of a document has one, and its failure only prevents the redirect.
+    let is_document = client_id.contains("://");
+    if is_document && call.require_within_limit().is_err() {
+        return Ok(None);
+    }
+    match provider.client(&client_id).await {
+        Err(error @ OAuthError::Request(_)) if !is_document => Err(error),
+        found => Ok(found.ok()),
     }
 }
 
@@ -157,19 +170,20 @@ async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
     advance(&call, page, request, caller).await
 }
 
-async fn decide(call: Call, Form(form): Form<LogoutForm>) -> Result<Raw, Error> {
+async fn decide(call: Call, Form(form): Form<DecisionForm>) -> Result<Raw, Error> {
     let mut page = Page::posted(&call, PATH, &form.form_token).await?;
     page.frame.path = None;
     let Some(request) = pending(&call, &page).await? else { return views::expired(&page) };
     if form.decision != "allow" {
         let t = Texts::of(page.frame.language);
-        return views::result(&page, "user", t.logout_kept_title, t.logout_kept_lead);
+        return views::result(&page, "user", t.logout_kept_title, t.close_page);
     }
     let caller = page.session(&call).await?;
-    log_out(&call, page, request, caller, true).await
+    log_out(&call, page, request, caller, Arrival::Decision).await
 }
 
 async fn pending(call: &Call, page: &Page) -> Result<Option<LogoutRequest>, Error> {
+    limit_without_session(call)?;
     let text = page.frame.flow.pending.as_deref().unwrap_or_default();
     Ok(protocol::provider(call)?.decrypt_pending(text).await?)
 }
@@ -183,12 +197,16 @@ async fn advance(
 ) -> Result<Raw, Error> {
     let Some(other) = caller.as_ref().filter(|caller| request.session != Some(caller.session()))
     else {
-        return log_out(call, page, request, caller, false).await;
+        return log_out(call, page, request, caller, Arrival::Navigation).await;
     };
     page.frame.path = Some(PATH);
     let (frame, t) = (&page.frame, Texts::of(page.frame.language));
     let lead = fill(&frame.branded(t.logout_lead), "email", &other.active.user.profile.email);
-    views::show(&page, StatusCode::OK, &Question { page: frame, t, lead })
+    let departure = match &request.destination {
+        Destination::Client(departure) => Some(departure),
+        Destination::Page | Destination::Rejected => None,
+    };
+    views::show(&page, StatusCode::OK, &Question { page: frame, t, lead, departure })
 }
 
 async fn log_out(
@@ -196,20 +214,19 @@ async fn log_out(
     mut page: Page,
     request: LogoutRequest,
     caller: Option<SessionCaller>,
-    follows_form: bool,
+    arrival: Arrival,
 ) -> Result<Raw, Error> {
     if let Some(caller) = &caller {
         caller.tenant.log_out_caller(&call.context(), caller).await?;
     }
     page.frame.path = None;
     let Raw(mut response) = match request.destination {
-        Destination::Client(address) if follows_form => leave(&page, address)?,
-        Destination::Client(address) => Raw(see_other(&address)?),
+        Destination::Client(departure) => departure.send(page, caller.as_ref(), arrival).await?,
         Destination::Page => confirm(&mut page, false)?,
         Destination::Rejected => confirm(&mut page, true)?,
     };
-    if caller.is_some() {
-        Cookie::Session(page.owner.id()).clear(&call.app, &mut response);
+    if let Some(caller) = &caller {
+        Cookie::Session(caller.tenant.id()).clear(&call.app, &mut response);
     }
     Ok(Raw(response))
 }

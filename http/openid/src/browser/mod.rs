@@ -5,14 +5,18 @@
 
 mod applications;
 mod authorize;
+mod departure;
 mod device;
 mod interaction;
 mod logout;
-mod response;
 mod texts;
 mod views;
 
+use garde::Validate;
+use http::HeaderMap;
 use http::request::Parts;
+use janua_base::ids::TenantId;
+use janua_base::secret::Secret;
 use janua_http::app::App;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -26,6 +30,8 @@ use janua_http::request_head::RequestHead;
 use janua_pages::PageProtocol;
 use janua_pages::hosted_flow::{HostedFlow, parameter};
 use janua_pages::page::Page;
+use serde::Deserialize;
+use utoipa::ToSchema;
 use utoipa::openapi::request_body::RequestBody;
 
 use crate::protocol;
@@ -34,7 +40,12 @@ use crate::protocol;
 pub(crate) fn capability() -> Capability {
     let of_issuer = [authorize::endpoints(), device::endpoints(), logout::endpoints()];
     let of_issuer = of_issuer.into_iter().flatten().map(|one| one.with_protocol(&IssuerPages));
-    let hosted = [interaction::endpoints(), logout::pages(), applications::endpoints()];
+    let hosted = [
+        interaction::endpoints(),
+        departure::endpoints(),
+        logout::pages(),
+        applications::endpoints(),
+    ];
     let hosted = hosted.into_iter().flatten().map(|page| page.with_protocol(&PageProtocol));
     let capability = Capability::new(of_issuer.chain(hosted).collect());
     capability.with_account_page(applications::NAVIGATION).undocumented()
@@ -61,6 +72,14 @@ impl Protocol for IssuerPages {
         true
     }
 
+    fn serves_scripts(&self) -> bool {
+        false
+    }
+
+    fn session_cookie(&self, app: &App, headers: &HeaderMap, tenant: &TenantId) -> Option<Secret> {
+        PageProtocol.session_cookie(app, headers, tenant)
+    }
+
     fn prepare(&self, _app: &App, endpoint: &Endpoint, head: &mut Parts) {
         protocol::select_tenant(endpoint, head);
     }
@@ -73,6 +92,16 @@ impl Protocol for IssuerPages {
     ) -> Response {
         PageProtocol.error_response(endpoint, request, error)
     }
+}
+
+/// Fields of a form that answers a question.
+#[derive(Default, Deserialize, Validate, ToSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[garde(allow_unvalidated)]
+struct DecisionForm {
+    form_token: String,
+    /// Answer: `allow` or `deny`.
+    decision: String,
 }
 
 /// The body of a form from another site. The handler parses it like a query.

@@ -41,6 +41,13 @@ texts! {
     deny: "Deny", "Denegar";
     switch_account: "Switch account", "Cambiar de cuenta";
     unverified: "Unverified", "No verificada";
+    close_page: "You can close this page.", "Puedes cerrar esta página.";
+
+    leave_title: "Continue to {host}?", "¿Continuar a {host}?";
+    leave_lead: "You are about to leave {brand}. The application receives no access to your account.",
+        "Estás a punto de salir de {brand}. La aplicación no obtiene acceso a tu cuenta.";
+    leave_stay: "Stay here", "Quedarme aquí";
+    leave_denied_title: "You were not redirected", "No te hemos redirigido";
 
     scope_openid: "Confirm your identity", "Confirmar tu identidad";
     scope_profile: "See your name and profile picture", "Ver tu nombre y tu foto de perfil";
@@ -89,7 +96,6 @@ texts! {
         "Has iniciado sesión en {brand} como {email}. También se cerrará la sesión de las aplicaciones de este navegador.";
     logout_stay: "Stay signed in", "Mantener la sesión";
     logout_kept_title: "You are still signed in", "Tu sesión sigue abierta";
-    logout_kept_lead: "You can close this page.", "Puedes cerrar esta página.";
     logout_address_rejected: "We cannot take you back, because the application sent an invalid return address.",
         "No podemos llevarte de vuelta porque la aplicación ha enviado una dirección de retorno no válida.";
 

@@ -5,10 +5,10 @@ use http::StatusCode;
 use http::header::SET_COOKIE;
 use janua_http::error::Error;
 use janua_http::output::Raw;
-use janua_openid_actors::{OAuthError, Step, Target};
+use janua_openid_actors::{OAuthError, Step, Target, shorten};
 use janua_openid_state::{Client, ResourceServer, Source};
 use janua_pages::frame::Frame;
-use janua_pages::hosted_flow::{HostedFlow, parameter};
+use janua_pages::hosted_flow::{HostedFlow, parameter, receiver_of};
 use janua_pages::notice::{Anchor, Notice};
 use janua_pages::page::{OPENER_POLICY, Page};
 use janua_pages::person::Person;
@@ -16,7 +16,6 @@ use janua_pages::texts::fill;
 use janua_state::capability::organizations::Organization;
 
 use super::interaction::Interaction;
-use super::response::host;
 use super::texts::Texts;
 
 /// The values of a rejected request that its page shows.
@@ -57,6 +56,8 @@ struct Consent<'a> {
     /// Host of the redirect URI.
     recipient: Option<String>,
     user_code: Option<&'a str>,
+    /// Empty if the request has no organization.
+    organization_id: String,
     /// Further facts, each with its label.
     details: Vec<(&'a str, String)>,
     scopes: Vec<&'a str>,
@@ -91,9 +92,7 @@ struct Requirement<'a> {
 /// Shows the page of a step.
 pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw, Error> {
     match step {
-        Step::Consent(organization) => {
-            return consent(interaction, organization.map(|organization| organization.name)).await;
-        }
+        Step::Consent(organization) => return consent(interaction, organization.as_deref()).await,
         Step::ConsentBeforeError(_) => return consent(interaction, None).await,
         _ => {}
     }
@@ -142,7 +141,7 @@ pub(super) async fn step(interaction: Interaction<'_>, step: Step) -> Result<Raw
 
 async fn consent(
     mut interaction: Interaction<'_>,
-    organization: Option<String>,
+    organization: Option<&Organization>,
 ) -> Result<Raw, Error> {
     let visitor = Visitor::of(&interaction)?;
     let Interaction { provider, page, client, request, .. } = &mut interaction;
@@ -155,7 +154,7 @@ async fn consent(
     let t = Texts::of(page.frame.language);
     let details = [
         (t.consent_resource, resource.as_ref().map(|resource| resource.name.clone())),
-        (t.consent_organization, organization),
+        (t.consent_organization, organization.map(|it| it.name.clone())),
         (t.consent_publisher, publisher(client)),
     ];
     let template = Consent {
@@ -165,11 +164,12 @@ async fn consent(
         client,
         logo,
         title: fill(t.consent_title, "client", &client.settings.name),
-        recipient: request.callback().map(|callback| host(&callback.redirect_uri)),
+        recipient: request.callback().map(|callback| receiver_of(&callback.redirect_uri)),
         user_code: match &request.target {
             Target::Device { user_code } => Some(user_code),
             Target::Code(_) => None,
         },
+        organization_id: organization.map(|it| it.id.to_string()).unwrap_or_default(),
         details: details.into_iter().filter_map(|(label, value)| Some((label, value?))).collect(),
         scopes: request
             .access
@@ -184,7 +184,7 @@ async fn consent(
 /// Returns the host that publishes the metadata document of a client.
 pub(super) fn publisher(client: &Client) -> Option<String> {
     match &client.source {
-        Source::Document(url) => Some(host(url)),
+        Source::Document(url) => Some(receiver_of(url)),
         Source::Api | Source::Registration => None,
     }
 }
@@ -209,12 +209,15 @@ impl Visitor {
 }
 
 /// Shows the error of a request that has no trusted redirect URI.
-pub(super) fn problem(page: &Page, subject: Subject, error: OAuthError) -> Result<Raw, Error> {
+pub(super) fn problem(page: &Page, mut subject: Subject, error: OAuthError) -> Result<Raw, Error> {
     let (code, reason) = match error {
         OAuthError::Rejected(code, reason) => (code, reason),
         OAuthError::Request(error) => return Err(error.into()),
     };
     let (frame, t) = (&page.frame, Texts::of(page.frame.language));
+    for text in [&mut subject.client_id, &mut subject.redirect_uri].into_iter().flatten() {
+        shorten(text);
+    }
     let template = Problem { page: frame, t, subject, code: code.as_str(), reason: &reason };
     show_without_form(page, StatusCode::BAD_REQUEST, &template)
 }

@@ -52,7 +52,12 @@ pub(super) fn claimed_client(
         };
     }
     let form = Parameters::parse(body).ok().filter(|_| endpoint.takes_body)?;
-    let (id, _) = read(headers, &form).ok()?;
+    client_of_form(headers, &form)
+}
+
+/// Returns the client that the unverified credentials of a request name.
+pub(crate) fn client_of_form(headers: &HeaderMap, form: &Parameters) -> Option<ClientId> {
+    let (id, _) = read(headers, form).ok()?;
     Some(ClientId::of(&id))
 }
 

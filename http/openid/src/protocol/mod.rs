@@ -30,7 +30,9 @@ use janua_openid_state::ClientId;
 use janua_state::authorization::Principal;
 use serde::Serialize;
 
-pub(crate) use self::credentials::{authenticate, authorization, dpop_key, dpop_proof};
+pub(crate) use self::credentials::{
+    authenticate, authorization, client_of_form, dpop_key, dpop_proof,
+};
 pub(crate) use self::errors::{NO_TOKEN, NOT_FOUND, oauth_error};
 
 /// The rate limit of OAuth clients.
@@ -101,7 +103,7 @@ impl Protocol for OAuthProtocol {
             let named =
                 credentials::claimed_client(request.endpoint, request.headers, request.body);
             let client = match named {
-                Some(id) if Provider::of(&tenant)?.knows_client(id)? => Some(id),
+                Some(id) if Provider::of(&tenant)?.has_own_limit(id)? => Some(id),
                 _ => None,
             };
             let claimed = ClaimedClient { tenant: tenant.number(), client };
@@ -122,7 +124,7 @@ impl Protocol for OAuthProtocol {
 /// The sender of a request, before its authentication.
 struct ClaimedClient {
     tenant: TenantNumber,
-    /// `None` if the request names no client that the tenant knows.
+    /// `None` unless a server has created the client. A registration therefore brings no new allowance.
     client: Option<ClientId>,
 }
 
@@ -166,6 +168,13 @@ pub(crate) fn select_tenant(endpoint: &Endpoint, head: &mut Parts) {
 /// Returns the provider of the request's tenant.
 pub(crate) fn provider(call: &Call) -> Result<Provider, Error> {
     Ok(Provider::of(call.tenant()?)?)
+}
+
+/// Counts further work of a request in a limit of its sender.
+pub(crate) fn count(call: &Call, limit: Limit) -> Result<(), Error> {
+    let subject = call.caller.rate_limit_subject(Network::of(call.client));
+    let (status, counted) = call.app.limits.take(limit, &subject);
+    counted.map_err(|error| error.counted(status))
 }
 
 /// Creates a JSON response that no cache stores.

@@ -34,6 +34,7 @@ pub(super) static TEXTS: Texts = Texts {
     show_password: "Show password",
     sign_in: "Sign in",
     sign_in_title: "Sign in",
+    sign_in_receiver: "You are signing in to",
     sign_in_lead: "to continue to {brand}",
     sign_in_continue: "Continue as {email}",
     sign_in_again: "For your security, sign in again. Then repeat the change.",

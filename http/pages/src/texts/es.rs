@@ -34,6 +34,7 @@ pub(super) static TEXTS: Texts = Texts {
     show_password: "Mostrar la contraseña",
     sign_in: "Iniciar sesión",
     sign_in_title: "Iniciar sesión",
+    sign_in_receiver: "Vas a iniciar sesión en",
     sign_in_lead: "para continuar en {brand}",
     sign_in_continue: "Continuar como {email}",
     sign_in_again: "Por tu seguridad, inicia sesión otra vez. Después repite el cambio.",

@@ -40,7 +40,7 @@ texts! {
     verified unverified terms privacy agreement agreement_terms agreement_privacy email password
     new_password current_password first_name last_name phone optional show_password sign_in
     sign_in_title sign_in_lead sign_in_continue sign_in_again no_account forgot_password other_ways
-    passkey_sign_in passkey_failed passkey_cancelled passkey_unlisted provider_sign_in sign_up
+    sign_in_receiver passkey_sign_in passkey_failed passkey_cancelled passkey_unlisted provider_sign_in sign_up
     sign_up_title have_account password_hint closed_title closed_lead magic_link_ask
     magic_link_title magic_link_lead magic_link_send magic_link_confirm_title
     magic_link_confirm_lead magic_link_confirm_target

@@ -34,6 +34,22 @@ fn registrations_without_a_grant_are_limited_and_expire() {
 }
 
 #[test]
+fn a_sender_displaces_only_its_own_registrations() {
+    let mut scene = Scene::new();
+    let id = |number| ClientId::new(1, number);
+    for number in 1..=9 {
+        let sender = token(u8::from(number > 1));
+        let registration = Some(Registration { sender, max_unused: 4, max_of_sender: 2 });
+        scene.propose(CreateClient { registration, ..create_client(id(number), None) }).unwrap();
+    }
+    let ids: Vec<_> = scene.list::<Client>(()).iter().map(|it| it.id).collect();
+    assert_eq!(ids, [id(1), id(8), id(9), APP]);
+    scene.pass(DAY);
+    scene.remove_expired();
+    assert_eq!(scene.count::<client_changes::UnusedRegistrations>(), 0);
+}
+
+#[test]
 fn a_further_scope_needs_consent_unless_the_client_is_first_party() {
     let mut scene = Scene::new();
     let silent = |scope| issue_code(1, Approval { has_consented: false, ..approval(1, scope) });

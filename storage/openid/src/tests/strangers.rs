@@ -63,10 +63,8 @@ fn offline_sessions_displace_only_each_other() {
 fn the_client_of_a_document_is_notified_from_the_queue_of_self_registered_clients() {
     let mut scene = Scene::new();
     let document = Client::of_document("https://agent.example/client", settings());
-    assert!(!Client::is_known(&scene.view(), document.id).unwrap());
     scene.authorize(2, approval(1, "openid"));
     scene.authorize_client(&document, 3, "openid", 3);
-    assert!(Client::is_known(&scene.view(), document.id).unwrap());
     scene.propose_as(acting(1), LogOut { token: None }).unwrap();
     for (queue, client) in [(true, document.id), (false, APP)] {
         let Logout { sequence, deliveries, .. } = scene.list::<Logout>(queue).remove(0);

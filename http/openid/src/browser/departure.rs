@@ -1,0 +1,208 @@
+//! Responses to a client through the browser: codes, errors (RFC 6749 §4.1.2), and the return after a logout.
+//!
+//! Invariant: [`Departure::send`] is the only way from a page to a client. Anybody can register a client with any URI.
+//! Such a client therefore receives no form, and a redirect only after a grant or a click of this user.
+
+use askama::Template;
+use http::header::CONTENT_SECURITY_POLICY;
+use http::{HeaderValue, StatusCode};
+use janua_actors::runtime::SessionCaller;
+use janua_base::secret::Secret;
+use janua_http::call::Call;
+use janua_http::endpoint::{Access, Endpoint, Limit, get, post};
+use janua_http::error::{Code, Error};
+use janua_http::input::{Empty, Form};
+use janua_http::output::Raw;
+use janua_openid_actors::{Callback, OAuthError, Pending, Provider};
+use janua_openid_state::{Client, ClientId};
+use janua_pages::frame::Frame;
+use janua_pages::hosted_flow::receiver_of;
+use janua_pages::page::{Page, see_other};
+use janua_pages::texts::fill;
+use serde::{Deserialize, Serialize};
+use url::form_urlencoded;
+
+use super::texts::Texts;
+use super::{DecisionForm, views};
+use crate::protocol;
+
+/// Path of the page that asks before a redirect.
+const PATH: &str = "/ui/leave";
+
+pub(super) fn endpoints() -> Vec<Endpoint> {
+    vec![
+        get(PATH, Access::Public, Limit::Api, show)
+            .describes("Hosted page: confirm the redirect to a self-registered client"),
+        post(PATH, Access::Public, Limit::Api, decide)
+            .describes("Hosted page: continue to a self-registered client, or stay")
+            .errors(&[Code::InsufficientPermissions]),
+    ]
+}
+
+/// The cause of the browser's current request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Arrival {
+    /// A link or a redirect.
+    Navigation,
+    /// The form of another site. Browsers omit the cookies from it, but send them after a redirect.
+    ForeignForm,
+    /// Possibly the form of a hosted page, whose policy forbids a redirect to another site.
+    HostedForm,
+    /// A `decision` button on a page that names the client's host.
+    Decision,
+}
+
+/// A response for a registered URI of a client.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Departure {
+    /// The client, if it has registered itself.
+    unverified: Option<ClientId>,
+    uri: String,
+    fields: Vec<(String, String)>,
+    prefers_form: bool,
+}
+
+impl Pending for Departure {
+    const NAME: &'static str = "departure";
+}
+
+#[derive(Template)]
+#[template(path = "form_post.html")]
+struct FormPost<'a> {
+    page: &'a Frame,
+    t: &'static Texts,
+    lead: String,
+    action: &'a str,
+    fields: &'a [(String, String)],
+}
+
+#[derive(Template)]
+#[template(path = "leave.html")]
+struct Question<'a> {
+    page: &'a Frame,
+    t: &'static Texts,
+    title: String,
+}
+
+impl Departure {
+    /// Creates a response that has only `state`.
+    pub fn new(client: &Client, callback: &Callback) -> Self {
+        Self {
+            unverified: client.is_self_registered().then_some(client.id),
+            uri: callback.redirect_uri.clone(),
+            fields: callback.state.iter().map(|state| ("state".into(), state.clone())).collect(),
+            prefers_form: callback.is_form_post,
+        }
+    }
+
+    /// Adds the code or the error of an authorization. A failure of the server shows its page, which the user can reload.
+    pub fn with_result(
+        mut self,
+        provider: &Provider,
+        result: Result<Secret, OAuthError>,
+    ) -> Result<Self, Error> {
+        let first = match &result {
+            Ok(code) => vec![("code", code.expose())],
+            Err(OAuthError::Rejected(code, reason)) => {
+                vec![("error", code.as_str()), ("error_description", reason.as_ref())]
+            }
+            Err(OAuthError::Request(error)) => return Err(error.clone().into()),
+        };
+        self.fields.splice(..0, first.into_iter().map(|(name, value)| (name.into(), value.into())));
+        self.fields.push(("iss".into(), provider.issuer()));
+        Ok(self)
+    }
+
+    /// Returns the host that receives the response.
+    pub fn host(&self) -> String {
+        receiver_of(&self.uri)
+    }
+
+    /// True if the client has registered itself.
+    pub fn is_unverified(&self) -> bool {
+        self.unverified.is_some()
+    }
+
+    /// Sends the browser to the client, or shows the page that asks first. `caller` is the browser's session.
+    pub async fn send(
+        self,
+        mut page: Page,
+        caller: Option<&SessionCaller>,
+        arrival: Arrival,
+    ) -> Result<Raw, Error> {
+        let provider = Provider::of(&page.owner)?;
+        let is_allowed = match (self.unverified, caller) {
+            (None, _) if self.prefers_form => return self.post(&page),
+            (None, _) => true,
+            _ if arrival == Arrival::Decision => true,
+            (Some(client), Some(caller)) => provider.grant(caller.user(), client).await?.is_some(),
+            (Some(_), None) => false,
+        };
+        if is_allowed {
+            return self.redirect(&page, arrival);
+        }
+        page.frame.flow.pending = Some(provider.encrypt_pending(&self, "").await?);
+        if arrival == Arrival::ForeignForm {
+            return page.go_to(PATH).map(Raw);
+        }
+        page.frame.path = Some(PATH);
+        let t = Texts::of(page.frame.language);
+        let title = fill(t.leave_title, "host", &self.host());
+        views::show(&page, StatusCode::OK, &Question { page: &page.frame, t, title })
+    }
+
+    /// Appends the fields to the URI, whose text stays as it is, and leads there.
+    fn redirect(&self, page: &Page, arrival: Arrival) -> Result<Raw, Error> {
+        let mut url = self.uri.clone();
+        if !self.fields.is_empty() {
+            url.push(if url.contains('?') { '&' } else { '?' });
+            url += &form_urlencoded::Serializer::new(String::new())
+                .extend_pairs(&self.fields)
+                .finish();
+        }
+        match arrival {
+            Arrival::Navigation | Arrival::ForeignForm => see_other(&url).map(Raw),
+            Arrival::HostedForm | Arrival::Decision => {
+                let title = Texts::of(page.frame.language).leaving_title;
+                page.redirect_to_site(title, page.frame.t.leaving_lead, &self.uri, url)
+            }
+        }
+    }
+
+    /// Responds with a form that submits itself (OAuth 2.0 Form Post Response Mode).
+    fn post(&self, page: &Page) -> Result<Raw, Error> {
+        let (frame, t) = (&page.frame, Texts::of(page.frame.language));
+        let lead = fill(frame.t.leaving_lead, "host", &self.host());
+        let template = FormPost { page: frame, t, lead, action: &self.uri, fields: &self.fields };
+        let Raw(mut response) = views::show_without_form(page, StatusCode::OK, &template)?;
+        // Browsers apply `form-action` also to the redirects with which the client continues.
+        if let Some(policy) = response.headers_mut().get_mut(CONTENT_SECURITY_POLICY) {
+            let directives = policy.to_str().unwrap_or_default().split("; ");
+            let kept: Vec<_> = directives.filter(|one| !one.starts_with("form-action")).collect();
+            *policy = HeaderValue::try_from(kept.join("; ")).map_err(|_| Error::internal())?;
+        }
+        Ok(Raw(response))
+    }
+}
+
+async fn show(call: Call, _: Empty) -> Result<Raw, Error> {
+    resume(&call, Page::of(&call, PATH).await?, Arrival::Navigation).await
+}
+
+async fn decide(call: Call, Form(form): Form<DecisionForm>) -> Result<Raw, Error> {
+    let mut page = Page::posted(&call, PATH, &form.form_token).await?;
+    page.frame.path = None;
+    if form.decision != "allow" {
+        let t = Texts::of(page.frame.language);
+        return views::result(&page, "shield", t.leave_denied_title, t.close_page);
+    }
+    resume(&call, page, Arrival::Decision).await
+}
+
+async fn resume(call: &Call, page: Page, arrival: Arrival) -> Result<Raw, Error> {
+    let text = page.frame.flow.pending.as_deref().unwrap_or_default();
+    match protocol::provider(call)?.decrypt_pending::<Departure>(text).await? {
+        Some(departure) => departure.send(page, call.session().ok(), arrival).await,
+        None => views::expired(&page),
+    }
+}
