@@ -7,8 +7,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_base::ids::{AdministratorId, ApiKeyId, SessionId, TenantNumber, UserId};
+use janua_base::ids::{ApiKeyId, SessionId, TenantNumber, UserId};
 use janua_state::authorization::Principal;
+use janua_state::capability::administrators::AdministratorId;
 use janua_state::command::Rejection;
 use parking_lot::Mutex;
 

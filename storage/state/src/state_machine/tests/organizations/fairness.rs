@@ -1,7 +1,9 @@
 //! Shares of organizations in the outbox.
 
 use super::*;
-use crate::outbox::{Length, MAX_WAITING_OF_ORGANIZATIONS, Message, OrganizationLength, Remove};
+use crate::outbox::{
+    Length, MAX_WAITING_OF_ORGANIZATIONS, Message, MessagePayer, OrganizationLength, Remove,
+};
 use crate::state_machine::tests::fixtures::request_reset;
 
 const MEMBER: RoleId = RoleId::System(SystemRole::Member);
@@ -32,7 +34,7 @@ fn an_invitation_counts_for_its_organization_until_it_is_sent() {
     world.act(acting(1), invite(2, MEMBER, 2)).expect("an invitation");
     assert_eq!(world.get(org(1)), Some(OrganizationLength(1)));
     let mail = world.list::<Message>(Channel::Mail).pop().expect("a mail");
-    assert_eq!(mail.address(TENANT).organization, Some(org(1)));
+    assert_eq!(mail.address(TENANT).payer, MessagePayer::Organization(org(1)));
     world.propose(Remove { channel: mail.channel, id: mail.id }).expect("a removal");
     assert_eq!(world.count::<OrganizationLength>(), 0);
 }
