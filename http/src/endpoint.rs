@@ -10,6 +10,7 @@
 //! A handler is `async fn(Call, I) -> Result<O, Error>`. `I` is the type of the body (`Json<T>`,
 //! `Empty`). `O` is the type of the response (`Data<T>`, `Created<T>`, `Done`, …).
 
+mod codes;
 mod methods;
 mod policy;
 
@@ -25,7 +26,7 @@ use utoipa::openapi::{RefOr, Schema};
 pub use self::methods::{delete, get, patch, post, put};
 pub use self::policy::{Access, Limit};
 use crate::call::Call;
-use crate::error::{Code, Error, IN_ORGANIZATION};
+use crate::error::{Code, Error};
 use crate::input::{Empty, Input, Schemas};
 use crate::limits::payer::Payer;
 use crate::observe::RouteMetrics;
@@ -292,77 +293,6 @@ impl Endpoint {
     pub fn answers(mut self, status: StatusCode) -> Self {
         self.statuses_without_body.push(status);
         self
-    }
-
-    /// Returns every error code of the endpoint.
-    pub fn codes(&self) -> Vec<Code> {
-        let mut codes = vec![Code::HeadersTooLarge, Code::InternalError, Code::ServiceUnavailable];
-        if self.limit != Limit::Free {
-            codes.push(Code::RateLimitExceeded);
-        }
-        if self.takes_body || self.takes_lines {
-            codes.extend([
-                Code::ValidationError,
-                Code::RequestTimeout,
-                Code::PayloadTooLarge,
-                Code::UnsupportedMediaType,
-            ]);
-        }
-        if self.method == Method::POST {
-            // The idempotency key may be malformed.
-            codes.extend([Code::ValidationError, Code::IdempotencyConflict]);
-        }
-        if self.access != Access::Service {
-            // A header that names the caller or the tenant may be malformed, or the tenant may not
-            // exist.
-            codes.extend([Code::ValidationError, Code::ResourceNotFound]);
-        }
-        match self.access {
-            Access::Service => {}
-            Access::Public => codes.extend([Code::TenantMismatch, Code::InvalidToken]),
-            Access::Session => codes.extend([
-                Code::TenantMismatch,
-                Code::AuthenticationRequired,
-                Code::InvalidToken,
-                Code::SessionExpired,
-                Code::SessionRevoked,
-                Code::AccountSuspended,
-                Code::InsufficientPermissions,
-            ]),
-            Access::Client => codes.extend([
-                Code::TenantMismatch,
-                Code::AuthenticationRequired,
-                Code::InvalidToken,
-            ]),
-            Access::Operator | Access::OperatorOr(_) | Access::Administrator => codes.extend([
-                Code::AuthenticationRequired,
-                Code::InvalidToken,
-                Code::SessionExpired,
-                Code::InsufficientPermissions,
-            ]),
-            Access::Permission(_)
-            | Access::SessionOr(_)
-            | Access::Organization(_)
-            | Access::TenantOrOrganization(_)
-            | Access::ClientOr(_) => codes.extend([
-                Code::TenantMismatch,
-                Code::AuthenticationRequired,
-                Code::InvalidToken,
-                Code::InsufficientPermissions,
-                Code::SessionExpired,
-                Code::SessionRevoked,
-                Code::AccountSuspended,
-            ]),
-        }
-        if self.access.selects_organization() {
-            codes.extend(IN_ORGANIZATION);
-            codes.extend(self.changes().then_some(Code::QuotaExceeded));
-        }
-        codes.extend(self.needs_recent_login.then_some(Code::ReauthenticationRequired));
-        codes.extend(&self.errors);
-        codes.sort_unstable_by_key(|code| (code.status(), code.as_str()));
-        codes.dedup();
-        codes
     }
 
     /// True if a request may change data.
