@@ -5,19 +5,17 @@ use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
-use janua_state::capability::administrators::Ending;
 use janua_state::capability::audit::Snapshot;
-use janua_state::capability::organizations::{self, Feature, Member, Withdrawal};
+use janua_state::capability::organizations::{self, Feature};
 use janua_state::command::{ApplyError, Charge, Command, Rejection, Reply};
 use janua_state::event::{Event, PendingEvent};
 use janua_state::event_type::{EventType, matches};
 use janua_state::impact::Impact;
-use janua_state::notice::Item;
 use janua_state::record::{self, Bound, QuotaShare, Record};
 use janua_state::state_machine::ApplyContext;
-use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
+use crate::authors::choose_receiver;
 use crate::delivery::{self, Cursor};
 use crate::history::allows_history;
 use crate::{CREATED, DELETED, DISABLED, Header, Ordering, UPDATED, WebhookId};
@@ -229,7 +227,10 @@ impl Webhook {
     }
 
     /// Switches the webhook off, because a stranger may have chosen its URL.
-    fn disable(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), StorageError> {
+    pub(crate) fn disable(
+        mut self,
+        context: &mut ApplyContext<'_, '_>,
+    ) -> Result<(), StorageError> {
         (self.is_active, self.disabled) = (false, Some(context.now));
         delivery::give_up_all(context, self.id)?;
         context.record(self.event(DISABLED).without_origin());
@@ -250,44 +251,6 @@ impl Webhook {
         context.records_changed::<Webhook>(self.organization);
         Ok(())
     }
-}
-
-/// Lists the webhooks that a member has set up.
-pub(crate) fn list_authored(view: &View<'_>, author: &Member) -> Result<Vec<Item>, StorageError> {
-    let all = Webhook::of(view, Some(author.organization))?;
-    let authored = all.iter().filter(|one| one.author == Some(author.user));
-    let items = authored.map(|one| Item::Text {
-        english: format!("webhook {}, set up by {}", one.id, author.user),
-        spanish: format!("webhook {}, configurado por {}", one.id, author.user),
-    });
-    Ok(items.collect())
-}
-
-/// Disables the webhooks that a stranger may have created.
-pub(crate) fn disable_authored(
-    context: &mut ApplyContext<'_, '_>,
-    withdrawal: &Withdrawal,
-    disabled: &mut Vec<Item>,
-) -> Result<bool, StorageError> {
-    let mut webhooks = Webhook::of(&context.view(), Some(withdrawal.organization()))?;
-    webhooks.retain(|webhook| webhook.is_active && withdrawal.concerns(webhook.author));
-    for webhook in webhooks {
-        if !context.has_room() {
-            return Ok(false);
-        }
-        disabled.push(Item::Text {
-            english: format!("webhook {} disabled", webhook.id),
-            spanish: format!("webhook {} desactivado", webhook.id),
-        });
-        webhook.disable(context)?;
-    }
-    Ok(true)
-}
-
-/// Checks and records the authority of a principal that sets the URL of a webhook.
-fn choose_receiver(context: &mut ApplyContext<'_, '_>, id: WebhookId) -> Result<(), ApplyError> {
-    context.require(Impact::ReceiveUserData)?;
-    context.record_author::<Webhook>(id, Ending::listed("webhook", id))
 }
 
 impl Command for Create {

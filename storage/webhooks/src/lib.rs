@@ -3,6 +3,7 @@
 //! An endpoint has a cursor into the event log of its tenant. Nothing is queued: the actor of the endpoint reads the
 //! events after the cursor, sends them, and reports its progress. Only failed deliveries have records of their own.
 
+mod authors;
 mod delivery;
 mod endpoint;
 mod health;
@@ -58,8 +59,8 @@ pub static CAPABILITY: Capability = Capability {
         ),
     ],
     hooks: Hooks {
-        disable_authored: Some(endpoint::disable_authored),
-        list_authored: Some(endpoint::list_authored),
+        disable_authored: Some(authors::disable_authored),
+        list_authored: Some(authors::list_authored),
         ..Hooks::NONE
     },
     ..Capability::EMPTY

@@ -1,0 +1,53 @@
+//! The authors of webhooks: the members and administrators who have chosen their URLs.
+
+use janua_base::error::StorageError;
+use janua_state::capability::administrators::Ending;
+use janua_state::capability::organizations::{Member, Withdrawal};
+use janua_state::command::ApplyError;
+use janua_state::impact::Impact;
+use janua_state::notice::Item;
+use janua_state::state_machine::ApplyContext;
+use janua_state::view::View;
+
+use crate::{Webhook, WebhookId};
+
+/// Lists the webhooks that a member has set up.
+pub(crate) fn list_authored(view: &View<'_>, author: &Member) -> Result<Vec<Item>, StorageError> {
+    let all = Webhook::of(view, Some(author.organization))?;
+    let authored = all.iter().filter(|one| one.author == Some(author.user));
+    let items = authored.map(|one| Item::Text {
+        english: format!("webhook {}, set up by {}", one.id, author.user),
+        spanish: format!("webhook {}, configurado por {}", one.id, author.user),
+    });
+    Ok(items.collect())
+}
+
+/// Disables the webhooks that a stranger may have created.
+pub(crate) fn disable_authored(
+    context: &mut ApplyContext<'_, '_>,
+    withdrawal: &Withdrawal,
+    disabled: &mut Vec<Item>,
+) -> Result<bool, StorageError> {
+    let mut webhooks = Webhook::of(&context.view(), Some(withdrawal.organization()))?;
+    webhooks.retain(|webhook| webhook.is_active && withdrawal.concerns(webhook.author));
+    for webhook in webhooks {
+        if !context.has_room() {
+            return Ok(false);
+        }
+        disabled.push(Item::Text {
+            english: format!("webhook {} disabled", webhook.id),
+            spanish: format!("webhook {} desactivado", webhook.id),
+        });
+        webhook.disable(context)?;
+    }
+    Ok(true)
+}
+
+/// Checks and records the authority of a principal that sets the URL of a webhook.
+pub(crate) fn choose_receiver(
+    context: &mut ApplyContext<'_, '_>,
+    id: WebhookId,
+) -> Result<(), ApplyError> {
+    context.require(Impact::ReceiveUserData)?;
+    context.record_author::<Webhook>(id, Ending::listed("webhook", id))
+}
