@@ -20,7 +20,7 @@ async fn every_parameter_is_bounded_and_no_page_repeats_a_long_one() {
         ("introspect", "token"),
     ] {
         let rejected = notes.post(endpoint, &[(name, &long)]).await;
-        rejected.expect_oauth_error(400, "invalid_request");
+        let rejected = rejected.expect_oauth_error(400, "invalid_request");
         assert!(rejected.text.contains(&format!("{name} must have at most")), "{}", rejected.text);
     }
     for name in ["client_id", "redirect_uri"] {
