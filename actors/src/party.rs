@@ -6,6 +6,7 @@
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 use janua_services::fair::{Network, Party};
 use janua_state::view::View;
+use tokio::task::JoinHandle;
 
 use crate::runtime::LocalNode;
 use crate::tenant::TenantRef;
@@ -33,10 +34,17 @@ impl Sender {
         SENDER.try_with(|sender| *sender).unwrap_or(Self::Service)
     }
 
-    /// Runs `work` for this sender. A spawned task needs its own call.
+    /// Runs `work` for this sender.
     pub fn scope<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
         SENDER.scope(self, work)
     }
+}
+
+/// Starts a task that outlives its request, and still counts for the sender.
+pub(crate) fn spawn<T: Send + 'static>(
+    work: impl Future<Output = T> + Send + 'static,
+) -> JoinHandle<T> {
+    ractor::concurrency::spawn(Sender::current().scope(work))
 }
 
 impl LocalNode {

@@ -88,7 +88,9 @@ async fn every_user_has_one_bucket_for_all_sessions() {
         alice.session.me().await.expect_ok(200);
     }
     alice.session.me().await.expect_error(429, "rate_limit_exceeded");
-    alice.log_in().await.me().await.expect_error(429, "rate_limit_exceeded");
+    let other = alice.log_in().await;
+    other.me().await.expect_error(429, "rate_limit_exceeded");
+    answer(other.request(Method::GET, "/sessions")).await.expect_ok(200);
     bob.session.me().await.expect_ok(200);
 }
 

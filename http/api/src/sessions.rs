@@ -64,6 +64,7 @@ fn endpoints() -> Vec<Endpoint> {
                 Code::AccountSuspended,
             ]),
         get("/sessions", Access::Session, Limit::Api, list)
+            .paid_by(Payer::OwnSession)
             .describes("List the sessions of the current user"),
         get("/sessions/current/stream", Access::Session, Limit::Api, stream)
             .describes("Receive an event when the current session ends (server-sent events)")

@@ -16,13 +16,15 @@ use crate::error::Error;
 use crate::pipeline::RequestContext;
 use crate::request_head::RequestHead;
 
-/// The party for which an endpoint counts a request with a secret key.
+/// The party for which an endpoint counts a request. Except for `OwnSession`, it applies to those with a secret key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Payer {
     /// The secret key; in the bucket `auth`, the IP address of its client.
     Server,
     /// The session of the access token, or of `refreshToken` in the body.
     Session,
+    /// The session in place of its user, without a secret key. A thief with another session must not block the endpoint.
+    OwnSession,
     /// The login whose `code` is in the body. The handler must reject an unknown code without a write.
     Login,
     /// Nobody, if the request reloads a cached document (`Cache-Control: no-cache`). Forged tokens cause such requests.
@@ -38,7 +40,7 @@ pub(crate) enum Charge {
 }
 
 impl Endpoint {
-    /// Declares that visitors of an application cause the requests with its secret key.
+    /// Declares the party for which the requests count.
     pub fn paid_by(mut self, payer: Payer) -> Self {
         self.payer = payer;
         self
@@ -55,6 +57,11 @@ pub(crate) async fn charge<B: Stream>(
     context: &RequestContext<'_>,
 ) -> Charge {
     let caller = match resolved {
+        Ok(caller @ Caller { credential: Credential::Session(session), .. })
+            if endpoint.payer == Payer::OwnSession && !caller.is_server() =>
+        {
+            return Charge::Visitor(Key::Session(session.session()));
+        }
         Ok(caller) if endpoint.payer != Payer::Server && caller.is_server() => caller,
         Err(error) if error.retry_reason().is_none() => {
             return of_rejected_token(app, request, context)

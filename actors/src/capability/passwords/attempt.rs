@@ -47,7 +47,7 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         context: &Context,
     ) -> Result<VerifiedPassword, RequestError> {
         let work = ReceivingNode::inherit(Box::pin(self.decide(tenant.clone(), context.clone())));
-        let Ok(verdict) = ractor::concurrency::spawn(work).await else {
+        let Ok(verdict) = crate::party::spawn(work).await else {
             return Err(RequestError::unavailable(
                 "the verification of a password was interrupted",
             ));

@@ -21,6 +21,7 @@ use janua_http::fields::{
     self, Confirmation, Email, FieldValue, HttpsUrl, Metadata, Name, Password, Phone,
 };
 use janua_http::input::{Empty, Json};
+use janua_http::limits::payer::Payer;
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done, DoneWith};
 use janua_http::resources::Profile;
@@ -59,6 +60,7 @@ fn endpoints() -> Vec<Endpoint> {
             .errors(REAUTHENTICATION)
             .errors(&[Code::MemberProvisioned, Code::LastOwner]),
         post("/users/me/change-password", Access::Session, Limit::Api, change_password)
+            .paid_by(Payer::OwnSession)
             .describes("Change the current user's password")
             .errors(NEW_PASSWORD)
             .errors(REAUTHENTICATION),

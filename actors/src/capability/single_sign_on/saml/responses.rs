@@ -22,7 +22,7 @@ use super::request_id;
 use crate::capability::upstream::{CallbackRedirect, Outcome};
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::party::Sender;
+use crate::party;
 use crate::proposal::PreparedCommand;
 use crate::redirect::ReturnUrl;
 use crate::tenant::{LimitKey, TenantRef};
@@ -68,10 +68,10 @@ impl TenantRef {
             let permit = self.enter(LimitKey::Flow(state.hash()), 1).await?;
             if self.open_flow(&connection, state).await?.is_some() {
                 let (tenant, context, posted) = (self.clone(), context.clone(), posted.clone());
-                let task = ractor::concurrency::spawn(Sender::current().scope(async move {
+                let task = party::spawn(async move {
                     let _permit = permit;
                     tenant.process_response(&context, connection, &posted).await
-                }));
+                });
                 return task.await.map_err(|error| RequestError::unavailable(error.to_string()))?;
             }
         }
