@@ -97,11 +97,13 @@ impl Caller {
         subject.api_rate = self.api_key.as_ref().and_then(|caller| caller.key.rate_limit);
         subject.api = match (&self.credential, self.api_key.as_ref().map(|caller| caller.key.id)) {
             (_, Some(key)) if self.is_server() => Key::SecretKey(key),
-            (Credential::Session(session), key) => {
-                let is_restricted = session.active.restriction.is_some();
-                Key::User { tenant: number.0, user: session.user(), key, is_restricted }
-            }
             (_, Some(key)) => Key::PublishableKey(key, network),
+            (Credential::Session(session), None) => {
+                let is_restricted = session.active.restriction.is_some();
+                subject.user =
+                    Some(Key::User { tenant: number.0, user: session.user(), is_restricted });
+                Key::Session(session.session())
+            }
             (Credential::Client(client), None) => client.rate_limit_key(network),
             (Credential::Administrator(administrator), None) => {
                 subject.api_rate = Some(administrator.rate);

@@ -29,7 +29,7 @@ use crate::forwarding::{LeaderForwarder, RetryReason};
 use crate::identification::identify;
 use crate::limits::counted::nearest;
 use crate::limits::key::Network;
-use crate::limits::payer::{self, Charge};
+use crate::limits::payer::{self, Counter};
 use crate::limits::{RateLimitStatus, RateLimitSubject};
 use crate::lines::Chunks;
 use crate::observe::{Finished, InFlightGuard};
@@ -175,8 +175,8 @@ async fn handle<'a, B: Stream>(
     }
 
     let (resolved, client) = identify(app, endpoint, request, body, context).await;
-    let charge = payer::charge(app, endpoint, request, body, &resolved, context).await;
-    count(app, endpoint, client, &resolved, charge, context)?;
+    let counter = payer::counter(app, endpoint, request, body, &resolved, context).await;
+    count(app, endpoint, client, &resolved, counter, context)?;
     let caller = resolved?;
     context.tenant = caller.tenant.clone();
     context.credentials.operator |= matches!(caller.credential, Credential::Operator);
@@ -274,7 +274,7 @@ fn count(
     endpoint: &Endpoint,
     client: IpAddr,
     resolved: &Result<Caller, Error>,
-    charge: Charge,
+    counter: Counter,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Error> {
     if context.counted.is_some() {
@@ -295,12 +295,12 @@ fn count(
             None => anonymous(network),
         },
     };
-    let (limit, subject) = match charge {
-        Charge::Caller => (endpoint.limit, subject),
-        Charge::Visitor(api) => {
-            (endpoint.limit, RateLimitSubject { api, api_rate: None, ..subject })
+    let (limit, subject) = match counter {
+        Counter::Caller => (endpoint.limit, subject),
+        Counter::Visitor(api) => {
+            (endpoint.limit, RateLimitSubject { api, api_rate: None, user: None, ..subject })
         }
-        Charge::Nobody => (Limit::Free, subject),
+        Counter::Nobody => (Limit::Free, subject),
     };
     let (limit_status, taken) = app.limits.take(limit, &subject);
     context.counted = Some(limit_status);

@@ -89,6 +89,8 @@ pub struct Rates {
     /// Limit for one client address over all tenants, as a multiple of `authentication`. Each node
     /// counts the requests for the tenants that it leads. 0 disables the limit.
     pub tenants_per_address: u32,
+    /// Factor of `api` for all sessions of a user together; 0 disables this limit.
+    pub api_per_user: u32,
     /// Limit for all other endpoints, for each API key, session or client address.
     pub api: Rate,
     /// Limits for each client of a protocol or secret key, by the name of their bucket.
@@ -100,6 +102,7 @@ impl Default for Rates {
         Self {
             authentication: Rate::new(10, Duration::from_secs(60)),
             tenants_per_address: 10,
+            api_per_user: 5,
             api: Rate::new(1000, Duration::from_secs(3600)),
             clients: BTreeMap::new(),
         }

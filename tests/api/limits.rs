@@ -81,13 +81,17 @@ async fn parallel_requests_are_counted_exactly() {
 }
 
 #[tokio::test]
-async fn every_user_has_one_bucket_for_all_sessions() {
-    let node = Node::with("limits.api", "3/day").start().await;
+async fn every_session_has_a_bucket_within_the_limit_of_its_user() {
+    let node = Node::with("limits.api", "3/day").with("limits.api_per_user", 2).start().await;
     let (alice, bob) = (node.register("alice").await, node.register("bob").await);
     for _ in 0..3 {
         alice.session.me().await.expect_ok(200);
     }
     alice.session.me().await.expect_error(429, "rate_limit_exceeded");
+    let second = alice.log_in().await;
+    for _ in 0..3 {
+        second.expect_active().await;
+    }
     let other = alice.log_in().await;
     other.me().await.expect_error(429, "rate_limit_exceeded");
     answer(other.request(Method::GET, "/sessions")).await.expect_ok(200);

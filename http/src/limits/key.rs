@@ -16,16 +16,14 @@ pub enum Key {
     /// A publishable key: one limit for each client network. One visitor therefore cannot exhaust
     /// the limit of an application.
     PublishableKey(ApiKeyId, Network),
-    /// A user, with all sessions. A login therefore brings no new allowance.
+    /// A user, with all sessions.
     User {
         tenant: u32,
         user: UserId,
-        /// The publishable key of the application, which has its own limit.
-        key: Option<ApiKeyId>,
         /// True for restricted sessions, which an organization can open without the user.
         is_restricted: bool,
     },
-    /// A single session, such as that of an administrator.
+    /// A session without an API key.
     Session(SessionId),
     /// The token or code of a [visitor](super::payer).
     Token([u8; 16]),

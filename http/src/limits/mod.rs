@@ -46,12 +46,14 @@ pub struct RateLimitSubject {
     pub api: Key,
     /// Rate of the API key, if it has its own.
     pub api_rate: Option<Rate>,
+    /// Owner of a second limit, for all sessions of a user.
+    pub user: Option<Key>,
 }
 
 impl RateLimitSubject {
     /// Creates the subject for a client without a credential.
     pub fn anonymous(tenant: u32, network: Network) -> Self {
-        Self { tenant, network, api: Key::Network(tenant, network), api_rate: None }
+        Self { tenant, network, api: Key::Network(tenant, network), api_rate: None, user: None }
     }
 }
 
@@ -85,6 +87,8 @@ pub struct Limits {
     /// the password hashes and mails that one client can cause.
     all_tenants: Option<Meter>,
     api: Option<Meter>,
+    /// Limit of a user over all sessions, so that further logins bring no further allowance.
+    all_sessions: Option<Meter>,
     /// Meters of the buckets that endpoints declare, by name.
     clients: BTreeMap<&'static str, Option<Meter>>,
     bucket_names: Vec<&'static str>,
@@ -114,6 +118,7 @@ impl Limits {
                 ticks.clone(),
             ),
             api: Meter::new(rates.api, ticks.clone()),
+            all_sessions: Meter::new(rates.api.times(rates.api_per_user), ticks.clone()),
             bucket_names: ["auth", "api"].into_iter().chain(clients.keys().copied()).collect(),
             clients,
             declared,
@@ -157,10 +162,18 @@ impl Limits {
         usual: Option<&Meter>,
         subject: &RateLimitSubject,
     ) -> (Option<RateLimitStatus>, Result<(), Error>) {
-        match self.own_meter(subject) {
-            Some(own) => self.charge(bucket, own.as_deref(), &subject.api),
-            None => self.charge(bucket, usual, &subject.api),
+        if let Some(own) = self.own_meter(subject) {
+            return self.charge(bucket, own.as_deref(), &subject.api);
         }
+        let counted = self.charge(bucket, usual, &subject.api);
+        if counted.1.is_ok()
+            && let (Some(meter), Some(user)) = (&self.all_sessions, &subject.user)
+            && let Err(exhausted) = meter.take(user)
+        {
+            let status = self.status(bucket, meter.level(user));
+            return (Some(status), Err(Error::rate_limited(exhausted.0)));
+        }
+        counted
     }
 
     /// Counts a request with a credential check. A request that the tenant's limit rejects costs
@@ -192,7 +205,13 @@ impl Limits {
 
     /// Removes counters that are no longer needed. Call it about once a minute.
     pub fn tidy(&self) {
-        let meters = [&self.authentication, &self.all_tenants, &self.api, &self.warnings];
+        let meters = [
+            &self.authentication,
+            &self.all_tenants,
+            &self.api,
+            &self.all_sessions,
+            &self.warnings,
+        ];
         let meters = meters.into_iter().chain(self.clients.values());
         meters.flatten().for_each(|meter| meter.tidy(MAX_KEYS));
         self.own_rates.retain(|_, rates| {
@@ -264,6 +283,7 @@ mod tests {
         let rates = Rates {
             authentication: authentication.parse().unwrap(),
             tenants_per_address: 3,
+            api_per_user: 5,
             api: api.parse().unwrap(),
             clients: [("devices", "3/min".parse().unwrap())].into(),
         };

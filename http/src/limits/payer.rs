@@ -23,7 +23,7 @@ pub enum Payer {
     Server,
     /// The session of the access token, or of `refreshToken` in the body.
     Session,
-    /// The session in place of its user, without a secret key. A thief with another session must not block the endpoint.
+    /// Only the session, and not also its user. A thief with another session must not block the endpoint.
     OwnSession,
     /// The login whose `code` is in the body. The handler must reject an unknown code without a write.
     Login,
@@ -33,7 +33,7 @@ pub enum Payer {
 
 /// The counter of one request.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Charge {
+pub(crate) enum Counter {
     Caller,
     Visitor(Key),
     Nobody,
@@ -48,38 +48,38 @@ impl Endpoint {
 }
 
 /// Selects the counter of a request.
-pub(crate) async fn charge<B: Stream>(
+pub(crate) async fn counter<B: Stream>(
     app: &App,
     endpoint: &Endpoint,
     request: &RequestHead,
     body: &mut RequestBody<B>,
     resolved: &Result<Caller, Error>,
     context: &RequestContext<'_>,
-) -> Charge {
+) -> Counter {
     let caller = match resolved {
         Ok(caller @ Caller { credential: Credential::Session(session), .. })
             if endpoint.payer == Payer::OwnSession && !caller.is_server() =>
         {
-            return Charge::Visitor(Key::Session(session.session()));
+            return Counter::Visitor(Key::Session(session.session()));
         }
         Ok(caller) if endpoint.payer != Payer::Server && caller.is_server() => caller,
         Err(error) if error.retry_reason().is_none() => {
             return of_rejected_token(app, request, context)
-                .map_or(Charge::Caller, Charge::Visitor);
+                .map_or(Counter::Caller, Counter::Visitor);
         }
-        _ => return Charge::Caller,
+        _ => return Counter::Caller,
     };
     let body =
         body.read_for(Some(endpoint), &request.headers, &app.settings).await.unwrap_or_default();
     let is_reload = || request.headers.get(CACHE_CONTROL).is_some_and(|value| value == "no-cache");
     match (endpoint.payer, &caller.credential) {
         (Payer::Session, Credential::Session(session)) => {
-            Charge::Visitor(Key::Session(session.session()))
+            Counter::Visitor(Key::Session(session.session()))
         }
-        (Payer::Session, _) => of_refresh_token(&body).map_or(Charge::Caller, Charge::Visitor),
-        (Payer::Login, _) => of_code(&body).map_or(Charge::Caller, Charge::Visitor),
-        (Payer::NobodyOnReload, _) if is_reload() => Charge::Nobody,
-        _ => Charge::Caller,
+        (Payer::Session, _) => of_refresh_token(&body).map_or(Counter::Caller, Counter::Visitor),
+        (Payer::Login, _) => of_code(&body).map_or(Counter::Caller, Counter::Visitor),
+        (Payer::NobodyOnReload, _) if is_reload() => Counter::Nobody,
+        _ => Counter::Caller,
     }
 }
 

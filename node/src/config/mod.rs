@@ -213,6 +213,7 @@ sections! {
         user_messages: Rate,
         invitations: Rate,
         api: Rate,
+        api_per_user: Number<0, 1_000_000>,
         console: Rate,
         account_changes: Rate,
         scim: Rate,

@@ -317,6 +317,7 @@ pub fn http_settings(config: &Config) -> Result<Http, Error> {
         tls,
         rates: Rates {
             authentication: config.limits.authentication,
+            api_per_user: saturate(config.limits.api_per_user),
             tenants_per_address: saturate(config.limits.tenants_per_address),
             api: config.limits.api,
             clients: [

@@ -64,7 +64,7 @@ const ALL_FEATURES: &str = "sso,scim,webhooks";
 
 /// Turns off the rate limits that only delay a large state, and grants all features to all organizations.
 fn without_rate_limits(setup: Setup) -> Setup {
-    let limits = ["scim", "oauth", "invitations", "account_changes", "tenants_per_address"];
+    let limits = ["scim", "oauth", "invitations", "tenants_per_address"];
     let setup = limits.iter().fold(setup, |setup, name| setup.with(&format!("limits.{name}"), 0));
     setup.with("tenancy.organization_self_service", ALL_FEATURES)
 }

@@ -34,7 +34,7 @@ pub(crate) struct VerifiedPassword {
     pub permit: Option<Permit>,
 }
 
-enum Verdict {
+enum AttemptResult {
     Correct(VerifiedPassword),
     Wrong { rejection: RequestError, delay: Duration },
 }
@@ -47,30 +47,34 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         context: &Context,
     ) -> Result<VerifiedPassword, RequestError> {
         let work = ReceivingNode::inherit(Box::pin(self.decide(tenant.clone(), context.clone())));
-        let Ok(verdict) = crate::party::spawn(work).await else {
+        let Ok(result) = crate::party::spawn(work).await else {
             return Err(RequestError::unavailable(
                 "the verification of a password was interrupted",
             ));
         };
-        match verdict? {
-            Verdict::Correct(verified) => Ok(verified),
-            Verdict::Wrong { rejection, delay } => {
+        match result? {
+            AttemptResult::Correct(verified) => Ok(verified),
+            AttemptResult::Wrong { rejection, delay } => {
                 tokio::time::sleep(delay).await;
                 Err(rejection)
             }
         }
     }
 
-    async fn decide(self, tenant: TenantRef, context: Context) -> Result<Verdict, RequestError> {
+    async fn decide(
+        self,
+        tenant: TenantRef,
+        context: Context,
+    ) -> Result<AttemptResult, RequestError> {
         let permit = acquire_permit(&tenant, &self.counter).await?;
         let generation = self.stored.as_ref().map(|stored| stored.generation);
         let check = tenant.node().verify_password(self.party, self.password, self.stored).await?;
         if let Some(generation) = generation.filter(|_| check.matches) {
             let rehashed = check.rehashed;
-            return Ok(Verdict::Correct(VerifiedPassword { generation, rehashed, permit }));
+            return Ok(AttemptResult::Correct(VerifiedPassword { generation, rehashed, permit }));
         }
         let rejection = tenant.record_failure(&context, &self.failure).await;
-        Ok(Verdict::Wrong { rejection, delay: check.delay })
+        Ok(AttemptResult::Wrong { rejection, delay: check.delay })
     }
 }
 
