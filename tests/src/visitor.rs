@@ -85,7 +85,8 @@ impl Visitor {
         self.page = answer(request).await;
         for line in self.page.headers.get_all(SET_COOKIE) {
             let line = line.to_str().expect("plain text");
-            let is_strict = line.starts_with("janua-console=");
+            let is_strict =
+                line.starts_with("janua-console=") || line.starts_with("janua-console-device=");
             let same_site = if is_strict { "SameSite=Strict" } else { "SameSite=Lax" };
             assert!(line.contains("HttpOnly") && line.contains(same_site), "{line}");
             let pair = line.split(';').next().expect("a pair");
