@@ -17,7 +17,7 @@ async fn only_a_server_sets_the_quota_and_exceeds_it() {
     product.must("PATCH /tenant", json!({ "settings": settings })).await;
     let writes = [
         ("POST ~/invites", json!({ "email": "carol@example.com" })),
-        ("POST ~/roles", json!({ "name": "Editor", "permissions": ["content:read"] })),
+        ("POST /roles", json!({ "name": "Editor", "permissions": ["content:read"] })),
         (
             "POST /webhooks",
             json!({ "url": "https://93.184.216.34/", "events": ["tenant.deleted"] }),

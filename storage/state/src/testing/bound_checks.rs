@@ -1,7 +1,7 @@
 //! Each new record keeps the bound that its type declares.
 
 use super::*;
-use crate::capability::organizations::Organization;
+use crate::capability::organizations::MemberCounts;
 use crate::record::Bound;
 
 /// Length of the tenant, the kind and the id at the start of a key.
@@ -27,7 +27,7 @@ pub(super) fn check_added(world: &World, principal: Principal, keys: &[Vec<u8>])
                 let owner =
                     share.map(|share| share.organization).filter(|id| *id.as_bytes() != [0; 16]);
                 let exists =
-                    |id| world.records.contains_key(&record::key::<Organization>(tenant, id));
+                    |id| world.records.contains_key(&record::key::<MemberCounts>(tenant, id));
                 principal.is_server() || owner.is_some_and(exists)
             }
             Bound::Expiry(_) | Bound::Step => expires().is_some(),

@@ -195,6 +195,7 @@ impl World {
         let mut transaction = Transaction::new(&self.records);
         let mut context =
             ApplyContext::new(&mut transaction, TENANT, self.now, &Principal::System.into());
+        context.account_changes = self.account_changes;
         drop(change(&mut context).expect("a change"));
         quota::count(&mut context).expect("no fault");
         transaction.accept();

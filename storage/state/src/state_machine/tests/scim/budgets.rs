@@ -48,12 +48,13 @@ fn cycles_of_creation_and_deletion_end_at_the_budget() {
 #[test]
 fn a_new_organization_of_the_same_user_brings_no_new_budget() {
     let mut world = limited_directory();
+    world.register(9).expect("a user");
     for number in [2, 3] {
         let organization = new_organization(org(number), number);
         let create = organizations::Create { organization, has_derived_slug: false, owner: None };
-        world.propose_as(acting(1), create).expect("an organization");
+        world.propose_as(acting(9), create).expect("an organization");
         world
-            .propose_in(acting(1), number, IssueToken { token: token(number), grace_ms: 0 })
+            .propose_in(acting(9), number, IssueToken { token: token(number), grace_ms: 0 })
             .expect("a token");
     }
     let mut cycle = |number| {
