@@ -21,11 +21,11 @@ const MAX_SCRYPT_MEMORY: u64 = 128 * 1024 * 1024;
 
 /// Nanoseconds for one unit of each algorithm's work.
 mod nanos {
-    pub const ARGON2_KIB: u64 = 950;
+    pub const ARGON2_KIB: u64 = 1270;
     pub const BCRYPT_ROUND: u64 = 61_000;
-    pub const SCRYPT_KIB: u64 = 3800;
+    pub const SCRYPT_KIB: u64 = 5000;
     pub const PBKDF2_ITERATION: u64 = 500;
-    pub const PBKDF2_SHA512_ITERATION: u64 = 800;
+    pub const PBKDF2_SHA512_ITERATION: u64 = 1000;
     pub const DIGESTED_BYTE: u64 = 4;
 }
 
