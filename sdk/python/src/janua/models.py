@@ -291,6 +291,7 @@ class Event(Model):
             "organization.created",
             "organization.updated",
             "organization.deleted",
+            "organization.storage_quota_warning",
             "organization.member_added",
             "organization.member_removed",
             "organization.member_suspended",
@@ -346,6 +347,7 @@ class Event(Model):
             "grant.created",
             "grant.updated",
             "grant.revoked",
+            "session.tokens_revoked",
         ]
         | str
     )
@@ -810,6 +812,23 @@ class Registered(Model):
     verified: bool
 
 
+class RemainingAccess(Model):
+    """A resource whose secret or URL a removed administrator has received or chosen."""
+
+    id: str
+    """Id of the resource; for a SCIM token, that of its organization."""
+    tenant_id: str = Field(..., alias="tenantId")
+    type: str
+    """`api_key`, `scim_token`, `client`, `webhook` or `connection`."""
+
+
+class RemovedAdministrator(Model):
+    """The result of a removal. The invitations and setup links of the administrator have ended."""
+
+    remaining: list[RemainingAccess]
+    """The keys, tokens and other resources of the administrator that still work. Rotate or review them."""
+
+
 class Resource(Model):
     """The permissions of a member for a resource."""
 
@@ -912,6 +931,8 @@ class ServerFields(Model):
 
     external_id: str | None = Field(..., alias="externalId")
     """Id in the tenant's application."""
+    features: list[Literal["sso", "scim", "webhooks"] | str]
+    """Features that members may set up, besides those of the tenant setting `organizations.selfService`."""
     max_members: int | None = Field(..., alias="maxMembers")
     """Maximum number of members; `null` for no limit."""
     metadata: dict[str, Any]
@@ -1044,6 +1065,8 @@ class OpenidProvider(Model):
 
 class Organizations1(Model):
     creation: Literal["anyone", "servers"] | str
+    self_service: list[Literal["sso", "scim", "webhooks"] | str] = Field(..., alias="selfService")
+    storage_quota: int = Field(..., alias="storageQuota")
 
 
 class Passwords(Model):
@@ -1358,6 +1381,8 @@ class ClusterView(Model):
 class CompletedLogIn(Model):
     """A login that its second factor completed."""
 
+    device_token: str | None = Field(None, alias="deviceToken")
+    """Token for the next login of this device, which then has its own lockout counter."""
     password_removed: bool | None = Field(None, alias="passwordRemoved")
     """
     Present and true if the password was removed because it was set before the address was
@@ -1497,6 +1522,8 @@ class FederatedLogIn(Model):
     factor, or the linked identity.
     """
 
+    device_token: str | None = Field(None, alias="deviceToken")
+    """Token for the next login of this device, which then has its own lockout counter."""
     identity: LinkedIdentity | None = None
     """The linked identity, if the flow linked one."""
     is_new_user: bool = Field(..., alias="isNewUser")
@@ -1573,6 +1600,8 @@ class InvitedAdministrator(Administrator):
 class JoinedOrganization(Model):
     """Result of an accepted invitation."""
 
+    device_token: str | None = Field(None, alias="deviceToken")
+    """Token for the next login of this device, which then has its own lockout counter."""
     organization: CreatedOrganization
     session: SessionTokens | None = None
     """Tokens of a new account. A user who was signed in keeps the session."""
@@ -1588,6 +1617,8 @@ class LinkLogIn(Model):
     - only `redirectTo`, if the login continues at a page of the tenant
     """
 
+    device_token: str | None = Field(None, alias="deviceToken")
+    """Token for the next login of this device, which then has its own lockout counter."""
     mfa_methods: list[str] | None = Field(None, alias="mfaMethods")
     """Accepted second factors: `totp`, `backup_code`, `passkey`."""
     password_removed: bool | None = Field(None, alias="passwordRemoved")
@@ -1611,6 +1642,8 @@ class LinkLogIn(Model):
 class LogIn(Model):
     """Result of a login: a session, or a token for the second factor if one is required."""
 
+    device_token: str | None = Field(None, alias="deviceToken")
+    """Token for the next login of this device, which then has its own lockout counter."""
     mfa_methods: list[str] | None = Field(None, alias="mfaMethods")
     """Accepted second factors: `totp`, `backup_code`, `passkey`."""
     password_removed: bool | None = Field(None, alias="passwordRemoved")
@@ -1668,6 +1701,10 @@ class Organization(ServerFields):
     plan: str
     settings: OrganizationSettings
     slug: str
+    storage_quota: int = Field(..., alias="storageQuota")
+    """Maximum size of the organization's records in bytes: its own quota, or the default of the tenant."""
+    storage_used: int = Field(..., alias="storageUsed")
+    """Size of its records in bytes."""
     subscription_status: str = Field(..., alias="subscriptionStatus")
 
 
@@ -1721,6 +1758,8 @@ class OwnSessions(Model):
 class PasskeyLogIn(Model):
     """Result of a login with a passkey."""
 
+    device_token: str | None = Field(None, alias="deviceToken")
+    """Token for the next login of this device, which then has its own lockout counter."""
     session: SessionTokens
     user: PasskeyUser
 
@@ -1728,6 +1767,8 @@ class PasskeyLogIn(Model):
 class Registration(Model):
     """A new account. It includes a session unless the tenant's settings prevent one at registration."""
 
+    device_token: str | None = Field(None, alias="deviceToken")
+    """Token for the next login of this device, which then has its own lockout counter."""
     session: SessionTokens | None = None
     user: NewUser
 

@@ -94,6 +94,8 @@ class ServerFields(TypedDict):
 
     externalId: str | None
     """Id in the tenant's application."""
+    features: list[Literal["sso", "scim", "webhooks"] | str]
+    """Features that members may set up, besides those of the tenant setting `organizations.selfService`."""
     maxMembers: int | None
     """Maximum number of members; `null` for no limit."""
     metadata: dict[str, Any]
@@ -154,6 +156,10 @@ class Organization(ServerFields):
     plan: str
     settings: OrganizationSettings
     slug: str
+    storageQuota: int
+    """Maximum size of the organization's records in bytes: its own quota, or the default of the tenant."""
+    storageUsed: int
+    """Size of its records in bytes."""
     subscriptionStatus: str
     fields: NotRequired[str]
 

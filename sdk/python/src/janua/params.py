@@ -357,6 +357,7 @@ class CreateWebhookRequest(TypedDict):
             "organization.created",
             "organization.updated",
             "organization.deleted",
+            "organization.storage_quota_warning",
             "organization.member_added",
             "organization.member_removed",
             "organization.member_suspended",
@@ -412,6 +413,7 @@ class CreateWebhookRequest(TypedDict):
             "grant.created",
             "grant.updated",
             "grant.revoked",
+            "session.tokens_revoked",
         ]
         | str
     ]
@@ -423,7 +425,7 @@ class CreateWebhookRequest(TypedDict):
     secret: NotRequired[str | None]
     """The secret that signs deliveries: 8 to 256 printable characters. If it is absent, one is generated."""
     url: str
-    """URL of the endpoint: `https` with a public address, or an address in `webhooks.allowed_networks`."""
+    """URL of the endpoint: `https` with a public address. A server may also set one in `webhooks.allowed_networks`."""
 
 
 class DefinePermissionRequest(TypedDict):
@@ -580,6 +582,11 @@ class LogInRequest(TypedDict):
     """Request to log in with a password."""
 
     device_info: NotRequired[DeviceInfo | None]
+    device_token: NotRequired[str | None]
+    """
+    The `deviceToken` of an earlier login on this device. With it, failed logins of others do not lock this one.
+    An invalid token is ignored.
+    """
     email: str
     """Email address"""
     password: str
@@ -739,11 +746,15 @@ class SettingsRequest(TypedDict):
     allowed_domains: NotRequired[list[str] | None]
     """The domains whose addresses may join. An empty list allows every address."""
     allowed_ip_ranges: NotRequired[list[str] | None]
-    """The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address."""
+    """
+    The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address.
+    Only an owner or a server changes them.
+    """
     mfa_required: NotRequired[bool | None]
     session_timeout: NotRequired[int | None]
     """Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit."""
     sso_required: NotRequired[bool | None]
+    """True if members sign in by single sign-on only. Only an owner or a server changes it."""
 
 
 class SetupLinkRequest(TypedDict):
@@ -808,6 +819,8 @@ class OpenidProvider(TypedDict):
 
 class Organizations(TypedDict):
     creation: NotRequired[Literal["anyone", "servers"] | str | None]
+    self_service: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
+    storage_quota: NotRequired[int | None]
 
 
 class Passwords(TypedDict):
@@ -955,6 +968,8 @@ class UpdateOrganizationRequest(TypedDict):
     domain: NotRequired[str | None]
     external_id: NotRequired[str | None]
     """Id in the tenant's application, unique in the tenant. Only a server changes it."""
+    features: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
+    """Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them."""
     logo: NotRequired[str | None]
     max_members: NotRequired[int | None]
     """Maximum number of members; `null` for no limit. Only a server changes it."""
@@ -965,6 +980,8 @@ class UpdateOrganizationRequest(TypedDict):
     """Name of the subscription plan. It is ignored unless a server sends it."""
     settings: NotRequired[SettingsRequest | None]
     slug: NotRequired[str | None]
+    storage_quota: NotRequired[int | None]
+    """Maximum size of the organization's records in bytes; `null` for the default of the tenant. Only a server changes it."""
     subscription_status: NotRequired[str | None]
     """Status of the subscription. It is ignored unless a server sends it."""
 
@@ -1091,6 +1108,7 @@ class UpdateWebhookRequest(TypedDict):
                 "organization.created",
                 "organization.updated",
                 "organization.deleted",
+                "organization.storage_quota_warning",
                 "organization.member_added",
                 "organization.member_removed",
                 "organization.member_suspended",
@@ -1146,6 +1164,7 @@ class UpdateWebhookRequest(TypedDict):
                 "grant.created",
                 "grant.updated",
                 "grant.revoked",
+                "session.tokens_revoked",
             ]
             | str
         ]
@@ -1759,6 +1778,8 @@ class CreateOrganizationRequest(TypedDict):
     """Main domain."""
     external_id: NotRequired[str | None]
     """Id in the tenant's application, unique in the tenant. Only a server sets it."""
+    features: NotRequired[list[Literal["sso", "scim", "webhooks"] | str] | None]
+    """Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them."""
     logo: NotRequired[str | None]
     max_members: NotRequired[int | None]
     """Maximum number of members. Only a server sets it."""
@@ -1772,6 +1793,8 @@ class CreateOrganizationRequest(TypedDict):
     settings: NotRequired[SettingsRequest | None]
     slug: NotRequired[str | None]
     """Name in URLs, unique in the tenant. It is derived from the name if it is absent."""
+    storage_quota: NotRequired[int | None]
+    """Maximum size of the organization's records in bytes. Only a server sets it."""
     subscription_status: NotRequired[str | None]
     """Status of the subscription. It is ignored unless a server sends it."""
 

@@ -860,6 +860,10 @@ export type CodeRequest = {
  */
 export type CompletedLogIn = {
     /**
+     * Token for the next login of this device, which then has its own lockout counter.
+     */
+    deviceToken?: string;
+    /**
      * Present and true if the password was removed because it was set before the address was
      * verified. `POST /users/me/change-password` sets a new one.
      */
@@ -913,6 +917,8 @@ export type ConfigureRequest = {
         } | null;
         organizations?: {
             creation?: 'anyone' | 'servers' | null;
+            selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            storageQuota?: number | null;
         } | null;
         passwords?: {
             breachCheck?: boolean | null;
@@ -1199,6 +1205,10 @@ export type CreateOrganizationRequest = {
      * Id in the tenant's application, unique in the tenant. Only a server sets it.
      */
     externalId?: string | null;
+    /**
+     * Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server sets them.
+     */
+    features?: Array<OrganizationFeature> | null;
     logo?: string | null;
     /**
      * Maximum number of members. Only a server sets it.
@@ -1229,6 +1239,7 @@ export type CreateOrganizationRequest = {
         allowedDomains?: Array<string> | null;
         /**
          * The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address.
+         * Only an owner or a server changes them.
          */
         allowedIpRanges?: Array<string> | null;
         mfaRequired?: boolean | null;
@@ -1236,12 +1247,19 @@ export type CreateOrganizationRequest = {
          * Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
          */
         sessionTimeout?: number | null;
+        /**
+         * True if members sign in by single sign-on only. Only an owner or a server changes it.
+         */
         ssoRequired?: boolean | null;
     } | null;
     /**
      * Name in URLs, unique in the tenant. It is derived from the name if it is absent.
      */
     slug?: string | null;
+    /**
+     * Maximum size of the organization's records in bytes. Only a server sets it.
+     */
+    storageQuota?: number | null;
     /**
      * Status of the subscription. It is ignored unless a server sends it.
      */
@@ -1330,6 +1348,8 @@ export type CreateTenantRequest = {
         } | null;
         organizations?: {
             creation?: 'anyone' | 'servers' | null;
+            selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            storageQuota?: number | null;
         } | null;
         passwords?: {
             breachCheck?: boolean | null;
@@ -1415,7 +1435,7 @@ export type CreateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked'>;
+    events: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked'>;
     /**
      * Further headers of deliveries, for the receiver's own authentication. Their values are never returned.
      */
@@ -1431,7 +1451,7 @@ export type CreateWebhookRequest = {
      */
     secret?: string | null;
     /**
-     * URL of the endpoint: `https` with a public address, or an address in `webhooks.allowed_networks`.
+     * URL of the endpoint: `https` with a public address. A server may also set one in `webhooks.allowed_networks`.
      */
     url: string;
 };
@@ -1526,6 +1546,8 @@ export type CurrentTenant = Tenant & {
         };
         organizations: {
             creation: 'anyone' | 'servers';
+            selfService: Array<'sso' | 'scim' | 'webhooks'>;
+            storageQuota: number;
         };
         passwords: {
             breachCheck: boolean;
@@ -1739,7 +1761,7 @@ export type DescribedType = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked';
     };
     /**
      * Fields of `data.object` besides `id` and those of the resource.
@@ -1903,7 +1925,7 @@ export type Events = {
         organizationId: string | null;
         sequence: number;
         timestamp: string;
-        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked';
+        type: 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked';
     }>;
     /**
      * True if there are more events now.
@@ -2018,6 +2040,10 @@ export type FailedLogin = {
  * factor, or the linked identity.
  */
 export type FederatedLogIn = {
+    /**
+     * Token for the next login of this device, which then has its own lockout counter.
+     */
+    deviceToken?: string;
     /**
      * The linked identity, if the flow linked one.
      */
@@ -2363,6 +2389,10 @@ export type IssueScimTokenRequest = {
  * Result of an accepted invitation.
  */
 export type JoinedOrganization = {
+    /**
+     * Token for the next login of this device, which then has its own lockout counter.
+     */
+    deviceToken?: string;
     organization: CreatedOrganization;
     /**
      * Tokens of a new account. A user who was signed in keeps the session.
@@ -2387,6 +2417,10 @@ export type KnownDevice = {
  * - only `redirectTo`, if the login continues at a page of the tenant
  */
 export type LinkLogIn = {
+    /**
+     * Token for the next login of this device, which then has its own lockout counter.
+     */
+    deviceToken?: string;
     /**
      * Accepted second factors: `totp`, `backup_code`, `passkey`.
      */
@@ -2499,6 +2533,10 @@ export type Location = {
  */
 export type LogIn = {
     /**
+     * Token for the next login of this device, which then has its own lockout counter.
+     */
+    deviceToken?: string;
+    /**
      * Accepted second factors: `totp`, `backup_code`, `passkey`.
      */
     mfaMethods?: Array<string>;
@@ -2532,6 +2570,11 @@ export type LogInRequest = {
         ipAddress?: string | null;
         userAgent?: string | null;
     } | null;
+    /**
+     * The `deviceToken` of an earlier login on this device. With it, failed logins of others do not lock this one.
+     * An invalid token is ignored.
+     */
+    deviceToken?: string | null;
     /**
      * Email address
      */
@@ -2800,8 +2843,21 @@ export type Organization = ServerFields & {
     plan: string;
     settings: OrganizationSettings;
     slug: string;
+    /**
+     * Maximum size of the organization's records in bytes: its own quota, or the default of the tenant.
+     */
+    storageQuota: number;
+    /**
+     * Size of its records in bytes.
+     */
+    storageUsed: number;
     subscriptionStatus: string;
 };
+
+/**
+ * A feature that members can set up only if the tenant has granted it.
+ */
+export type OrganizationFeature = 'sso' | 'scim' | 'webhooks';
 
 /**
  * The rules for the members of an organization.
@@ -2971,6 +3027,10 @@ export type Passkey = {
  * Result of a login with a passkey.
  */
 export type PasskeyLogIn = {
+    /**
+     * Token for the next login of this device, which then has its own lockout counter.
+     */
+    deviceToken?: string;
     session: SessionTokens;
     user: PasskeyUser;
 };
@@ -3134,8 +3194,27 @@ export type Registered = {
  * A new account. It includes a session unless the tenant's settings prevent one at registration.
  */
 export type Registration = {
+    /**
+     * Token for the next login of this device, which then has its own lockout counter.
+     */
+    deviceToken?: string;
     session?: SessionTokens;
     user: NewUser;
+};
+
+/**
+ * A resource whose secret or URL a removed administrator has received or chosen.
+ */
+export type RemainingAccess = {
+    /**
+     * Id of the resource; for a SCIM token, that of its organization.
+     */
+    id: string;
+    tenantId: string;
+    /**
+     * `api_key`, `scim_token`, `client`, `webhook` or `connection`.
+     */
+    type: string;
 };
 
 /**
@@ -3144,6 +3223,16 @@ export type Registration = {
  */
 export type RemovePasskeyRequest = {
     password?: string | null;
+};
+
+/**
+ * The result of a removal. The invitations and setup links of the administrator have ended.
+ */
+export type RemovedAdministrator = {
+    /**
+     * The keys, tokens and other resources of the administrator that still work. Rotate or review them.
+     */
+    remaining: Array<RemainingAccess>;
 };
 
 /**
@@ -3464,6 +3553,10 @@ export type ServerFields = {
      */
     externalId: string | null;
     /**
+     * Features that members may set up, besides those of the tenant setting `organizations.selfService`.
+     */
+    features: Array<OrganizationFeature>;
+    /**
      * Maximum number of members; `null` for no limit.
      */
     maxMembers: number | null;
@@ -3559,6 +3652,7 @@ export type SettingsRequest = {
     allowedDomains?: Array<string> | null;
     /**
      * The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address.
+     * Only an owner or a server changes them.
      */
     allowedIpRanges?: Array<string> | null;
     mfaRequired?: boolean | null;
@@ -3566,6 +3660,9 @@ export type SettingsRequest = {
      * Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
      */
     sessionTimeout?: number | null;
+    /**
+     * True if members sign in by single sign-on only. Only an owner or a server changes it.
+     */
     ssoRequired?: boolean | null;
 };
 
@@ -3737,6 +3834,8 @@ export type Tenant = {
         };
         organizations: {
             creation: 'anyone' | 'servers';
+            selfService: Array<'sso' | 'scim' | 'webhooks'>;
+            storageQuota: number;
         };
         passwords: {
             breachCheck: boolean;
@@ -3861,6 +3960,8 @@ export type TenantWithKeys = {
         };
         organizations: {
             creation: 'anyone' | 'servers';
+            selfService: Array<'sso' | 'scim' | 'webhooks'>;
+            storageQuota: number;
         };
         passwords: {
             breachCheck: boolean;
@@ -4001,6 +4102,10 @@ export type UpdateOrganizationRequest = {
      * Id in the tenant's application, unique in the tenant. Only a server changes it.
      */
     externalId?: string | null;
+    /**
+     * Features that members may set up, besides those of the tenant setting `organizations.selfService`. Only a server changes them.
+     */
+    features?: Array<OrganizationFeature> | null;
     logo?: string | null;
     /**
      * Maximum number of members; `null` for no limit. Only a server changes it.
@@ -4027,6 +4132,7 @@ export type UpdateOrganizationRequest = {
         allowedDomains?: Array<string> | null;
         /**
          * The address ranges (CIDR, IPv4 and IPv6) from which members may act. An empty list allows every address.
+         * Only an owner or a server changes them.
          */
         allowedIpRanges?: Array<string> | null;
         mfaRequired?: boolean | null;
@@ -4034,9 +4140,16 @@ export type UpdateOrganizationRequest = {
          * Seconds without activity after which the session of a managed member ends, and a guest must sign in again; `null` for no limit.
          */
         sessionTimeout?: number | null;
+        /**
+         * True if members sign in by single sign-on only. Only an owner or a server changes it.
+         */
         ssoRequired?: boolean | null;
     } | null;
     slug?: string | null;
+    /**
+     * Maximum size of the organization's records in bytes; `null` for the default of the tenant. Only a server changes it.
+     */
+    storageQuota?: number | null;
     /**
      * Status of the subscription. It is ignored unless a server sends it.
      */
@@ -4168,7 +4281,7 @@ export type UpdateWebhookRequest = {
     /**
      * Names of events. `*` and `user.*` are wildcards.
      */
-    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked'> | null;
+    events?: Array<'*' | 'api_key.*' | 'auth.*' | 'client.*' | 'grant.*' | 'group.*' | 'organization.*' | 'permission.*' | 'resource_server.*' | 'role.*' | 'session.*' | 'tenant.*' | 'user.*' | 'webhook.*' | 'api_key.created' | 'api_key.updated' | 'api_key.revoked' | 'user.email_verified' | 'auth.password_reset' | 'user.password_changed' | 'user.password_removed' | 'auth.account_locked' | 'auth.passkey_registered' | 'auth.passkey_removed' | 'auth.oauth_linked' | 'auth.oauth_unlinked' | 'auth.login' | 'auth.login_failed' | 'auth.logout' | 'session.created' | 'session.revoked' | 'session.reuse_detected' | 'auth.mfa_enabled' | 'auth.mfa_disabled' | 'organization.created' | 'organization.updated' | 'organization.deleted' | 'organization.storage_quota_warning' | 'organization.member_added' | 'organization.member_removed' | 'organization.member_suspended' | 'organization.member_reactivated' | 'organization.role_changed' | 'organization.invite_created' | 'organization.invite_accepted' | 'organization.invite_revoked' | 'role.created' | 'role.updated' | 'role.deleted' | 'permission.created' | 'permission.updated' | 'permission.deleted' | 'organization.resource_granted' | 'organization.resource_revoked' | 'group.created' | 'group.updated' | 'group.deleted' | 'organization.scim_token_revoked' | 'organization.connection_created' | 'organization.connection_updated' | 'organization.connection_deleted' | 'organization.connection_expiring' | 'organization.domain_added' | 'organization.domain_verified' | 'organization.domain_removed' | 'organization.setup_link_created' | 'organization.setup_link_revoked' | 'organization.setup_completed' | 'tenant.created' | 'tenant.updated' | 'tenant.deleted' | 'tenant.signing_keys_revoked' | 'tenant.restored' | 'user.created' | 'user.updated' | 'user.deleted' | 'user.suspended' | 'user.reactivated' | 'user.mail_sent' | 'webhook.created' | 'webhook.updated' | 'webhook.deleted' | 'webhook.disabled' | 'client.created' | 'client.updated' | 'client.deleted' | 'client.authorized' | 'resource_server.created' | 'resource_server.updated' | 'resource_server.deleted' | 'grant.created' | 'grant.updated' | 'grant.revoked' | 'session.tokens_revoked'> | null;
     /**
      * Headers that replace all others; `null` or `{}` removes them.
      */
@@ -4411,6 +4524,8 @@ export type ConfigureRequestWritable = {
         } | null;
         organizations?: {
             creation?: 'anyone' | 'servers' | null;
+            selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            storageQuota?: number | null;
         } | null;
         passwords?: {
             breachCheck?: boolean | null;
@@ -4493,6 +4608,8 @@ export type CreateTenantRequestWritable = {
         } | null;
         organizations?: {
             creation?: 'anyone' | 'servers' | null;
+            selfService?: Array<'sso' | 'scim' | 'webhooks'> | null;
+            storageQuota?: number | null;
         } | null;
         passwords?: {
             breachCheck?: boolean | null;
@@ -4638,6 +4755,7 @@ export type DeleteAdminAdministratorsAdministratorIdResponses = {
      * Success
      */
     200: {
+        data: RemovedAdministrator;
         message: string;
         success: boolean;
     };
