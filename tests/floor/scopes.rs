@@ -118,7 +118,8 @@ impl Scene {
         let response = self.send(&self.server.secret, &request).await;
         assert!(response.status < 300, "{request}: {response:?}");
         let json = response.json();
-        let id = json.get("data").unwrap_or(&json)["id"].as_str();
+        let data = json.get("data").unwrap_or(&json);
+        let id = data["id"].as_str().or(data["inviteId"].as_str());
         if value.is_empty() { id.unwrap().into() } else { self.fill(value).await }
     }
 

@@ -6,6 +6,7 @@ use crate::capability::administrators::{
     IssueFirstLink, IssueLink, LoginMethod, NewLink, Redeem, Remove, RequestedGrant, Role,
     RoleLoss, Update,
 };
+use crate::capability::tenants::Tenant;
 
 const CONSOLE: TenantNumber = TenantNumber::CLUSTER;
 
@@ -132,6 +133,18 @@ fn the_loss_of_a_role_is_recorded_until_the_tenants_have_followed_it() {
 #[test]
 fn the_end_of_an_authorship_takes_steps_and_spares_what_a_later_role_has_issued() {
     let mut world = World::new();
+    let tenant = Tenant {
+        id: janua_base::ids::TenantId::default_tenant(),
+        number: TENANT,
+        name: "Acme".into(),
+        slug: "acme".into(),
+        created: START,
+        settings: "{}".into(),
+        revision: 1,
+        key: encrypted(b"key"),
+        signing_key: 1,
+    };
+    world.change(|context| Ok(context.put::<Tenant>((), &tenant)?));
     for number in 1..=250 {
         world.register(number).expect("a user");
         world.change(|context| {
