@@ -300,6 +300,9 @@ fn count(
         Counter::Visitor(api) => {
             (endpoint.limit, RateLimitSubject { api, api_rate: None, user: None, ..subject })
         }
+        Counter::Session { session: api, user } => {
+            (endpoint.limit, RateLimitSubject { api, api_rate: None, user: Some(user), ..subject })
+        }
         Counter::Nobody => (Limit::Free, subject),
     };
     let (limit_status, taken) = app.limits.take(limit, &subject);

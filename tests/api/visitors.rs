@@ -68,3 +68,14 @@ async fn wrong_codes_and_reloads_of_the_keys_prevent_no_login() {
     node.register("alice").await;
     expect_unused_limits(&node).await;
 }
+
+#[tokio::test]
+async fn a_new_session_brings_no_switches_beyond_the_limit_of_its_user() {
+    let node = Node::with("limits.api", "1/day").with("limits.api_per_user", 2).start().await;
+    let mallory = node.register("mallory").await;
+    for status in [404, 404, 429] {
+        let session = mallory.log_in().await;
+        let switch = node.server(Method::POST, "/organizations/org_none/switch");
+        assert_eq!(answer(switch.bearer_auth(&session.access_token)).await.status, status);
+    }
+}

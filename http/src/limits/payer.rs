@@ -36,6 +36,11 @@ pub enum Payer {
 pub(crate) enum Counter {
     Caller,
     Visitor(Key),
+    /// A session, within the limit for all sessions of its user.
+    Session {
+        session: Key,
+        user: Key,
+    },
     Nobody,
 }
 
@@ -74,7 +79,10 @@ pub(crate) async fn counter<B: Stream>(
     let is_reload = || request.headers.get(CACHE_CONTROL).is_some_and(|value| value == "no-cache");
     match (endpoint.payer, &caller.credential) {
         (Payer::Session, Credential::Session(session)) => {
-            Counter::Visitor(Key::Session(session.session()))
+            let is_restricted = session.active.restriction.is_some();
+            let tenant = session.tenant.number().0;
+            let user = Key::User { tenant, user: session.user(), is_restricted };
+            Counter::Session { session: Key::Session(session.session()), user }
         }
         (Payer::Session, _) => of_refresh_token(&body).map_or(Counter::Caller, Counter::Visitor),
         (Payer::Login, _) => of_code(&body).map_or(Counter::Caller, Counter::Visitor),

@@ -68,6 +68,16 @@ impl From<Principal> for Authorization {
 }
 
 impl Principal {
+    /// The organization to which the session of a user is restricted.
+    pub(crate) fn restriction(
+        self,
+        view: &View<'_>,
+    ) -> Result<Option<OrganizationId>, StorageError> {
+        let Self::User { user, session } = self else { return Ok(None) };
+        let session = view.get::<sessions::Session>((user, session))?;
+        access::restriction(view, user, session.and_then(|session| session.connection))
+    }
+
     /// Name of the principal in events that are not about themselves.
     pub fn name(&self) -> Option<String> {
         match self {

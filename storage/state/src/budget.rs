@@ -10,13 +10,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use janua_base::error::StorageError;
-use janua_base::ids::{OrganizationId, TenantNumber};
+use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::authorization::Principal;
 use crate::capability::limits::{Bucket, Level};
+use crate::capability::organizations::Member;
 use crate::capability::{Capability, RecordType};
 use crate::command::{ApplyError, Charge, Rejection};
 use crate::record::{Bound, Record};
@@ -75,6 +76,8 @@ struct Budget<'p> {
 
 impl<'p> Budget<'p> {
     /// The budget of the principal. The users of the cluster itself are administrators, and have none.
+    ///
+    /// Invariant: an organization controls the restricted sessions of its guests, so these have their own budget.
     fn of_principal(
         context: &ApplyContext<'_, '_>,
         purpose: &'p str,
@@ -84,12 +87,12 @@ impl<'p> Budget<'p> {
             return Ok(None);
         }
         match (context.principal, context.organization_id()) {
-            (Principal::User { user, .. }, _) => Ok(Some(Self {
-                payer: *user.as_bytes(),
-                bucket: Bucket::AccountChanges,
-                purpose,
-                rate,
-            })),
+            (Principal::User { user, .. }, _) => {
+                let restriction = context.principal.restriction(&context.view())?;
+                let mask = restriction.map_or(0, |id| u128::from_be_bytes(*id.as_bytes()));
+                let payer = (u128::from_be_bytes(*user.as_bytes()) ^ mask).to_be_bytes();
+                Ok(Some(Self { payer, bucket: Bucket::AccountChanges, purpose, rate }))
+            }
             (Principal::ScimClient { .. } | Principal::SetupLink(_), Some(id)) => {
                 Self::of_organization(context, id, purpose)
             }
@@ -110,7 +113,10 @@ impl<'p> Budget<'p> {
         let Some(storage) = context.view().storage_of(id)? else { return Ok(None) };
         let count = storage.quota.saturating_mul(QUOTAS_PER_DAY) / CHANGE_BYTES;
         let rate = Rate::new(u32::try_from(count).unwrap_or(u32::MAX).max(min), DAY);
-        let payer = storage.payer.map_or(*id.as_bytes(), |user| *user.as_bytes());
+        let payer = match storage.payer {
+            Some(creator) => shared_payer(context, id, creator)?,
+            None => *id.as_bytes(),
+        };
         Ok(Some(Self { payer, bucket: Bucket::OrganizationChanges, purpose, rate }))
     }
 
@@ -165,6 +171,22 @@ impl<'p> Budget<'p> {
         }
         Ok(has_room)
     }
+}
+
+/// The payer of an organization that a user has created: the creator while an owner, and then the first owner.
+///
+/// Invariant: a former owner uses up nothing of the organization. A user can become an owner without consent, so received
+/// organizations share a second budget, under the inverted id.
+fn shared_payer(
+    context: &ApplyContext<'_, '_>,
+    id: OrganizationId,
+    creator: UserId,
+) -> Result<[u8; 16], StorageError> {
+    if context.get::<Member>((id, creator))?.is_some_and(|member| member.is_owner()) {
+        return Ok(*creator.as_bytes());
+    }
+    let owner = context.view().first_owner(id)?.unwrap_or(creator);
+    Ok(owner.as_bytes().map(|byte| !byte))
 }
 
 /// Rejects a command whose budget is used up.

@@ -46,7 +46,7 @@ impl InvitationLimits {
         organization: OrganizationId,
         recipient: &str,
     ) -> Result<(), ApplyError> {
-        for sender in senders(context.principal, organization) {
+        for sender in senders(&context.view(), context.principal, organization)? {
             if !is_exempt(context.principal) {
                 self.total.take(context, &sender)?;
             }
@@ -67,7 +67,7 @@ impl InvitationLimits {
             return Ok(None);
         }
         let mut levels = Vec::new();
-        for sender in senders(principal, organization) {
+        for sender in senders(view, principal, organization)? {
             levels.extend(self.total.peek(view, &sender, now)?);
         }
         Ok(levels.into_iter().min_by_key(|level| level.remaining))
@@ -78,10 +78,15 @@ fn is_exempt(principal: Principal) -> bool {
     principal.is_server()
 }
 
-/// Returns the owners of the counts: the organization, and the user if one acts.
-fn senders(principal: Principal, organization: OrganizationId) -> Vec<String> {
-    match principal {
-        Principal::User { user, .. } => vec![organization.to_string(), user.to_string()],
+/// Returns the owners of the counts: the organization, and the user if one acts. A restricted session counts only for
+/// the organization, which controls it.
+fn senders(
+    view: &View<'_>,
+    principal: Principal,
+    organization: OrganizationId,
+) -> Result<Vec<String>, StorageError> {
+    Ok(match (principal, principal.restriction(view)?) {
+        (Principal::User { user, .. }, None) => vec![organization.to_string(), user.to_string()],
         _ => vec![organization.to_string()],
-    }
+    })
 }

@@ -46,7 +46,7 @@ fn cycles_of_creation_and_deletion_end_at_the_budget() {
 }
 
 #[test]
-fn a_new_organization_of_the_same_user_brings_no_new_budget() {
+fn organizations_share_the_budget_of_their_creator_while_the_creator_is_an_owner() {
     let mut world = limited_directory();
     world.register(9).expect("a user");
     for number in [2, 3] {
@@ -57,7 +57,7 @@ fn a_new_organization_of_the_same_user_brings_no_new_budget() {
             .propose_in(acting(9), number, IssueToken { token: token(number), grace_ms: 0 })
             .expect("a token");
     }
-    let mut cycle = |number| {
+    let cycle = |world: &mut World, number| {
         let data =
             GroupData { name: "Team".into(), attributes: "{}".into(), indexed: Default::default() };
         let (id, added, removed) = (group(1), Vec::new(), Vec::new());
@@ -67,7 +67,16 @@ fn a_new_organization_of_the_same_user_brings_no_new_budget() {
             .propose_in(Principal::ScimClient { token: token(number) }, number, Write { changes })
             .map(drop)
     };
-    exhaust(|_| cycle(2));
-    assert!(matches!(cycle(3), Err(Rejection::LimitReached { .. })));
+    exhaust(|_| cycle(&mut world, 2));
+    assert!(matches!(cycle(&mut world, 3), Err(Rejection::LimitReached { .. })));
     world.provision_user(4);
+
+    world.register(8).expect("a user");
+    let role = RoleId::System(SystemRole::Owner);
+    let add = AddMember { user: user(8), role, permissions: Permissions::default() };
+    world.propose_in(Principal::Operator, 3, add).expect("a second owner");
+    let remove = organizations::RemoveMember { user: user(9) };
+    world.propose_in(acting(8), 3, remove).expect("a removal");
+    world.propose_in(acting(8), 3, IssueToken { token: token(3), grace_ms: 0 }).expect("a token");
+    cycle(&mut world, 3).expect("another budget");
 }

@@ -4,7 +4,7 @@ use super::super::browser_sessions::browser_login;
 use super::super::fixtures::{enable, enroll};
 use super::*;
 use crate::capability::mfa::{self, VerifySecondFactor};
-use crate::capability::organizations::{AddMember, Leave, RemoveMember};
+use crate::capability::organizations::{AddMember, Leave, RemoveMember, SetRole};
 use crate::capability::sessions::{LogOut, SelectOrganization, Session};
 use crate::capability::upstream::LinkIdentity;
 use crate::capability::users::DeleteOwnAccount;
@@ -172,4 +172,16 @@ fn wrong_codes_after_the_login_of_a_provider_do_not_lock_the_second_factor_elsew
     }
     assert!(requires_mfa(&world.log_in(1, 6, 100)));
     assert_eq!(answer(&mut world, 6, Some(101)), Ok(()));
+}
+
+#[test]
+fn a_restricted_session_does_not_use_up_the_budget_of_the_account() {
+    let mut world = World::with_linked_guest();
+    world.enter(5, guest()).expect("a session");
+    world.account_changes = "1/day".parse().expect("a rate");
+    let change = SetRole { user: user(1), role: None, permissions: None };
+    world.act_in(restricted(), 1, change.clone()).expect("a change");
+    let second = world.act_in(restricted(), 1, change.clone());
+    assert!(matches!(second, Err(Rejection::LimitReached { .. })));
+    world.act_in(acting(1), 2, change).expect("another budget");
 }
