@@ -51,7 +51,7 @@ impl Default for Organizations {
         Self {
             storage_quota: DEFAULT_QUOTA,
             creation: Creation::Anyone,
-            self_service: vec![Feature::Webhooks],
+            self_service: vec![Feature::EventDelivery],
         }
     }
 }

@@ -94,10 +94,8 @@ impl Call {
         match self.authorization.principal {
             Principal::Anonymous => Sender::Visitor(Network::of(self.client)),
             Principal::User { user, .. } => Sender::User(user),
-            Principal::ScimClient { .. } => {
-                self.authorization.organization.map_or(Sender::Service, Sender::Organization)
-            }
-            _ => Sender::Service,
+            principal if principal.is_server() => Sender::Service,
+            _ => self.authorization.organization.map_or(Sender::Service, Sender::Organization),
         }
     }
 

@@ -161,7 +161,13 @@ fn each_command_runs_in_a_test_of_the_state_machine() {
 fn each_command_of_an_extension_runs_in_its_tests() {
     for extension in crate::crates::EXTENSIONS {
         let directory = workspace().join("storage").join(extension).join("src");
-        let tests = fs::read_to_string(directory.join("tests.rs")).unwrap();
+        let is_test =
+            |path: &&PathBuf| path.with_extension("").starts_with(directory.join("tests"));
+        let tests: String = sources(&directory)
+            .iter()
+            .filter(is_test)
+            .map(|path| fs::read_to_string(path).unwrap())
+            .collect();
         for path in sources(&directory) {
             let text = fs::read_to_string(path).unwrap();
             for command in text.lines().filter_map(|line| line.strip_prefix("impl Command for ")) {

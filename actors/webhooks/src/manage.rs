@@ -327,7 +327,7 @@ impl Webhooks {
     }
 
     async fn check_url(&self, context: &Context, url: &str) -> Result<(), RequestError> {
-        self.tenant.features(context).await?.require(Feature::Webhooks)?;
+        self.tenant.features(context).await?.require(Feature::EventDelivery)?;
         let party = self.tenant.party(context.authorization.organization);
         let _slot = self.tenant.node().outbound.slot(party).await?;
         let source = context.authorization.principal.url_source();

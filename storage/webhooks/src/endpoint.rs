@@ -258,7 +258,7 @@ impl Command for Create {
     type Reply = Webhook;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
-        context.require_feature(Feature::Webhooks)?;
+        context.require_feature(Feature::EventDelivery)?;
         let organization = context.organization_id();
         choose_receiver(context, self.id)?;
         let owner = owner_key(organization);
@@ -331,7 +331,7 @@ impl Command for Update {
         webhook.is_active = is_active.unwrap_or(was_active);
         webhook.disabled = webhook.disabled.filter(|_| !webhook.is_active);
         if is_active != Some(false) || webhook != disabled {
-            context.require_feature(Feature::Webhooks)?;
+            context.require_feature(Feature::EventDelivery)?;
         }
         webhook.record(context, UPDATED);
         match (was_active, webhook.is_active) {
@@ -351,7 +351,7 @@ impl Command for RotateSecret {
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Webhook, ApplyError> {
         let mut webhook = Webhook::managed(context, self.id)?;
-        context.require_feature(Feature::Webhooks)?;
+        context.require_feature(Feature::EventDelivery)?;
         let expires = Timestamp(context.now.0.saturating_add(self.grace_ms));
         let secret = std::mem::replace(&mut webhook.secret, self.secret);
         webhook.previous_secret = Some(PreviousSecret { secret, expires });

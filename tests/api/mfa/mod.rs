@@ -25,7 +25,7 @@ async fn a_login_is_completed_by_a_code_as_documented() {
     let token = mfa_challenge.text_of("tempToken");
     assert!(token.starts_with("tmp_"), "{token}");
     let completed = node.api.send_code(&token, &app.code().await).await.expect_ok(200);
-    has_exactly(completed.data(), &["session"]);
+    has_exactly(completed.data(), &["session", "deviceToken"]);
     has_exactly(&completed.data()["session"], &["accessToken", "refreshToken", "expiresAt"]);
     Session::of(&node.api, completed.data()).expect_active().await;
     node.api.send_code(&token, &app.code().await).await.expect_error(401, "token_used");

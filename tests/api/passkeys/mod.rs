@@ -138,7 +138,7 @@ async fn a_passkey_can_be_the_second_factor() {
     node.api.complete_passkey_login(signed.clone()).await.expect_error(401, "invalid_token");
     let answer =
         node.api.send_factor(&token, "passkey", "credential", signed.clone()).await.expect_ok(200);
-    has_exactly(answer.data(), &["session"]);
+    has_exactly(answer.data(), &["session", "deviceToken"]);
     Session::of(&node.api, answer.data()).expect_active().await;
     node.api
         .send_factor(&token, "passkey", "credential", signed)

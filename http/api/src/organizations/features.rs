@@ -10,7 +10,8 @@ use utoipa::ToSchema;
 pub enum OrganizationFeature {
     Sso,
     Scim,
-    Webhooks,
+    #[serde(rename = "webhooks")]
+    EventDelivery,
 }
 
 /// Converts the list of a request.
@@ -18,7 +19,7 @@ pub(super) fn from_list(list: Vec<OrganizationFeature>) -> Features {
     let convert = |feature| match feature {
         OrganizationFeature::Sso => Feature::Sso,
         OrganizationFeature::Scim => Feature::Scim,
-        OrganizationFeature::Webhooks => Feature::Webhooks,
+        OrganizationFeature::EventDelivery => Feature::EventDelivery,
     };
     list.into_iter().map(convert).collect()
 }
@@ -28,7 +29,7 @@ pub(super) fn to_list(features: Features) -> Vec<OrganizationFeature> {
     let convert = |feature| match feature {
         Feature::Sso => OrganizationFeature::Sso,
         Feature::Scim => OrganizationFeature::Scim,
-        Feature::Webhooks => OrganizationFeature::Webhooks,
+        Feature::EventDelivery => OrganizationFeature::EventDelivery,
     };
     features.iter().map(convert).collect()
 }

@@ -25,19 +25,20 @@ pub enum Feature {
     Sso,
     /// SCIM tokens, domains and setup links.
     Scim,
-    Webhooks,
+    #[serde(rename = "webhooks")]
+    EventDelivery,
 }
 
 impl Feature {
     /// All features, in the order of lists.
-    pub const ALL: [Self; 3] = [Self::Sso, Self::Scim, Self::Webhooks];
+    pub const ALL: [Self; 3] = [Self::Sso, Self::Scim, Self::EventDelivery];
 
     /// The name in requests and settings.
     pub fn name(self) -> &'static str {
         match self {
             Self::Sso => "sso",
             Self::Scim => "scim",
-            Self::Webhooks => "webhooks",
+            Self::EventDelivery => "webhooks",
         }
     }
 

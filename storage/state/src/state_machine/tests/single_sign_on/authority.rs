@@ -135,11 +135,11 @@ fn an_owner_needs_the_feature_for_everything_but_deletions() {
         world.change_everything(by)
     };
     let without = [sso(), sso(), any(), Ok(()), any(), any(), Ok(()), Ok(())];
-    assert_eq!(results(Feature::Webhooks, acting(1)), without);
+    assert_eq!(results(Feature::EventDelivery, acting(1)), without);
     let with_scim = [sso(), sso(), Ok(()), Ok(()), Ok(()), Ok(()), Ok(()), Ok(())];
     assert_eq!(results(Feature::Scim, acting(1)), with_scim);
     assert_eq!(results(Feature::Sso, acting(1)), [const { Ok(()) }; 8]);
-    assert_eq!(results(Feature::Webhooks, Principal::Operator), [const { Ok(()) }; 8]);
+    assert_eq!(results(Feature::EventDelivery, Principal::Operator), [const { Ok(()) }; 8]);
 }
 
 #[test]
