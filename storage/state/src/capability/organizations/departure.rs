@@ -39,12 +39,12 @@ impl Record for Departure {
             let Some(member) = context.get::<Member>((id, user))? else { continue };
             search::remove(context, id, &self.profile)?;
             member.delete(context)?;
-            member.retain_demotion(context, &[self.profile.email.as_bytes()])?;
             context.record(event(MEMBER_REMOVED, user, id).without_origin());
-            if let Some(organization) = context.get::<Organization>(id)?
-                && context.view().member_counts(id)?.total == 0
-            {
+            let Some(organization) = context.get::<Organization>(id)? else { continue };
+            if context.view().member_counts(id)?.total == 0 {
                 lifecycle::delete(context, &organization, Some(user))?;
+            } else {
+                member.retain_demotion(context, &[self.profile.email.as_bytes()])?;
             }
         }
         context.delete::<Self>(user);

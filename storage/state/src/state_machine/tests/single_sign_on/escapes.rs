@@ -17,6 +17,8 @@ fn with_pending_change() -> World {
     let mut world = World::with_connections();
     let role_mapping = Some(vec![("IT".into(), ADMIN)]);
     world.change_connection(ConnectionChanges { role_mapping, ..Default::default() });
+    // The organization would end with its only member.
+    world.enter(4, employee(1, "carol")).expect("a session");
     world.enter(5, alice()).expect("a session");
     world.propose_as(acting(5), request_change(10)).expect("a request");
     world
