@@ -104,3 +104,13 @@ async fn silent_documents_use_only_the_share_of_their_sender() {
         response = ask(&other, 0, "192.0.2.2") => panic!("no fetch: {response:?}"),
     }
 }
+
+#[tokio::test]
+async fn an_exhausted_budget_is_no_denial_by_the_user() {
+    let node = Node::with("limits.account_changes", "3/hour").start().await;
+    let notes = Application::create(&node, json!({})).await;
+    let tab = Tab::signed_in(&node, &node.register("alice").await).await;
+    for status in [303, 303, 303, 429] {
+        assert_eq!(answer(tab.0.request(Method::GET, &notes.address(&[]))).await.status, status);
+    }
+}
