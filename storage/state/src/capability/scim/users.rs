@@ -280,6 +280,12 @@ pub(super) fn delete(
             return Err(Rejection::OwnerNotDeletable.into());
         }
         authority::require_removable(context, member)?;
+        // Only the session is rejected: a directory must be able to delete the author of its token.
+        if context.user_session().is_ok_and(|(caller, _)| caller == user)
+            && context.view().directory_of(&account.profile)? == Some(member.organization)
+        {
+            return Err(Rejection::ProvisionedMember.into());
+        }
     }
     if deletes_account {
         context.require(Impact::DeleteAccount)?;

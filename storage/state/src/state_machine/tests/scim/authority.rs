@@ -361,3 +361,19 @@ fn a_key_without_the_scope_cannot_test_a_password() {
     let password = world.user(1).password.map(|present| present.phc);
     assert_eq!(world.update_as(key, 1, UserData { password, ..data(1) }), missing("users:write"));
 }
+
+#[test]
+fn a_provisioned_administrator_does_not_delete_the_own_user() {
+    let mut world = World::with_directory();
+    world.register(2).expect("a user");
+    let role = RoleId::System(SystemRole::Admin);
+    let add = AddMember { user: user(2), role, permissions: Permissions::default() };
+    world.propose_in(Principal::Operator, 1, add).expect("a member");
+    world.set_active(2, true);
+    let record = world.get::<ScimUser>((Scope::Organization(organization(1)), user(2)));
+    let expected = record.expect("a resource").version;
+    let changes = vec![Change::DeleteUser { id: user(2), expected }];
+    let own = world.propose_in(acting(2), 1, Write { changes: changes.clone() });
+    assert_eq!(own, Err(Rejection::ProvisionedMember));
+    world.provision(changes).expect("a deletion");
+}
