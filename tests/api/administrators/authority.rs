@@ -103,3 +103,19 @@ async fn a_removal_ends_the_tokens_of_setup_links_and_lists_the_others() {
     assert!(Visitor::open(&node, &link).await.page.status >= 400);
     assert!(!has_token(&acme).await && has_token(&bank).await);
 }
+
+#[tokio::test]
+async fn a_removal_lists_a_key_that_descends_from_a_revoked_one() {
+    let node = Node::start().await;
+    let operator = Administrator::with_role(&node, "operator").await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let new = json!({ "name": "Server", "type": "secret", "scopes": ["*"] });
+    operator.send(Method::POST, "/api-keys", new.clone()).await.expect_ok(201);
+    let first = ada.send(Method::POST, "/api-keys", new.clone()).await.expect_ok(201);
+    let request = node.api.request(Method::POST, "/api-keys").json(&new);
+    let second = answer(request.header("X-API-Key", first.text_of("key"))).await.expect_ok(201);
+    ada.delete(&format!("/api-keys/{}", first.text_of("id"))).await.expect_ok(200);
+
+    let removed = operator.delete(&ada.path()).await.expect_ok(200);
+    assert_eq!(column(&removed, "remaining", "id"), [second.text_of("id")]);
+}

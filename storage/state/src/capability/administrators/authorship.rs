@@ -11,6 +11,8 @@ use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Administrator, AdministratorId, Role};
+use crate::authorization::Principal;
+use crate::capability::api_keys::ApiKey;
 use crate::capability::organizations::{Invitation, Organization, authors, withdrawal};
 use crate::capability::scim::{self, ScimToken};
 use crate::capability::single_sign_on::SetupLink;
@@ -58,7 +60,7 @@ pub struct Authorship {
 
 impl Record for Authorship {
     const KIND: u8 = 162;
-    // Besides administrators, the holders of their setup links add entries.
+    // Besides administrators, the holders of their keys and setup links add entries.
     const BOUND: Bound = Bound::Expiry(&["api"]);
     type Key<'a> = (AdministratorId, &'a [u8]);
 
@@ -111,15 +113,38 @@ impl Authorship {
 
 impl ApplyContext<'_, '_> {
     /// Records the author of a record that gives access, if that is an administrator or the setup link of one.
+    ///
+    /// Invariant: a listed resource inherits the author of the secret key that has issued it. An administrator
+    /// therefore cannot hide a key by rotating it, or behind another key.
     pub fn record_author<R: Record>(
         &mut self,
         key: R::Key<'_>,
         ending: Ending,
     ) -> Result<(), ApplyError> {
-        let Some(administrator) = authors::administrator(self)? else { return Ok(()) };
+        let author = match (self.principal, &ending) {
+            (Principal::ApiKey { secret, .. }, Ending::Listed { .. }) => self.key_author(secret)?,
+            _ => authors::administrator(self)?,
+        };
+        let Some(administrator) = author else { return Ok(()) };
         let (key, created) = (record::key::<R>(self.tenant, key), self.now);
         let next_check = created.after(CHECK_INTERVAL);
         Authorship { administrator, key, ending, created, next_check }.save(self)
+    }
+
+    /// The administrator from whom the secret of a key descends. Reads two entries for each author in the tenant.
+    fn key_author(&self, secret: SecretHash) -> Result<Option<AdministratorId>, ApplyError> {
+        const AFTER_ALL_KEYS: &[u8] = &[u8::MAX; 16];
+        let key = record::key::<ApiKey>(self.tenant, secret);
+        let mut after: Option<Vec<u8>> = None;
+        while let Some((_, entry)) = self.view().next::<Authorship>((), after.as_deref(), 1)?.pop()
+        {
+            let author = entry.administrator;
+            if self.contains::<Authorship>((author, key.as_slice()))? {
+                return Ok(Some(author));
+            }
+            after = Some(record::key::<Authorship>(self.tenant, (author, AFTER_ALL_KEYS)));
+        }
+        Ok(None)
     }
 }
 
