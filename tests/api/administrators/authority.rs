@@ -57,7 +57,7 @@ async fn issue(administrator: &Administrator, organization: &str, email: &str) -
         .expect_ok(201);
     let link =
         administrator.send(Method::POST, &format!("{organization}/setup-links"), json!({})).await;
-    let url: url::Url = link.expect_ok(201).text_of("url").parse().unwrap();
+    let url: url::Url = link.expect_ok(201).text_of("url").parse().expect("a URL");
     url[url::Position::BeforePath..].to_owned()
 }
 
