@@ -74,9 +74,9 @@ async fn the_loss_of_a_role_ends_invitations_and_setup_links_for_good() {
             let grants = json!({ "grants": [grant(next, "default")] });
             operator.send(Method::PATCH, &ada.path(), grants).await.expect_ok(200);
         }
-        assert!(Visitor::open(&node, &link).await.page.status >= 400);
+        Visitor::open(&node, &link).await.expect_heading("This link has ended");
     }
-    assert_eq!(Visitor::open(&node, &other_link).await.page.status, 200);
+    assert!(!Visitor::open(&node, &other_link).await.page.text.contains("This link has ended"));
     let invitations = operator.get(&format!("{acme}/invites")).await;
     assert_eq!(column(&invitations, "invites", "email"), ["kept@example.com"]);
 }
@@ -100,7 +100,7 @@ async fn a_removal_ends_the_tokens_of_setup_links_and_lists_the_others() {
     let removed = operator.delete(&ada.path()).await.expect_ok(200);
     assert_eq!(column(&removed, "remaining", "type"), ["api_key", "scim_token"]);
     assert_eq!(column(&removed, "remaining", "id")[0], key);
-    assert!(Visitor::open(&node, &link).await.page.status >= 400);
+    Visitor::open(&node, &link).await.expect_heading("This link has ended");
     assert!(!has_token(&acme).await && has_token(&bank).await);
 }
 
