@@ -3,6 +3,7 @@
 use janua_base::ids::{ConnectionId, OrganizationId};
 use janua_base::secret::Secret;
 use janua_base::url_source::UrlSource;
+use url::Url;
 
 use super::claims::Claims;
 use super::provider::{Kind, Provider, TokenPolicy};
@@ -78,9 +79,23 @@ impl Provider {
         self.connection.as_ref().map(|connection| connection.organization)
     }
 
-    /// The source of the provider's URLs. Only servers configure the providers of a tenant.
+    /// The source of the provider's issuer. Only servers configure the providers of a tenant.
     pub(super) fn url_source(&self) -> UrlSource {
         self.connection.as_ref().map_or(UrlSource::Server, |connection| connection.url_source)
+    }
+
+    /// The source of a URL that is called for the provider.
+    ///
+    /// Invariant: a server sets only the issuer of a connection. The organization writes its discovery document.
+    pub(super) fn source_of(&self, url: &str) -> UrlSource {
+        let origin = |url: &str| Url::parse(url).map(|url| url.origin());
+        let is_of_issuer =
+            matches!(&self.kind, Kind::OpenId { issuer, .. } if origin(issuer) == origin(url));
+        if self.connection.is_none() || is_of_issuer {
+            self.url_source()
+        } else {
+            UrlSource::Stranger
+        }
     }
 
     /// True if users can sign in.
@@ -129,5 +144,34 @@ impl Provider {
             sources.iter().flat_map(|claims| names.iter().filter_map(|name| claims.groups(name)));
         let groups: Vec<_> = lists.flatten().take(MAX_GROUPS).collect();
         mapped.iter().filter(|group| groups.contains(group)).cloned().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_discovery_document_opens_no_other_private_address() {
+        let provider = Provider::of_connection(ConnectionSettings {
+            id: "conn_01mav50ntgts8gjffvk9w99fws".parse().expect("an id"),
+            issuer: "https://sso.example/realm".into(),
+            client_id: "janua".into(),
+            client_secret: None,
+            trusted_audiences: Vec::new(),
+            options: ConnectionOptions {
+                organization: "org_01mav50hvpn3vnyswekkg4yt1g".parse().expect("an id"),
+                url_source: UrlSource::Server,
+                groups: Vec::new(),
+                groups_claim: None,
+                is_enabled: true,
+                is_test: false,
+            },
+        })
+        .expect("a provider");
+        assert_eq!(provider.source_of("https://sso.example:443/keys"), UrlSource::Server);
+        for url in ["http://10.0.0.1/", "http://sso.example/", "https://sso.example@10.0.0.1/"] {
+            assert_eq!(provider.source_of(url), UrlSource::Stranger, "{url}");
+        }
     }
 }

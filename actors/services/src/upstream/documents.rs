@@ -232,7 +232,7 @@ async fn get(provider: &Provider, url: &str, client: &Outbound) -> Result<Value,
         .body(Vec::new())
         .map_err(|error| UpstreamError::unavailable(format!("{url}: {error}")))?;
     let (host, trust) = (provider.host.as_deref(), provider.trust.as_ref());
-    let answer = client.send_as(request, provider.url_source(), host, trust).await?;
+    let answer = client.send_as(request, provider.source_of(url), host, trust).await?;
     if answer.status() != oauth2::http::StatusCode::OK {
         return Err(UpstreamError::unavailable(format!("{url} answered {}", answer.status())));
     }

@@ -206,7 +206,8 @@ impl UpstreamClient {
     async fn call(&self, provider: &Provider, request: Request) -> Result<Response, UpstreamError> {
         let target_host = request.uri().host().unwrap_or_default().to_owned();
         let (host, trust) = (provider.host.as_deref(), provider.trust.as_ref());
-        let answer = self.outbound.send_as(request, provider.url_source(), host, trust).await?;
+        let source = provider.source_of(&request.uri().to_string());
+        let answer = self.outbound.send_as(request, source, host, trust).await?;
         Ok(check_status(answer, target_host)?)
     }
 }
