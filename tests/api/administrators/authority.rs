@@ -119,3 +119,22 @@ async fn a_removal_lists_a_key_that_descends_from_a_revoked_one() {
     let removed = operator.delete(&ada.path()).await.expect_ok(200);
     assert_eq!(column(&removed, "remaining", "id"), [second.text_of("id")]);
 }
+
+#[tokio::test]
+async fn a_removal_lists_the_setup_link_of_a_revoked_key_and_its_token() {
+    let node = Node::start().await;
+    let operator = Administrator::with_role(&node, "operator").await;
+    let ada = Administrator::with_role(&node, "admin").await;
+    let links = format!("{}/setup-links", create_organization(&node).await);
+    let new = json!({ "name": "Server", "type": "secret", "scopes": ["*"] });
+    let key = ada.send(Method::POST, "/api-keys", new).await.expect_ok(201);
+    let request = node.api.request(Method::POST, &links).json(&json!({}));
+    let link = answer(request.header("X-API-Key", key.text_of("key"))).await.expect_ok(201);
+    ada.delete(&format!("/api-keys/{}", key.text_of("id"))).await.expect_ok(200);
+    let url: url::Url = link.text_of("url").parse().expect("a URL");
+    let mut visitor = Visitor::open(&node, &url[url::Position::BeforePath..]).await;
+    visitor.submit("/ui/setup", &[("action", "issue-scim-token")]).await;
+
+    let removed = operator.delete(&ada.path()).await.expect_ok(200);
+    assert_eq!(column(&removed, "remaining", "type"), ["scim_token", "setup_link"]);
+}

@@ -819,7 +819,7 @@ class RemainingAccess(Model):
     """Id of the resource; for a SCIM token, that of its organization."""
     tenant_id: str = Field(..., alias="tenantId")
     type: str
-    """`api_key`, `scim_token`, `client`, `webhook` or `connection`."""
+    """`api_key`, `scim_token`, `setup_link`, `client`, `webhook` or `connection`."""
 
 
 class RemovedAdministrator(Model):

@@ -3212,7 +3212,7 @@ export type RemainingAccess = {
     id: string;
     tenantId: string;
     /**
-     * `api_key`, `scim_token`, `client`, `webhook` or `connection`.
+     * `api_key`, `scim_token`, `setup_link`, `client`, `webhook` or `connection`.
      */
     type: string;
 };

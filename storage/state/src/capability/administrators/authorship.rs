@@ -115,15 +115,22 @@ impl ApplyContext<'_, '_> {
     /// Records the author of a record that gives access, if that is an administrator or the setup link of one.
     ///
     /// Invariant: a listed resource inherits the author of the secret key that has issued it. An administrator
-    /// therefore cannot hide a key by rotating it, or behind another key.
+    /// therefore cannot hide a key by rotating it, or anything behind another key or its setup link.
     pub fn record_author<R: Record>(
         &mut self,
         key: R::Key<'_>,
         ending: Ending,
     ) -> Result<(), ApplyError> {
-        let author = match (self.principal, &ending) {
-            (Principal::ApiKey { secret, .. }, Ending::Listed { .. }) => self.key_author(secret)?,
-            _ => authors::administrator(self)?,
+        let (author, ending) = match (authors::administrator(self)?, ending) {
+            (Some(author), ending) => (Some(author), ending),
+            (None, Ending::Invitation) => return Ok(()),
+            (None, Ending::SetupLink) => {
+                (self.inherited_author()?, Ending::listed("setup_link", self.organization()?.id))
+            }
+            (None, Ending::ScimToken(organization, _)) => {
+                (self.inherited_author()?, Ending::listed("scim_token", organization))
+            }
+            (None, listed @ Ending::Listed { .. }) => (self.inherited_author()?, listed),
         };
         let Some(administrator) = author else { return Ok(()) };
         let (key, created) = (record::key::<R>(self.tenant, key), self.now);
@@ -131,10 +138,16 @@ impl ApplyContext<'_, '_> {
         Authorship { administrator, key, ending, created, next_check }.save(self)
     }
 
-    /// The administrator from whom the secret of a key descends. Reads two entries for each author in the tenant.
-    fn key_author(&self, secret: SecretHash) -> Result<Option<AdministratorId>, ApplyError> {
+    /// The administrator from whom the acting key or setup link descends. Reads two entries for each author in the tenant.
+    fn inherited_author(&self) -> Result<Option<AdministratorId>, ApplyError> {
         const AFTER_ALL_KEYS: &[u8] = &[u8::MAX; 16];
-        let key = record::key::<ApiKey>(self.tenant, secret);
+        let key = match self.principal {
+            Principal::ApiKey { secret, .. } => record::key::<ApiKey>(self.tenant, secret),
+            Principal::SetupLink(token) => {
+                record::key::<SetupLink>(self.tenant, (self.organization()?.id, token))
+            }
+            _ => return Ok(None),
+        };
         let mut after: Option<Vec<u8>> = None;
         while let Some((_, entry)) = self.view().next::<Authorship>((), after.as_deref(), 1)?.pop()
         {
