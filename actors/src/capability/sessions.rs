@@ -15,7 +15,7 @@ use janua_state::capability::sessions::{
     AccessGrant, Claims, LogOut, NewSession, Revoke, RevokeOthers, Session, StartedSession,
 };
 use janua_state::capability::users::Profile;
-use janua_state::command::Rejection;
+use janua_state::command::{ApplyError, Rejection};
 use janua_state::pagination::{Page, PageRequest};
 use sha2::{Digest, Sha256};
 
@@ -23,6 +23,7 @@ pub(crate) use self::browser::parse_cookie;
 pub use self::browser::{MAX_COOKIE_LIFETIME, SessionCookie};
 use crate::context::{Context, DeviceInfo};
 use crate::error::RequestError;
+use crate::proposal::PreparedCommand;
 use crate::runtime::{Runtime, SessionCaller};
 use crate::tenant::TenantRef;
 use crate::tokens::{OrganizationClaims, TokenDigest};
@@ -66,7 +67,16 @@ pub struct RevokedSessions {
 impl TenantRef {
     /// Ends the session of a refresh token.
     pub async fn log_out(&self, context: &Context, token: &Secret) -> Result<(), RequestError> {
-        self.propose(context, LogOut { token: Some(self.refresh_token(token)?.presented()) }).await
+        let token = self.refresh_token(token)?.presented();
+        let logged_out = self.propose_with(context, async {
+            // A forged token causes no log entry: beside a secret key, each one has its own rate limit.
+            let found = self.view(&self.0.shard.read().await?).session_of_token(&token);
+            if let Err(ApplyError::Rejected(Rejection::InvalidToken)) = found {
+                return Err(Rejection::InvalidToken.into());
+            }
+            PreparedCommand::new(&LogOut { token: Some(token) })
+        });
+        logged_out.await.map(drop)
     }
 
     /// Ends the session of the caller.

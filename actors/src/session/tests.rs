@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::join_all;
 use janua_base::ids::TenantNumber;
+use janua_base::refresh_token::{RefreshToken, TokenSecrets};
 use janua_services::hashing::Plaintext;
 use janua_state::capability::sessions::{EndReason, Session};
 use janua_state::capability::users::Activity;
@@ -134,4 +135,15 @@ async fn an_idle_actor_stops() {
     let (_directory, runtime) = start().await;
     let actor = actor_of(&register(&runtime, "alice").await.0);
     actor.wait(Some(super::actor::IDLE + PATIENCE)).await.expect("the end of the actor");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_logout_with_a_forged_token_causes_no_proposal() {
+    let (_directory, runtime) = start().await;
+    let (caller, tokens) = register(&runtime, "alice").await;
+    let mut forged = RefreshToken::parse(&tokens.refresh_token).expect("a token");
+    forged.secrets = TokenSecrets::first(&tokens.refresh_token);
+    let before = next_index(&caller).await;
+    assert!(caller.tenant.log_out(&Context::system(), &forged.text()).await.is_err());
+    assert_eq!(next_index(&caller).await, before);
 }

@@ -116,18 +116,20 @@ impl Notice {
     }
 
     fn try_send(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        // A stranger can register an address, and create many organizations. These then share one count.
+        let is_proven =
+            context.view().user_by_email(&self.to)?.is_some_and(|user| user.owner_verified);
+        let scope =
+            |one: &Section| if is_proven { one.organization.to_string() } else { "*".into() };
         let limited = match (self.kind, &*self.sections) {
-            (NoticeKind::ScimTokenEnded, [one]) => {
-                Some(format!("{} {}", one.organization, self.to))
-            }
+            (NoticeKind::ScimTokenEnded, [one]) => Some(format!("{} {}", scope(one), self.to)),
             // A separate count, so that the member cannot use it up with SCIM tokens before leaving.
-            (NoticeKind::AuthorLeft, [one]) => {
-                Some(format!("left {} {}", one.organization, self.to))
-            }
-            // A stranger can register an address, and create many organizations with expiring certificates.
+            (NoticeKind::AuthorLeft, [one]) => Some(format!("left {} {}", scope(one), self.to)),
             (NoticeKind::CertificateExpiring, _) => Some(self.to.clone()),
             _ => None,
         };
+        let urgency =
+            if is_proven || limited.is_none() { Urgency::Urgent } else { Urgency::Ordinary };
         if let Some(key) = limited {
             OWNER_NOTICES.take(context, &key)?;
         }
@@ -141,7 +143,31 @@ impl Notice {
             (channel, id),
             Content::Notice(self),
             TTL_MS,
-            Urgency::Urgent,
+            urgency,
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::outbox::Message;
+    use crate::testing::World;
+
+    #[test]
+    fn more_organizations_bring_an_unproven_address_no_more_notices() {
+        let mut world = World::new();
+        world.register_guest(1);
+        for number in 0..25 {
+            let mut notice = Notice::new(NoticeKind::AuthorLeft, "guest1@elsewhere.example");
+            let organization = OrganizationId::from_bytes([number; 16]);
+            notice.sections.push(Section { organization, name: "Acme".into(), items: Vec::new() });
+            // Each notice needs its own id.
+            world.pass(Duration::from_secs(1));
+            world.change(|context| Ok(notice.send(context)?));
+        }
+        let mails = world.list::<Message>(());
+        assert_eq!(mails.len(), 20);
+        assert!(mails.iter().all(|mail| mail.urgency == Urgency::Ordinary));
     }
 }
