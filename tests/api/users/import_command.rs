@@ -218,6 +218,17 @@ async fn a_quote_in_a_name_of_firebase_enables_nobody() {
 }
 
 #[tokio::test]
+async fn the_number_of_users_reveals_a_forged_row() {
+    let node = Node::start().await;
+    let (file, gap) = (node.directory().join("export"), ",".repeat(20));
+    let picture = format!("{gap}false,,\nforged,bo@example.com,true,,,,");
+    fs::write(&file, format!("cy,cy@example.com,true,,,,{picture}{gap}true,,\n")).unwrap();
+    let done = import(&node, "firebase", &file).and("--expect-users=1").run().await;
+    done.expect_failure(2, "2 users instead of 1");
+    assert_eq!(user(&node, "cy").await, Value::Null);
+}
+
+#[tokio::test]
 async fn a_value_that_no_parser_reads_is_lost_alone() {
     let node = Node::start().await;
     let nested = |levels| ("[".repeat(levels) + &"]".repeat(levels)).into_bytes();

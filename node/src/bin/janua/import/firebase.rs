@@ -1,6 +1,6 @@
 //! Firebase: the JSON or CSV file of `firebase auth:export`.
 
-use std::io::Read;
+use std::io::{IsTerminal, Read};
 use std::path::Path;
 
 use serde_json::Value;
@@ -54,10 +54,12 @@ impl HashConfig {
 
 pub struct Firebase {
     config: Option<HashConfig>,
+    /// True if the number of users is checked. Only that reveals a forged row of a CSV file.
+    is_counted: bool,
 }
 
 impl Firebase {
-    pub fn new(config: Option<&Path>) -> Result<Self, Failure> {
+    pub fn new(config: Option<&Path>, is_counted: bool) -> Result<Self, Failure> {
         let parse = |mut input: Input| {
             let mut text = String::new();
             input.read_to_string(&mut text)?;
@@ -67,7 +69,7 @@ impl Firebase {
                 )
             })
         };
-        Ok(Self { config: config.map(|path| read_file(path, parse)).transpose()? })
+        Ok(Self { config: config.map(|path| read_file(path, parse)).transpose()?, is_counted })
     }
 
     fn user(&self, record: &Value) -> Result<ExportedUser, FileError> {
@@ -125,9 +127,14 @@ impl Firebase {
             sink(user);
             Ok(())
         })?;
-        print_error(
-            "Warning: Firebase escapes no names in CSV, so users can forge rows; export as JSON",
-        );
+        if !self.is_counted {
+            let advice = "users can forge rows in a CSV file of Firebase; export as JSON, \
+                or pass the number of exported accounts as --expect-users";
+            if std::io::stdin().is_terminal() {
+                return Err(FileError::new(format!("is not checked: {advice}")));
+            }
+            print_error(&format!("Warning: {advice}"));
+        }
         Ok(())
     }
 }

@@ -49,6 +49,9 @@ pub struct Import {
     /// Firebase's password hash parameters, as its console shows them
     #[arg(long, value_name = "FILE")]
     hash_config: Option<PathBuf>,
+    /// The number of users that the source has reported; files with another number are rejected
+    #[arg(long, value_name = "COUNT")]
+    expect_users: Option<u64>,
     /// Link the identities of the provider OLD to the tenant's provider NEW; can be repeated
     #[arg(long = "provider", value_name = "OLD=NEW", value_parser = old_and_new)]
     providers: Vec<(String, String)>,
@@ -75,6 +78,10 @@ enum SourceName {
 pub fn run(command: &Import) -> Result<(), Failure> {
     let node = command.target.node()?;
     let export = Export::read(command.source()?, &command.files)?;
+    if let Some(expected) = command.expect_users.filter(|expected| *expected != export.total) {
+        let found = format!("the files have {} users instead of {expected}", export.total);
+        return Err(Failure::Usage(format!("{found}; they are incomplete, or have forged rows")));
+    }
     let mut summary = Summary::new(command.dry_run, command.report.as_deref())?;
     let providers = BTreeMap::from_iter(command.providers.iter().cloned());
     let upload = Upload { node, is_dry_run: command.dry_run, providers };
@@ -92,7 +99,7 @@ impl Import {
         }
         Ok(match self.from {
             SourceName::Auth0 => Box::new(auth0::Auth0::new(self.passwords.as_deref())?),
-            SourceName::Firebase => Box::new(firebase::Firebase::new(self.hash_config.as_deref())?),
+            SourceName::Firebase => Box::new(firebase::Firebase::new(self.hash_config.as_deref(), self.expect_users.is_some())?),
             SourceName::Keycloak => Box::new(keycloak::Keycloak::default()),
             SourceName::Supabase => Box::new(supabase::Supabase::new()),
             SourceName::Clerk => Box::new(clerk::Clerk),
