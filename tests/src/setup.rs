@@ -78,6 +78,20 @@ impl Setup {
         self
     }
 
+    /// Adds a setting, unless the program is an earlier build that rejects it.
+    pub fn with_if_known(self, key: &str, value: &str) -> Self {
+        let mut check = std::process::Command::new(crate::program::janua());
+        check.args(["config", "check", "--set", &format!("{key}={value}")]);
+        let result = check.current_dir(self.directory.path()).output().expect("a result");
+        if result.status.success() { self.with(key, value) } else { self }
+    }
+
+    /// Restores the default of a setting.
+    pub fn without(mut self, key: &str) -> Self {
+        self.settings.retain(|(known, _)| known != key);
+        self
+    }
+
     /// Sets the data directory.
     pub fn with_data_in(mut self, directory: impl Into<PathBuf>) -> Self {
         self.data_dir = Some(directory.into());

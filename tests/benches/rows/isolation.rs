@@ -40,7 +40,6 @@ struct Round {
 pub async fn measure(effort: Effort, table: &mut Table) {
     let dns = DnsServer::start().await;
     let setup = with_local_webhooks(shipped()).with("limits.scim", "4000000000/hour");
-    let setup = setup.with("tenancy.organization_self_service", "sso,scim,webhooks");
     let node = setup.with("dns.server", dns.address).with("log.level", "error").start().await;
     let key = quiet_tenant(&node).await;
     let hostile = Customer::create(&node, "hostile").await;

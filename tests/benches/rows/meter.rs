@@ -44,7 +44,7 @@ pub struct Meter {
 }
 
 impl Meter {
-    /// Starts a node without rate limits, whose organizations have all features.
+    /// Starts a node without rate limits.
     pub async fn start(setup: Setup) -> Self {
         let setup = without_rate_limits(setup);
         let node = setup.with("http.request_timeout", "10min").start().await;

@@ -43,13 +43,14 @@ pub const CONNECTIONS: usize = 64;
 /// Duration that exceeds the time of any preparation.
 const UNTIL_DONE: Duration = Duration::from_secs(6 * 3600);
 
-/// Starts a node with default settings and high rate limits.
+/// Starts a node with default settings, high rate limits and all features of organizations.
 pub fn shipped() -> Setup {
     Node::prepare()
         .as_shipped()
         .with("limits.authentication", "4000000000/hour")
         .with("limits.api", "4000000000/hour")
-        .with("limits.account_changes", "4000000000/hour")
+        .with_if_known("limits.account_changes", "4000000000/hour")
+.with_if_known("tenancy.organization_self_service", "sso,scim,webhooks")
         .with("http.max_connections_per_address", 100_000)
         .with("log.level", "warn")
 }
@@ -59,14 +60,10 @@ fn cheap_logins() -> Setup {
     shipped().with("passwords.memory_kib", 8).with("passwords.iterations", 1)
 }
 
-/// The value of `tenancy.organization_self_service` that grants every feature.
-const ALL_FEATURES: &str = "sso,scim,webhooks";
-
-/// Turns off the rate limits that only delay a large state, and grants all features to all organizations.
+/// Turns off the rate limits that only delay a large state.
 fn without_rate_limits(setup: Setup) -> Setup {
     let limits = ["scim", "oauth", "invitations", "tenants_per_address"];
-    let setup = limits.iter().fold(setup, |setup, name| setup.with(&format!("limits.{name}"), 0));
-    setup.with("tenancy.organization_self_service", ALL_FEATURES)
+    limits.iter().fold(setup, |setup, name| setup.with(&format!("limits.{name}"), 0))
 }
 
 /// Runs clients against a node, which must accept every request. Returns the clients for the next round.

@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::parties::{DOMAIN, client, metadata, rules, text};
 use crate::rows::clients::PASSWORD;
-use crate::rows::{ALL_FEATURES, cheap_logins};
+use crate::rows::{cheap_logins, without_rate_limits};
 use crate::table::Table;
 
 /// The number of requests in a sample.
@@ -31,8 +31,7 @@ enum Limit {
 }
 
 async fn start() -> Node {
-    let setup = cheap_logins().with("limits.scim", 0).with("limits.tenants_per_address", 0);
-    setup.with("tenancy.organization_self_service", ALL_FEATURES).start().await
+    without_rate_limits(cheap_logins()).without("limits.account_changes").start().await
 }
 
 /// Returns the bytes of the data directory after a restart, and those of the exported events.

@@ -126,7 +126,7 @@ async fn fill_first_organization(node: &Node, owner: &mut Owner) {
     })
     .await;
     let connections =
-        create("/organizations/{orgId}/connections", |_| json!({ "type": "saml" })).await;
+        create("/organizations/{orgId}/connections", |_| json!({ "type": "saml", "enabled": false })).await;
     let invitations = create("/organizations/{orgId}/invites", |number| {
         json!({ "email": format!("{number}@example.com"), "role": "member", "message": text(number, 500) })
     })
