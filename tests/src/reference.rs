@@ -85,6 +85,8 @@ const BEYOND: &[(&str, &str)] = &[
     (".data.storageUsed", "the use of that quota"),
     (".data.externalId", "a server sets it for an organization"),
     (".data.metadata is not in", "a server sets it for an organization"),
+    (".data.features", "a server grants them to an organization"),
+    (".data.organizations[0].features", "as for one organization"),
     (".data.maxMembers", "a server sets it for an organization"),
     (".data.organizations[0].externalId", "as for one organization"),
     (".data.organizations[0].metadata", "as for one organization"),

@@ -7,6 +7,7 @@
 use std::borrow::Cow;
 
 use http::StatusCode as S;
+use janua_state::capability::limits::{Bucket, Level};
 use janua_state::command::Rejection;
 use janua_state::state_machine::{MAX_CHANGES, MAX_READ_BYTES, MAX_REPLY_BYTES};
 
@@ -302,6 +303,18 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
         }
         Rejection::MembershipRequired => {
             "Only members can use the identity provider of this organization; ask for an invitation"
+        }
+        Rejection::LimitReached {
+            level: Some(Level { bucket: Bucket::AccountChanges, .. }),
+            ..
+        } => {
+            "The account has made too many changes; try again later, or raise limits.account_changes"
+        }
+        Rejection::LimitReached {
+            level: Some(Level { bucket: Bucket::OrganizationChanges, .. }),
+            ..
+        } => {
+            "The organization has made too many changes; try again later, or raise its storageQuota"
         }
         Rejection::OldConsoleLogin => {
             "This action requires a recent login; sign in to the console again"

@@ -130,11 +130,14 @@ async fn a_removal_lists_the_setup_link_of_a_revoked_key_and_its_token() {
     let key = ada.send(Method::POST, "/api-keys", new).await.expect_ok(201);
     let request = node.api.request(Method::POST, &links).json(&json!({}));
     let link = answer(request.header("X-API-Key", key.text_of("key"))).await.expect_ok(201);
+    let request = node.api.request(Method::POST, &links.replace("setup-links", "invites"));
+    let request = request.json(&json!({ "email": "ada@home.example" }));
+    answer(request.header("X-API-Key", key.text_of("key"))).await.expect_ok(201);
     ada.delete(&format!("/api-keys/{}", key.text_of("id"))).await.expect_ok(200);
     let url: url::Url = link.text_of("url").parse().expect("a URL");
     let mut visitor = Visitor::open(&node, &url[url::Position::BeforePath..]).await;
     visitor.submit("/ui/setup", &[("action", "issue-scim-token")]).await;
 
     let removed = operator.delete(&ada.path()).await.expect_ok(200);
-    assert_eq!(column(&removed, "remaining", "type"), ["scim_token", "setup_link"]);
+    assert_eq!(column(&removed, "remaining", "type"), ["invitation", "scim_token", "setup_link"]);
 }

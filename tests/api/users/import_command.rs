@@ -214,7 +214,7 @@ async fn a_quote_in_a_name_of_firebase_enables_nobody() {
     let result = import_content(&node, "firebase", file).await;
     assert_eq!([&result["created"], &result["suspended"], &result["failed"]], [1, 1, 1]);
     assert!(result["problems"][0]["message"].as_str().unwrap().contains("JSON"));
-    assert_eq!(user(&node, "cy").await, Value::Null);
+    assert_eq!(get(&node, "/users?search=cy").await["users"], json!([]));
 }
 
 #[tokio::test]
@@ -225,7 +225,7 @@ async fn the_number_of_users_reveals_a_forged_row() {
     fs::write(&file, format!("cy,cy@example.com,true,,,,{picture}{gap}true,,\n")).unwrap();
     let done = import(&node, "firebase", &file).and("--expect-users=1").run().await;
     done.expect_failure(2, "2 users instead of 1");
-    assert_eq!(user(&node, "cy").await, Value::Null);
+    assert_eq!(get(&node, "/users?search=cy").await["users"], json!([]));
 }
 
 #[tokio::test]

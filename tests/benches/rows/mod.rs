@@ -50,7 +50,7 @@ pub fn shipped() -> Setup {
         .with("limits.authentication", "4000000000/hour")
         .with("limits.api", "4000000000/hour")
         .with_if_known("limits.account_changes", "4000000000/hour")
-.with_if_known("tenancy.organization_self_service", "sso,scim,webhooks")
+        .with_if_known("tenancy.organization_self_service", "sso,scim,webhooks")
         .with("http.max_connections_per_address", 100_000)
         .with("log.level", "warn")
 }

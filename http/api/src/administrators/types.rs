@@ -195,11 +195,11 @@ pub struct RemovedAdministrator {
 pub struct RemainingAccess {
     #[schema(example = "default")]
     tenant_id: String,
-    /// `api_key`, `scim_token`, `setup_link`, `client`, `webhook` or `connection`.
+    /// `api_key`, `scim_token`, `setup_link`, `invitation`, `client`, `webhook` or `connection`.
     #[serde(rename = "type")]
     #[schema(example = "api_key")]
     kind: String,
-    /// Id of the resource; for a SCIM token, that of its organization.
+    /// Id of the resource; for a SCIM token, a setup link or an invitation, that of its organization.
     #[schema(example = "key_01jhmz5ajs9p9tbgc0n4d5x9xq")]
     id: String,
 }

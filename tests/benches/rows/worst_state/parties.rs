@@ -125,8 +125,11 @@ async fn fill_first_organization(node: &Node, owner: &mut Owner) {
         json!({ "url": format!("https://hook.example/{}", text(number, 2000)), "events": ["group.deleted"] })
     })
     .await;
-    let connections =
-        create("/organizations/{orgId}/connections", |_| json!({ "type": "saml", "enabled": false })).await;
+    let connections = create(
+        "/organizations/{orgId}/connections",
+        |_| json!({ "type": "saml", "enabled": false }),
+    )
+    .await;
     let invitations = create("/organizations/{orgId}/invites", |number| {
         json!({ "email": format!("{number}@example.com"), "role": "member", "message": text(number, 500) })
     })

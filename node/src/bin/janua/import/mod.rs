@@ -99,7 +99,10 @@ impl Import {
         }
         Ok(match self.from {
             SourceName::Auth0 => Box::new(auth0::Auth0::new(self.passwords.as_deref())?),
-            SourceName::Firebase => Box::new(firebase::Firebase::new(self.hash_config.as_deref(), self.expect_users.is_some())?),
+            SourceName::Firebase => Box::new(firebase::Firebase::new(
+                self.hash_config.as_deref(),
+                self.expect_users.is_some(),
+            )?),
             SourceName::Keycloak => Box::new(keycloak::Keycloak::default()),
             SourceName::Supabase => Box::new(supabase::Supabase::new()),
             SourceName::Clerk => Box::new(clerk::Clerk),

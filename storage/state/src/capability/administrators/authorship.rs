@@ -123,7 +123,9 @@ impl ApplyContext<'_, '_> {
     ) -> Result<(), ApplyError> {
         let (author, ending) = match (authors::administrator(self)?, ending) {
             (Some(author), ending) => (Some(author), ending),
-            (None, Ending::Invitation) => return Ok(()),
+            (None, Ending::Invitation) => {
+                (self.inherited_author()?, Ending::listed("invitation", self.organization()?.id))
+            }
             (None, Ending::SetupLink) => {
                 (self.inherited_author()?, Ending::listed("setup_link", self.organization()?.id))
             }

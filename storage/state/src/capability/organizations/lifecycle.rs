@@ -15,6 +15,9 @@ use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
 
+/// The shortest `sessionTimeout` that needs no owner, in seconds. It leaves an owner the time to change it.
+const MIN_TIMEOUT_OF_ADMINISTRATORS: u32 = 60;
+
 /// Maximum number of organizations of which one user is a member.
 pub(super) const MAX_PER_USER: usize = 100;
 
@@ -149,7 +152,12 @@ impl Command for Update {
         }
         // These rules can lock out an owner, who then cannot change them back.
         let (old, new) = (&before.settings, &organization.settings);
-        if old.sso_required != new.sso_required || old.allowed_ip_ranges != new.allowed_ip_ranges {
+        let is_too_short = new.session_timeout != old.session_timeout
+            && new.session_timeout.is_some_and(|seconds| seconds < MIN_TIMEOUT_OF_ADMINISTRATORS);
+        if is_too_short
+            || old.sso_required != new.sso_required
+            || old.allowed_ip_ranges != new.allowed_ip_ranges
+        {
             require_owner(context)?;
         }
         organization.set_server_fields(context, before.server_fields())?;

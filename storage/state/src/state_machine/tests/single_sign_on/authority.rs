@@ -186,6 +186,11 @@ fn only_an_owner_changes_the_rules_that_can_lock_out_an_owner() {
             SettingsChanges { allowed_ip_ranges: ranges, ..Default::default() },
             Some(Rejection::OwnerRequired),
         ),
+        (
+            SettingsChanges { session_timeout: Some(Some(59)), ..Default::default() },
+            Some(Rejection::OwnerRequired),
+        ),
+        (SettingsChanges { session_timeout: Some(Some(60)), ..Default::default() }, None),
         (SettingsChanges { sso_required: Some(false), ..Default::default() }, None),
     ] {
         let update = Update { changes: organizations::Changes { settings, ..Default::default() } };
