@@ -3,7 +3,6 @@
 export * from './action.js';
 export * from './chart.js';
 export * from './display.js';
-export * from './finder.js';
 export * from './form.js';
 export * from './icon.js';
 export * from './layout.js';

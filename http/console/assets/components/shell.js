@@ -20,10 +20,16 @@ import {
   useStore,
 } from '../lib/index.js';
 import { Avatar, Notice, time } from './display.js';
-import { filterMatches, showFinder, useOrganizationMatches, useTenantMatches, useUserMatches } from './finder.js';
 import { Icon } from './icon.js';
 import { ExternalLink } from './layout.js';
-import { showToast } from './overlays.js';
+import {
+  filterMatches,
+  showFinder,
+  showToast,
+  useOrganizationMatches,
+  useTenantMatches,
+  useUserMatches,
+} from './overlays.js';
 
 /** @import { PageGroup } from '../pages/index.js' */
 

@@ -5,7 +5,6 @@ export * from './api.js';
 export * from './drafts.js';
 export * from './format.js';
 export * from './health.js';
-export * from './hooks.js';
 export * from './html.js';
 export * from './i18n.js';
 export * from './preferences.js';

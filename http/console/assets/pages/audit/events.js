@@ -15,6 +15,7 @@ const LOGIN_EVENTS = {
   'user.mfa_enabled': t('{user} turned on a second factor'),
   'user.mfa_disabled': t('The second factor of {user} was removed'),
   'session.created': t('A session of {user} started'),
+  'session.tokens_revoked': t('Tokens of {user} were revoked'),
   'session.revoked': t('A session of {user} was ended'),
   'tenant.created': t('A tenant was created'),
 };
@@ -37,6 +38,7 @@ export const TENANT_EVENTS = {
   'session.reuse_detected': t('A refresh token of {user} was used twice'),
   'organization.created': t('{organization} was created'),
   'organization.updated': t('{organization} was changed: {fields}'),
+  'organization.storage_quota_warning': t('{organization} uses 80% of its quota'),
   'organization.deleted': t('An organization was deleted'),
   'organization.member_added': t('{user} joined {organization} as {role}'),
   'organization.member_removed': t('{user} left {organization}'),

@@ -1,7 +1,4 @@
 /**
- * Organizations: the list, and the members, invitations and settings of one. Each tab loads its own data, which keeps
- * the page within five requests.
- */
 
 import {
   actionButton,
@@ -34,9 +31,13 @@ import {
   t,
   useQuery,
 } from '../../lib/index.js';
-import { FEATURES } from './features.js';
 import { roleChoices, roleName, Roles, useRoles } from './roles.js';
 import { Directory, SingleSignOn } from './single-sign-on.js';
+
+ * Organizations: the list, and the members, invitations and settings of one. Each tab loads its own data, which keeps
+ * the page within five requests.
+ */
+
 
 /** @type {Column<Api.OrganizationSummary>[]} */
 const COLUMNS = [
@@ -374,3 +375,10 @@ function invitationActions(orgId, { inviteId, email }) {
     }),
   );
 }
+
+/** @type {Choice[]} */
+export const FEATURES = [
+  { value: 'sso', label: t('Single sign-on') },
+  { value: 'scim', label: t('Directory sync') },
+  { value: 'webhooks', label: t('Webhooks') },
+];

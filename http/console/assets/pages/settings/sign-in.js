@@ -16,7 +16,7 @@ import {
   tabs,
 } from '../../components/index.js';
 import { action, fill, html, link, providerName, t } from '../../lib/index.js';
-import { FEATURES } from '../organizations/features.js';
+import { FEATURES } from '../organizations/organizations.js';
 import { signInUrl } from '../overview/overview.js';
 import { saveSection } from './section.js';
 
