@@ -32,7 +32,8 @@ impl App {
     /// Returns an unused code. Codes of neighbouring steps are valid too, so the first three are
     /// available at once. A further code is available after some time.
     pub async fn code(&mut self) -> String {
-        let wanted = (self.used + 1).max(present_step() - 1);
+        // The code of the previous step must still be valid when it arrives.
+        let wanted = (self.used + 1).max(step_in(5) - 1);
         wait::until("the next code is taken", async || {
             (wanted <= present_step() + 1).then_some(())
         })
@@ -56,9 +57,13 @@ impl App {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "an authenticator app has a clock of its own")]
 fn present_step() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs() / STEP
+    step_in(0)
+}
+
+#[expect(clippy::disallowed_methods, reason = "an authenticator app has a clock of its own")]
+fn step_in(seconds: u64) -> u64 {
+    (SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs() + seconds) / STEP
 }
 
 impl User {
