@@ -816,10 +816,10 @@ class RemainingAccess(Model):
     """A resource whose secret or URL a removed administrator has received or chosen."""
 
     id: str
-    """Id of the resource; for a SCIM token, that of its organization."""
+    """Id of the resource; for a SCIM token, a setup link or an invitation, that of its organization."""
     tenant_id: str = Field(..., alias="tenantId")
     type: str
-    """`api_key`, `scim_token`, `setup_link`, `client`, `webhook` or `connection`."""
+    """`api_key`, `scim_token`, `setup_link`, `invitation`, `client`, `webhook` or `connection`."""
 
 
 class RemovedAdministrator(Model):

@@ -3207,12 +3207,12 @@ export type Registration = {
  */
 export type RemainingAccess = {
     /**
-     * Id of the resource; for a SCIM token, that of its organization.
+     * Id of the resource; for a SCIM token, a setup link or an invitation, that of its organization.
      */
     id: string;
     tenantId: string;
     /**
-     * `api_key`, `scim_token`, `setup_link`, `client`, `webhook` or `connection`.
+     * `api_key`, `scim_token`, `setup_link`, `invitation`, `client`, `webhook` or `connection`.
      */
     type: string;
 };

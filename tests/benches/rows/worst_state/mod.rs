@@ -104,7 +104,9 @@ async fn call_every_endpoint(meter: &mut Meter, mut owner: Owner) {
         let body = endpoint.takes_body.then(|| bodies_of(&document, endpoint, &owner).0);
         let name = format!("{} {}", endpoint.method, endpoint.path);
         let server = endpoint.access.tenant_permission().map(|_| ("with a key", false));
-        for (caller, prefers_session) in [("as the owner", true)].into_iter().chain(server) {
+        let first =
+            if endpoint.access.is_of_cluster() { "as the operator" } else { "as the owner" };
+        for (caller, prefers_session) in [(first, true)].into_iter().chain(server) {
             sign_in_again(&meter.node, &mut owner).await;
             let request = |node: &Node| {
                 let request = owner.request(node, endpoint, prefers_session);
