@@ -167,7 +167,7 @@ export function FormCard(props) {
 /**
  * @typedef {{ field: Field, input: any, fault?: string, onInput: (input: unknown) => void }} FieldProps
  * @typedef {FieldProps & { attributes: Record<string, unknown> }} ControlProps
- * @typedef {{ currentTarget: HTMLInputElement }} InputEvent
+ * @typedef {{ currentTarget: HTMLInputElement }} FieldEvent
  */
 
 /** @param {FieldProps} props */
@@ -190,7 +190,7 @@ function FormField(props) {
   const kind = `field ${field.isHalf ? 'half' : ''}`;
 
   if (field.type === 'checkbox') {
-    const toggle = (/** @type {InputEvent} */ event) => props.onInput(event.currentTarget.checked);
+    const toggle = (/** @type {FieldEvent} */ event) => props.onInput(event.currentTarget.checked);
     return html`
       <div class="${kind} check">
         <input type="checkbox" ...${attributes} checked=${props.input} onChange=${toggle} />
@@ -215,7 +215,7 @@ function Control({ field: { type = 'text', label, choices = [], placeholder }, i
   const shared = {
     ...attributes,
     value: input,
-    onInput: (/** @type {InputEvent} */ event) => onInput(event.currentTarget.value),
+    onInput: (/** @type {FieldEvent} */ event) => onInput(event.currentTarget.value),
   };
   const typed = { ...shared, placeholder, autocomplete: 'off', spellcheck: false };
   switch (type) {

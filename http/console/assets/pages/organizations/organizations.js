@@ -1,4 +1,7 @@
 /**
+ * Organizations: the list, and the members, invitations and settings of one. Each tab loads its own data, which keeps
+ * the page within five requests.
+ */
 
 import {
   actionButton,
@@ -33,11 +36,6 @@ import {
 } from '../../lib/index.js';
 import { roleChoices, roleName, Roles, useRoles } from './roles.js';
 import { Directory, SingleSignOn } from './single-sign-on.js';
-
- * Organizations: the list, and the members, invitations and settings of one. Each tab loads its own data, which keeps
- * the page within five requests.
- */
-
 
 /** @type {Column<Api.OrganizationSummary>[]} */
 const COLUMNS = [
