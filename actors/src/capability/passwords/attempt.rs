@@ -55,6 +55,7 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         match result? {
             AttemptResult::Correct(verified) => Ok(verified),
             AttemptResult::Wrong { rejection, delay } => {
+                // All failures of a tenant take equally long, so the time reveals no account.
                 tokio::time::sleep(delay).await;
                 Err(rejection)
             }
