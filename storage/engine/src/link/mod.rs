@@ -15,6 +15,7 @@ mod peer;
 mod processes;
 mod refusal;
 mod revocation;
+mod round_trip;
 #[cfg(test)]
 mod simulated;
 pub mod snapshot;
