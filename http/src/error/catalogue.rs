@@ -308,7 +308,7 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             level: Some(Level { bucket: Bucket::AccountChanges, .. }),
             ..
         } => {
-            "The account has made too many changes; try again later, or raise limits.account_changes"
+            "The account or its IP address has made too many changes; try again later, or raise limits.account_changes"
         }
         Rejection::LimitReached {
             level: Some(Level { bucket: Bucket::OrganizationChanges, .. }),

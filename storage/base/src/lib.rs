@@ -7,6 +7,7 @@ pub mod encryption;
 pub mod error;
 pub mod ids;
 pub mod key_part;
+pub mod network;
 pub mod node_clock;
 pub mod password;
 pub mod pkce;

@@ -1,4 +1,4 @@
-//! Budgets of changes. Events remain for ever by default, so a quota of records does not limit repeated changes.
+//! Budgets of changes. Events outlive their records, so a quota of records does not limit repeated changes.
 //!
 //! Invariant: each command of a user, a directory or a setup link has a payer. `apply` checks and charges its budget; a
 //! command only declares its [`Charge`]. Anonymous requests count for their IP address, before they reach the log.
@@ -11,6 +11,8 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
+use janua_base::key_part::KeyPart;
+use janua_base::network::Network;
 use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -34,6 +36,12 @@ const CHANGE_BYTES: u64 = 32 << 10;
 /// three times the size of its records.
 const QUOTAS_PER_DAY: u64 = 4;
 
+/// The budget of a client network, in budgets of accounts.
+const ACCOUNTS_PER_NETWORK: u32 = 10;
+
+/// The changes of an account that do not count for its network, so that a neighbour cannot block ordinary use.
+const ORDINARY_CHANGES: u32 = 30;
+
 /// The size for which an event of a background step counts, with its indexes.
 const EVENT_BYTES: u64 = 2048;
 
@@ -47,6 +55,45 @@ const SHARED: &str = "";
 const OUTCOMES: &str = "outcomes";
 const REPORTS: &str = "reports";
 
+/// The owner of a budget.
+#[derive(Debug, Clone, Copy)]
+pub enum Payer {
+    /// An account, or its restricted sessions in one organization, which that organization controls.
+    Account(UserId, Option<OrganizationId>),
+    /// The changes of an account that do not count for a network.
+    OrdinaryUse(UserId, Option<OrganizationId>),
+    /// All accounts at one IP address, so that further accounts bring no further budgets.
+    Network(Network),
+    /// An organization with its own quota.
+    Organization(OrganizationId),
+    /// The organizations that a user has created and still owns.
+    Creator(UserId),
+    /// The other organizations of an owner. A user can receive them without consent.
+    Successor(UserId),
+}
+
+impl Payer {
+    fn bucket(self) -> Bucket {
+        match self {
+            Self::Account(..) | Self::OrdinaryUse(..) | Self::Network(_) => Bucket::AccountChanges,
+            Self::Organization(_) | Self::Creator(_) | Self::Successor(_) => Bucket::OrganizationChanges,
+        }
+    }
+}
+
+impl KeyPart for Payer {
+    fn append(&self, key: &mut Vec<u8>) {
+        match *self {
+            Self::Account(user, restriction) => (0_u8, (user, restriction)).append(key),
+            Self::OrdinaryUse(user, restriction) => (1_u8, (user, restriction)).append(key),
+            Self::Network(network) => (2_u8, network).append(key),
+            Self::Organization(id) => (3_u8, id).append(key),
+            Self::Creator(user) => (4_u8, user).append(key),
+            Self::Successor(user) => (5_u8, user).append(key),
+        }
+    }
+}
+
 /// The used part of a budget.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Debt {
@@ -57,8 +104,8 @@ pub struct Debt {
 impl Record for Debt {
     const KIND: u8 = 46;
     const BOUND: Bound = Bound::Expiry(&["account_changes"]);
-    /// The payer, the bucket and the purpose.
-    type Key<'a> = ([u8; 16], (u8, &'a str));
+    /// The payer and the purpose.
+    type Key<'a> = (Payer, &'a str);
 
     /// The record remains for another minute, so that a series of changes needs one removal.
     fn expires(&self) -> Option<Timestamp> {
@@ -68,16 +115,13 @@ impl Record for Debt {
 
 /// A number of changes that a payer may make at once, and that returns evenly.
 struct Budget<'p> {
-    payer: [u8; 16],
-    bucket: Bucket,
+    payer: Payer,
     purpose: &'p str,
     rate: Rate,
 }
 
 impl<'p> Budget<'p> {
     /// The budget of the principal. The users of the cluster itself are administrators, and have none.
-    ///
-    /// Invariant: an organization controls the restricted sessions of its guests, so these have their own budget.
     fn of_principal(
         context: &ApplyContext<'_, '_>,
         purpose: &'p str,
@@ -89,9 +133,7 @@ impl<'p> Budget<'p> {
         match (context.principal, context.organization_id()) {
             (Principal::User { user, .. }, _) => {
                 let restriction = context.principal.restriction(&context.view())?;
-                let mask = restriction.map_or(0, |id| u128::from_be_bytes(*id.as_bytes()));
-                let payer = (u128::from_be_bytes(*user.as_bytes()) ^ mask).to_be_bytes();
-                Ok(Some(Self { payer, bucket: Bucket::AccountChanges, purpose, rate }))
+                Ok(Some(Self { payer: Payer::Account(user, restriction), purpose, rate }))
             }
             (Principal::ScimClient { .. } | Principal::SetupLink(_), Some(id)) => {
                 Self::of_organization(context, id, purpose)
@@ -115,13 +157,27 @@ impl<'p> Budget<'p> {
         let rate = Rate::new(u32::try_from(count).unwrap_or(u32::MAX).max(min), DAY);
         let payer = match storage.payer {
             Some(creator) => shared_payer(context, id, creator)?,
-            None => *id.as_bytes(),
+            None => Payer::Organization(id),
         };
-        Ok(Some(Self { payer, bucket: Bucket::OrganizationChanges, purpose, rate }))
+        Ok(Some(Self { payer, purpose, rate }))
+    }
+
+    /// The second budget in which an account pays: that for ordinary use, and then that of the client's network.
+    fn second(&self, context: &ApplyContext<'_, '_>) -> Result<Option<Self>, StorageError> {
+        let (Payer::Account(user, restriction), Some(address)) = (self.payer, context.address) else {
+            return Ok(None);
+        };
+        let rate = Rate::new(ORDINARY_CHANGES, self.rate.per());
+        let ordinary = Self { payer: Payer::OrdinaryUse(user, restriction), rate, ..*self };
+        if ordinary.rejection(context, 1)?.is_none() {
+            return Ok(Some(ordinary));
+        }
+        let rate = self.rate.times(ACCOUNTS_PER_NETWORK);
+        Ok(Some(Self { payer: Payer::Network(Network::of(address)), rate, ..*self }))
     }
 
     fn key(&self) -> <Debt as Record>::Key<'p> {
-        (self.payer, (self.bucket as u8, self.purpose))
+        (self.payer, self.purpose)
     }
 
     /// Time in which the whole budget returns, in microseconds.
@@ -131,7 +187,7 @@ impl<'p> Budget<'p> {
 
     /// Time in which the budget for these bytes returns, in microseconds. An account pays for whole changes.
     fn cost(&self, bytes: u64) -> u64 {
-        let is_account = self.bucket == Bucket::AccountChanges;
+        let is_account = self.payer.bucket() == Bucket::AccountChanges;
         let bytes = if is_account { bytes.max(1).next_multiple_of(CHANGE_BYTES) } else { bytes };
         (self.window() / u64::from(self.rate.count())).saturating_mul(bytes) / CHANGE_BYTES
     }
@@ -151,13 +207,19 @@ impl<'p> Budget<'p> {
     ) -> Result<Option<Rejection>, StorageError> {
         let debt = self.debt(context)?;
         let excess = (debt + self.cost(CHANGE_BYTES)).saturating_sub(budgets * self.window());
+        if excess == 0 {
+            return self.second(context)?.map_or(Ok(None), |second| second.rejection(context, budgets));
+        }
         let full_at = context.now.after(Duration::from_micros(debt));
-        let level = Level { bucket: self.bucket, limit: self.rate.count(), remaining: 0, full_at };
+        let level = Level { bucket: self.payer.bucket(), limit: self.rate.count(), remaining: 0, full_at };
         let retry_after = Duration::from_micros(excess);
-        Ok((excess > 0).then_some(Rejection::LimitReached { retry_after, level: Some(level) }))
+        Ok(Some(Rejection::LimitReached { retry_after, level: Some(level) }))
     }
 
     fn charge(&self, context: &mut ApplyContext<'_, '_>, bytes: u64) -> Result<(), StorageError> {
+        if let Some(second) = self.second(context)? {
+ second.charge(context, bytes)?;
+        }
         let debt = (self.debt(context)? + self.cost(bytes)).min(MAX_DEBT * self.window());
         let ends = context.now.0.saturating_mul(1000).saturating_add(debt);
         context.put::<Debt>(self.key(), &Debt { ends })
@@ -175,18 +237,17 @@ impl<'p> Budget<'p> {
 
 /// The payer of an organization that a user has created: the creator while an owner, and then the first owner.
 ///
-/// Invariant: a former owner uses up nothing of the organization. A user can become an owner without consent, so received
-/// organizations share a second budget, under the inverted id.
+/// Invariant: a former owner uses up nothing of the organization.
 fn shared_payer(
     context: &ApplyContext<'_, '_>,
     id: OrganizationId,
     creator: UserId,
-) -> Result<[u8; 16], StorageError> {
+) -> Result<Payer, StorageError> {
     if context.get::<Member>((id, creator))?.is_some_and(|member| member.is_owner()) {
-        return Ok(*creator.as_bytes());
+        return Ok(Payer::Creator(creator));
     }
     let owner = context.view().first_owner(id)?.unwrap_or(creator);
-    Ok(owner.as_bytes().map(|byte| !byte))
+    Ok(Payer::Successor(owner))
 }
 
 /// Rejects a command whose budget is used up.

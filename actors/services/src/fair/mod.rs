@@ -3,7 +3,6 @@
 //! Each job names its [`Party`]. [`FairQueue`] selects the next job, and [`Pool`] lets tasks wait for their turn.
 //! [`Threads`] runs the jobs that occupy a core.
 
-mod network;
 mod pool;
 mod queue;
 #[cfg(test)]
@@ -15,7 +14,7 @@ use std::time::Duration;
 
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 
-pub use self::network::Network;
+pub use janua_base::network::Network;
 pub use self::pool::{Pool, Slot};
 pub use self::queue::FairQueue;
 pub use self::threads::Threads;

@@ -47,3 +47,24 @@ fn rejected_requests_store_a_limited_number_of_outcomes() {
     }
     assert_eq!(world.count::<RecordedOutcome>(), 3);
 }
+
+#[test]
+fn further_accounts_at_one_ip_address_have_only_the_budget_for_ordinary_use() {
+    let mut world = World::new();
+    world.account_changes = "60/hour".parse().expect("a rate");
+    let mut accepted_changes = |number: u8, address: &str| {
+        world.origin.ip_address = Some(address.into());
+        world.register(number).expect("a user");
+        let is_accepted = |count: &u32| {
+            let metadata = Some(format!(r#"{{"count":{count}}}"#));
+            let update = Update { changes: Changes { metadata, ..Changes::default() } };
+            world.propose_as(acting(number), update).is_ok()
+        };
+        (0..100).take_while(is_accepted).count()
+    };
+    for number in 1..=20 {
+        assert_eq!(accepted_changes(number, "192.0.2.1"), 60);
+    }
+    assert_eq!(accepted_changes(21, "192.0.2.1"), 30);
+    assert_eq!(accepted_changes(22, "192.0.2.2"), 60);
+}

@@ -4,6 +4,8 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
+use crate::key_part::KeyPart;
+
 /// Client network that counts as one client: an IPv4 address or an IPv6 /64.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Network(u64);
@@ -16,6 +18,12 @@ impl Network {
             IpAddr::V4(address) => Self(u64::from(u32::from(address))),
             IpAddr::V6(address) => Self((u128::from(address) >> 64) as u64),
         }
+    }
+}
+
+impl KeyPart for Network {
+    fn append(&self, key: &mut Vec<u8>) {
+        self.0.append(key);
     }
 }
 
