@@ -211,7 +211,9 @@ async fn a_quote_in_a_name_of_firebase_enables_nobody() {
         |id: &str, name: &str| format!("{id},{id}@example.com,true,,,\"{name}\"{gap}true,,\n");
     let file =
         row("cy", &format!(r#"Cy"{gap}false,{{"admin":true}},"#)) + &row("ada", "Quill, Ada");
-    let result = import_content(&node, "firebase", file).await;
+    let path = node.directory().join("export");
+    fs::write(&path, file).unwrap();
+    let result = result(&import(&node, "firebase", &path).and("--expect-users=2").run().await);
     assert_eq!([&result["created"], &result["suspended"], &result["failed"]], [1, 1, 1]);
     assert!(result["problems"][0]["message"].as_str().unwrap().contains("JSON"));
     assert_eq!(get(&node, "/users?search=cy").await["users"], json!([]));
@@ -225,6 +227,7 @@ async fn the_number_of_users_reveals_a_forged_row() {
     fs::write(&file, format!("cy,cy@example.com,true,,,,{picture}{gap}true,,\n")).unwrap();
     let done = import(&node, "firebase", &file).and("--expect-users=1").run().await;
     done.expect_failure(2, "2 users instead of 1");
+    import(&node, "firebase", &file).run().await.expect_failure(2, "--expect-users");
     assert_eq!(get(&node, "/users?search=cy").await["users"], json!([]));
 }
 

@@ -1,6 +1,6 @@
 //! Firebase: the JSON or CSV file of `firebase auth:export`.
 
-use std::io::{IsTerminal, Read};
+use std::io::Read;
 use std::path::Path;
 
 use serde_json::Value;
@@ -12,7 +12,6 @@ use super::user::{
     Code, ExportedIdentity, ExportedUser, ImportLine, elements, embedded_json, flag, text, time,
 };
 use crate::failure::Failure;
-use crate::output::print_error;
 
 /// The word `REDACTED` in Base64. An export has it if its author may not read hashes.
 const REDACTED: &str = "UkVEQUNURUQ=";
@@ -128,12 +127,10 @@ impl Firebase {
             Ok(())
         })?;
         if !self.is_counted {
-            let advice = "users can forge rows in a CSV file of Firebase; export as JSON, \
-                or pass the number of exported accounts as --expect-users";
-            if std::io::stdin().is_terminal() {
-                return Err(FileError::new(format!("is not checked: {advice}")));
-            }
-            print_error(&format!("Warning: {advice}"));
+            return Err(FileError::new(
+                "is CSV, in which users can forge rows; export as JSON, \
+                or pass the number of exported accounts as --expect-users",
+            ));
         }
         Ok(())
     }

@@ -49,7 +49,7 @@ pub struct Import {
     /// Firebase's password hash parameters, as its console shows them
     #[arg(long, value_name = "FILE")]
     hash_config: Option<PathBuf>,
-    /// The number of users that the source has reported; files with another number are rejected
+    /// The number of users that the source has reported; files with another number are rejected. Required for Firebase's CSV
     #[arg(long, value_name = "COUNT")]
     expect_users: Option<u64>,
     /// Link the identities of the provider OLD to the tenant's provider NEW; can be repeated
