@@ -76,7 +76,9 @@ impl Payer {
     fn bucket(self) -> Bucket {
         match self {
             Self::Account(..) | Self::OrdinaryUse(..) | Self::Network(_) => Bucket::AccountChanges,
-            Self::Organization(_) | Self::Creator(_) | Self::Successor(_) => Bucket::OrganizationChanges,
+            Self::Organization(_) | Self::Creator(_) | Self::Successor(_) => {
+                Bucket::OrganizationChanges
+            }
         }
     }
 }
@@ -164,7 +166,8 @@ impl<'p> Budget<'p> {
 
     /// The second budget in which an account pays: that for ordinary use, and then that of the client's network.
     fn second(&self, context: &ApplyContext<'_, '_>) -> Result<Option<Self>, StorageError> {
-        let (Payer::Account(user, restriction), Some(address)) = (self.payer, context.address) else {
+        let (Payer::Account(user, restriction), Some(address)) = (self.payer, context.address)
+        else {
             return Ok(None);
         };
         let rate = Rate::new(ORDINARY_CHANGES, self.rate.per());
@@ -208,17 +211,20 @@ impl<'p> Budget<'p> {
         let debt = self.debt(context)?;
         let excess = (debt + self.cost(CHANGE_BYTES)).saturating_sub(budgets * self.window());
         if excess == 0 {
-            return self.second(context)?.map_or(Ok(None), |second| second.rejection(context, budgets));
+            return self
+                .second(context)?
+                .map_or(Ok(None), |second| second.rejection(context, budgets));
         }
         let full_at = context.now.after(Duration::from_micros(debt));
-        let level = Level { bucket: self.payer.bucket(), limit: self.rate.count(), remaining: 0, full_at };
+        let level =
+            Level { bucket: self.payer.bucket(), limit: self.rate.count(), remaining: 0, full_at };
         let retry_after = Duration::from_micros(excess);
         Ok(Some(Rejection::LimitReached { retry_after, level: Some(level) }))
     }
 
     fn charge(&self, context: &mut ApplyContext<'_, '_>, bytes: u64) -> Result<(), StorageError> {
         if let Some(second) = self.second(context)? {
- second.charge(context, bytes)?;
+            second.charge(context, bytes)?;
         }
         let debt = (self.debt(context)? + self.cost(bytes)).min(MAX_DEBT * self.window());
         let ends = context.now.0.saturating_mul(1000).saturating_add(debt);

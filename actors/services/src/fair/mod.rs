@@ -14,10 +14,10 @@ use std::time::Duration;
 
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 
-pub use janua_base::network::Network;
 pub use self::pool::{Pool, Slot};
 pub use self::queue::FairQueue;
 pub use self::threads::Threads;
+pub use janua_base::network::Network;
 
 /// Failure of a pool to run a job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -30,6 +30,9 @@ use crate::tokens;
 /// Maximum number of records that one command erases, so that no other command waits long.
 const AT_ONCE: u32 = 500;
 
+/// Number of these commands that a request waits for.
+const STEPS_IN_REQUEST: usize = 40;
+
 /// Time after which the sweeper removes a tenant whose creation is incomplete.
 const CREATION_TIMEOUT: Duration = Duration::from_secs(600);
 
@@ -218,7 +221,8 @@ impl Runtime {
         Ok(recorded(self.node(), number).await?.map_or(name, |tenant| tenant.id))
     }
 
-    /// Deletes a tenant with all its data. When this returns, no user can log in.
+    /// Deletes a tenant with all its data. When this returns, no user can log in. The erasure of a large tenant
+    /// continues in the background.
     pub async fn delete_tenant(
         &self,
         context: &Context,
@@ -228,9 +232,15 @@ impl Runtime {
         self.cluster(&context.for_step(), &Unpublish { id, slug }).await?;
         let number = tenant.number();
         self.forget_tenant(number);
-        self.erase(number).await?;
+        let is_erased = erase_part(self.node(), number).await?;
         self.forget_tenant(number);
-        self.remove_incomplete(number).await
+        if is_erased {
+            return self.remove_incomplete(number).await;
+        }
+        let node = self.node().clone();
+        // The sweeper continues after a failure.
+        ractor::concurrency::spawn(async move { remove(&node, number).await.ok() });
+        Ok(())
     }
 
     /// Changes the records of the cluster, on any leader. Every such step can be repeated.
@@ -257,17 +267,32 @@ pub(crate) async fn remove_incomplete(node: &Arc<LocalNode>) -> Result<(), Reque
         now.since(one.since) >= if one.leaving { ERASING } else { CREATION_TIMEOUT }
     };
     for IncompleteTenant { number, .. } in unsettled.into_iter().filter(is_left) {
-        erase(node, number).await?;
-        let (cluster, context) = (TenantNumber::CLUSTER, Context::system());
-        node.propose_anywhere(cluster, &context, &RemoveIncomplete { number }).await?;
+        remove(node, number).await?;
     }
     Ok(())
 }
 
+/// Erases a tenant's records, and releases its id and slug.
+async fn remove(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
+    erase(node, number).await?;
+    let (cluster, context) = (TenantNumber::CLUSTER, Context::system());
+    node.propose_anywhere(cluster, &context, &RemoveIncomplete { number }).await
+}
+
 async fn erase(node: &Arc<LocalNode>, number: TenantNumber) -> Result<(), RequestError> {
-    let erase = Erase { max: AT_ONCE };
-    while node.propose_anywhere(number, &Context::system(), &erase).await? >= AT_ONCE {}
+    while !erase_part(node, number).await? {}
     Ok(())
+}
+
+/// Erases the first records of a tenant. Returns true if none remains.
+async fn erase_part(node: &Arc<LocalNode>, number: TenantNumber) -> Result<bool, RequestError> {
+    let erase = Erase { max: AT_ONCE };
+    for _ in 0..STEPS_IN_REQUEST {
+        if node.propose_anywhere(number, &Context::system(), &erase).await? < AT_ONCE {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Reads a tenant's record, even if another node leads its shard.
