@@ -239,7 +239,7 @@ impl Runtime {
     /// Completes the requests of other nodes, then stops all actors. Their state can be rebuilt.
     pub async fn stop(&self) {
         if let Some(gateway) = self.gateway() {
-            gateway.finish(FINISH).await;
+            gateway.finish(self.0.node.extend_limit(FINISH)).await;
             gateway.stop();
         }
         self.0.node.session_actors.stop().await;

@@ -21,5 +21,6 @@ mod saml;
 mod scaling;
 mod scheduled_backups;
 mod signing_keys;
+mod slow_links;
 mod watchers;
 mod webhooks;

@@ -80,7 +80,12 @@ impl Cluster {
             .await
     }
 
-    async fn start(network: Option<Network>, count: usize, shards: u64, base: Base) -> Self {
+    pub(crate) async fn start(
+        network: Option<Network>,
+        count: usize,
+        shards: u64,
+        base: Base,
+    ) -> Self {
         let (nodes, addresses) = (Vec::new(), Vec::new());
         let mut cluster = Self { nodes, addresses, base, shards, network, unused: 0 };
         for _ in 0..count {

@@ -137,6 +137,11 @@ impl Network {
         self.others(host).for_each(|other| self.disconnect(host, other));
     }
 
+    /// Returns all hosts.
+    pub fn hosts(&self) -> impl Iterator<Item = usize> + use<> {
+        1..=self.hosts
+    }
+
     /// Returns the other hosts.
     pub fn others(&self, host: usize) -> impl Iterator<Item = usize> + use<> {
         (1..=self.hosts).filter(move |other| *other != host)
@@ -193,7 +198,7 @@ fn remove_namespace(name: &str) {
     drop(fs::remove_dir_all(settings_of(name)));
 }
 
-fn run_command(line: &str) -> bool {
+pub(crate) fn run_command(line: &str) -> bool {
     let mut words = line.split(' ');
     let mut command = Command::new(words.next().expect("a program"));
     command.args(words).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());

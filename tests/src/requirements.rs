@@ -29,6 +29,10 @@ pub enum Requirement {
     OAuth2Proxy,
     /// The privilege and the tools to create network namespaces and filter their packets.
     Namespaces,
+    /// Tun devices, and Python for the relay between them.
+    Tun,
+    /// The load balancer Traefik.
+    Traefik,
     /// The privilege to mount a file system.
     Mount,
     /// The privilege to change the owner of a file.

@@ -13,6 +13,7 @@ use ractor_cluster::node::NodeServerSessionInformation;
 
 use super::Gateway;
 use super::chunks::Chunks;
+use super::distance::extend;
 use super::frame::{self, Frame, Kind};
 use super::inbound::Inbound;
 use super::link::{CallError, CallReply, PeerLink};
@@ -204,7 +205,8 @@ impl Gateway {
 
     fn check_links(&self) {
         for link in &self.0.links {
-            if link.idle_time() > SILENCE {
+            let round_trip = link.update_round_trip(self.0.others.round_trip(link.peer));
+            if link.idle_time() > extend(SILENCE, round_trip) {
                 tracing::warn!(peer = link.peer, "a node does not send anything");
                 link.disconnect();
             }

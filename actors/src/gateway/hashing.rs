@@ -45,13 +45,13 @@ enum HashingReply {
 }
 
 impl LocalNode {
-    /// Returns the PHC string of a new password. If another node received the request, that node hashes.
+    /// Returns the PHC string of a new password. If another node received the request, that node may hash.
     pub async fn hash_password(
         &self,
         party: Party,
         password: Plaintext,
     ) -> Result<String, RequestError> {
-        if let Some(origin) = ReceivingNode::current()
+        if let Some(origin) = ReceivingNode::for_job(|| self.hashing.backlog())
             && let Some(phc) = origin.hash(party, &password).await?
         {
             return Ok(phc);
@@ -59,14 +59,14 @@ impl LocalNode {
         Ok(self.hashing.hash(party, password).await?)
     }
 
-    /// Verifies `password` against the stored one. If another node received the request, that node verifies.
+    /// Verifies `password` against the stored one. If another node received the request, that node may verify.
     pub async fn verify_password(
         &self,
         party: Party,
         password: Plaintext,
         stored: Option<Password>,
     ) -> Result<PasswordCheck, RequestError> {
-        if let Some(origin) = ReceivingNode::current()
+        if let Some(origin) = ReceivingNode::for_job(|| self.hashing.backlog())
             && let Some(check) = origin.verify(party, &password, stored.clone()).await?
         {
             return Ok(check);

@@ -78,6 +78,7 @@ pub(super) struct PeerLink {
     replies: Mutex<HashMap<u64, mpsc::UnboundedSender<Bytes>>>,
     since: Instant,
     last_received_ms: AtomicU64,
+    round_trip: Mutex<Duration>,
     meters: Meters,
 }
 
@@ -132,6 +133,7 @@ impl PeerLink {
             replies: Mutex::default(),
             since: Instant::now(),
             last_received_ms: AtomicU64::new(0),
+            round_trip: Mutex::default(),
             meters: Meters::of(name),
         })
     }
@@ -237,6 +239,13 @@ impl PeerLink {
     pub fn idle_time(&self) -> Duration {
         let last_received = Duration::from_millis(self.last_received_ms.load(Ordering::Relaxed));
         self.since.elapsed().saturating_sub(last_received)
+    }
+
+    /// Stores a measured round trip, if there is one. Returns the latest.
+    pub fn update_round_trip(&self, measured: Option<Duration>) -> Duration {
+        let mut latest = self.round_trip.lock();
+        *latest = measured.unwrap_or(*latest);
+        *latest
     }
 
     /// Closes the session. The gateway then creates a new one.

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use janua_base::ids::ShardId;
@@ -86,6 +87,10 @@ impl Links for MemberLinks {
 
     fn is_up(&self, peer: u64) -> bool {
         self.link.is_up(peer)
+    }
+
+    fn round_trip(&self, peer: u64) -> Option<Duration> {
+        self.link.round_trip(peer)
     }
 
     fn leader_changes(&self) -> watch::Receiver<u64> {

@@ -8,6 +8,7 @@ mod actor;
 mod backup;
 mod cancellable_stream;
 mod chunks;
+pub(crate) mod distance;
 mod frame;
 mod hashing;
 mod inbound;
@@ -171,7 +172,7 @@ impl Gateway {
             tracing::warn!("cancelling unfinished calls of other nodes");
         }
         // Leave time for the last replies to be transmitted.
-        tokio::time::sleep(DRAIN_DELAY).await;
+        tokio::time::sleep(DRAIN_DELAY + self.max_round_trip()).await;
     }
 
     /// Counts a call as active until the returned guard is dropped.
@@ -256,7 +257,7 @@ impl Gateway {
                 return std::future::pending().await;
             }
             let back = leader_changes.wait_for(|_| self.0.others.is_up(peer));
-            if tokio::time::timeout(LOST, back).await.is_err() {
+            if !self.arrives_within(peer, LOST, back).await {
                 return;
             }
         }
@@ -322,7 +323,7 @@ impl Gateway {
     async fn reply(&self, peer: u64, frame: Frame) {
         let mut changes = self.changes();
         let linked = changes.wait_for(|_| self.reaches(peer));
-        if tokio::time::timeout(Duration::from_secs(1), linked).await.is_ok()
+        if self.arrives_within(peer, Duration::from_secs(1), linked).await
             && let Some(link) = self.link(peer)
         {
             link.send(frame);

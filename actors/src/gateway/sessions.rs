@@ -23,7 +23,6 @@ use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
-use tokio::time::timeout;
 
 use super::{Gateway, GatewayMessage};
 use crate::error::RequestError;
@@ -76,12 +75,15 @@ pub trait Links: Send + Sync + 'static {
         true
     }
 
+    /// The usual round trip to a node that responds.
+    fn round_trip(&self, peer: u64) -> Option<Duration>;
+
     /// Changes when another node reports that it leads a shard, connects or disconnects.
     fn leader_changes(&self) -> watch::Receiver<u64> {
         watch::channel(0).1
     }
 
-    /// Connects to another node.
+    /// Connects to another node. The attempt has its own time limit.
     fn connect(&self, peer: u64) -> BoxFuture<'static, io::Result<Stream>>;
 
     /// The next incoming connection, with the id of its node. Returns `None` if there will be no
@@ -172,19 +174,18 @@ async fn call(
             }
             continue;
         }
-        match timeout(HANDSHAKE, links.connect(peer)).await {
-            Ok(Ok(stream)) => {
+        match links.connect(peer).await {
+            Ok(stream) => {
                 if add_session(&server, peer, stream, false).is_err() {
                     return;
                 }
                 // A connection that does not become a link in time is retried.
                 let reached = changes.wait_for(|_| gateway.reaches(peer));
-                if timeout(HANDSHAKE, reached).await.is_ok() {
+                if gateway.arrives_within(peer, HANDSHAKE, reached).await {
                     continue;
                 }
             }
-            Ok(Err(error)) => tracing::debug!(peer, %error, "a node cannot be called"),
-            Err(_) => tracing::debug!(peer, "a node does not answer"),
+            Err(error) => tracing::debug!(peer, %error, "a node cannot be called"),
         }
         tokio::time::sleep(pause).await;
         pause = (pause * 2).min(PAUSES.1);

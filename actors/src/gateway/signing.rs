@@ -12,11 +12,16 @@ use crate::runtime::LocalNode;
 use crate::tokens::SignatureJob;
 
 impl SignatureJob {
-    /// Returns the signature of the node that received the request; `None` if that is this node, or if it fails.
+    /// Returns the signature of the node that received the request; `None` if this node has to sign.
     ///
     /// Decision: this node signs after any failure. The request may have used up a code already.
-    pub(crate) async fn run_at_receiving_node(&self) -> Result<Option<Vec<u8>>, RequestError> {
-        let Some(origin) = ReceivingNode::current() else { return Ok(None) };
+    pub(crate) async fn run_at_receiving_node(
+        &self,
+        node: &LocalNode,
+    ) -> Result<Option<Vec<u8>>, RequestError> {
+        let Some(origin) = ReceivingNode::for_job(|| node.signatures.backlog()) else {
+            return Ok(None);
+        };
         let job = codec::encode(self)?.into();
         let call = origin.gateway.call(origin.peer, Kind::Sign, job, Bytes::new(), origin.left());
         Ok(call.await.ok().map(|reply| reply.bytes.to_vec()))

@@ -14,6 +14,8 @@ use tokio::sync::{Semaphore, mpsc};
 use super::*;
 use crate::fixture::start_runtime;
 
+const DISTANT_PEER: u64 = 80;
+
 type Inbox = mpsc::UnboundedSender<(u64, Stream)>;
 
 /// The pipes of all nodes of a test. Those of one link can be cut.
@@ -50,6 +52,10 @@ impl Links for TestLinks {
 
     fn peers(&self) -> watch::Receiver<Vec<Peer>> {
         self.peers.subscribe()
+    }
+
+    fn round_trip(&self, peer: u64) -> Option<Duration> {
+        (peer == DISTANT_PEER).then_some(Duration::from_millis(80))
     }
 
     fn connect(&self, peer: u64) -> BoxFuture<'static, io::Result<Stream>> {
@@ -370,4 +376,15 @@ async fn the_leader_hashes_while_the_receiving_node_is_unreachable() {
             .expect("a result")
             .matches
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_distant_node_receives_jobs_only_from_a_busy_leader() {
+    let pair = pair().await;
+    let cases = [(2, 0, true), (DISTANT_PEER, 70, false), (DISTANT_PEER, 90, true)];
+    for (peer, backlog, is_sent) in cases {
+        let worker = async { ReceivingNode::for_job(|| Duration::from_millis(backlog)) };
+        let worker = ReceivingNode::new(pair.near.clone(), peer, LONG).scope(worker).await;
+        assert_eq!(worker.is_some(), is_sent, "{peer} {backlog}");
+    }
 }

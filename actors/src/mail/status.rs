@@ -170,8 +170,8 @@ impl LocalNode {
 
     async fn mail_report_of(&self, peer: u64) -> Option<Report> {
         let gateway = self.gateway.get()?;
-        let reply =
-            gateway.call(peer, Kind::MailStatus, Bytes::new(), Bytes::new(), REPORT_DEADLINE);
+        let within = self.extend_limit(REPORT_DEADLINE);
+        let reply = gateway.call(peer, Kind::MailStatus, Bytes::new(), Bytes::new(), within);
         codec::decode(&reply.await.ok()?.bytes).ok()
     }
 }

@@ -1,5 +1,6 @@
-//! Batches of messages from a replica to its leader. Each shard has at most one message in flight,
-//! and the requests that arrive meanwhile share the next one.
+//! Batches of messages from a replica to its leader. Each shard has one message in flight,
+//! and the requests that arrive meanwhile share the next one. Messages to a distant leader overlap,
+//! so that a request does not wait for a second round trip.
 //!
 //! Invariant: a request receives the reply to a message that was sent after its arrival.
 //!
@@ -18,11 +19,12 @@ use janua_state::capability::users::Activity;
 use metrics::Counter;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::ReadIndex;
 use super::leader::{Reply, Request};
 use crate::gateway::Kind;
+use crate::gateway::distance::{DISTANT, extend};
 use crate::runtime::LocalNode;
 
 /// Number of requests with which a message is sent at once.
@@ -33,6 +35,9 @@ const MAX_DELAY: Duration = Duration::from_millis(1);
 
 /// Maximum number of requests in a message, and of activities.
 const MAX_BATCH: usize = 4_096;
+
+/// Maximum number of messages to a distant leader within one round trip.
+const MESSAGES_PER_ROUND_TRIP: u32 = 16;
 
 /// Time limit for the reply of a leader that stays connected.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -65,6 +70,14 @@ struct Batch {
     request: Request,
     /// The waiting requests, in the order of their counts.
     waiting: Vec<oneshot::Sender<ReadIndex>>,
+}
+
+/// The leader that receives a message.
+#[derive(Clone, Copy)]
+struct Recipient {
+    peer: u64,
+    term: u64,
+    round_trip: Duration,
 }
 
 impl ReadBatches {
@@ -165,27 +178,52 @@ impl LocalNode {
     /// are forwarded.
     async fn send_batches(self: Arc<Self>, shard: ShardId) {
         let queue = self.read_batches.queue(shard);
-        while let Some(Batch { request, waiting }) = queue.take() {
-            let Some((leader, reply)) = self.call_leader(shard, request).await else { continue };
-            queue.expect_successors(waiting.len());
-            let Reply { position, time, verdicts } = reply;
-            for (sender, verdict) in waiting.into_iter().zip(verdicts) {
-                // The client may have disconnected.
-                drop(sender.send(ReadIndex { position, time, leader: leader.clone(), verdict }));
+        while let Some(batch) = queue.take() {
+            let Some(leader) = self.responsive_leader(shard) else { continue };
+            if leader.round_trip < DISTANT {
+                self.send_batch(shard, leader, batch).await;
+                timeout(MAX_DELAY, queue.wait_until_filled()).await.ok();
+            } else {
+                let node = self.clone();
+                ractor::concurrency::spawn(
+                    async move { node.send_batch(shard, leader, batch).await },
+                );
+                sleep(DISTANT.max(leader.round_trip / MESSAGES_PER_ROUND_TRIP)).await;
             }
-            timeout(MAX_DELAY, queue.wait_until_filled()).await.ok();
+        }
+    }
+
+    fn responsive_leader(&self, shard: ShardId) -> Option<Recipient> {
+        let (gateway, (term, peer)) = (self.gateway.get()?, self.leader_of(shard)?);
+        let round_trip = gateway.round_trip(peer);
+        gateway.is_responsive(peer).then_some(Recipient { peer, term, round_trip })
+    }
+
+    async fn send_batch(&self, shard: ShardId, leader: Recipient, batch: Batch) {
+        let Batch { request, waiting } = batch;
+        let Some((leader, reply)) = self.call_leader(shard, leader, request).await else { return };
+        self.read_batches.queue(shard).expect_successors(waiting.len());
+        let Reply { position, time, verdicts } = reply;
+        for (sender, verdict) in waiting.into_iter().zip(verdicts) {
+            // The client may have disconnected.
+            drop(sender.send(ReadIndex { position, time, leader: leader.clone(), verdict }));
         }
     }
 
     /// Returns the name of the leader and its reply. It waits as long as for a forwarded request,
     /// because the leader may already have counted the requests.
-    async fn call_leader(&self, shard: ShardId, request: Request) -> Option<(Bytes, Reply)> {
+    async fn call_leader(
+        &self,
+        shard: ShardId,
+        leader: Recipient,
+        request: Request,
+    ) -> Option<(Bytes, Reply)> {
         let gateway = self.gateway.get()?;
-        let (term, peer) =
-            self.leader_of(shard).filter(|(_, peer)| gateway.is_responsive(*peer))?;
+        let Recipient { peer, term, round_trip } = leader;
+        let within = extend(REPLY_TIMEOUT, round_trip);
         let visible = self.shards.get(shard)?.visible_position();
         let message = codec::encode(&(shard, visible, request)).ok()?;
-        let call = gateway.call(peer, Kind::ReadIndex, message.into(), Bytes::new(), REPLY_TIMEOUT);
+        let call = gateway.call(peer, Kind::ReadIndex, message.into(), Bytes::new(), within);
         let reply = tokio::select! {
             biased;
             reply = call => reply.ok()?,

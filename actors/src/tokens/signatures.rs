@@ -24,6 +24,9 @@ const MAX_WAITING: usize = 2048;
 /// Maximum time that a job waits for a slot.
 const MAX_WAIT: Duration = Duration::from_secs(5);
 
+/// Approximate duration of an RSA signature.
+const SIGNATURE_TIME: Duration = Duration::from_millis(1);
+
 /// Maximum number of parsed private keys in memory.
 const MAX_SIGNERS: usize = 1024;
 
@@ -56,6 +59,11 @@ impl Default for SignaturePool {
 }
 
 impl SignaturePool {
+    /// Estimates the time until all waiting jobs have started.
+    pub fn backlog(&self) -> Duration {
+        SIGNATURE_TIME.mul_f64(self.pool.count_waiting() as f64)
+    }
+
     async fn run<T: Send + 'static>(
         &self,
         party: Party,
@@ -94,7 +102,7 @@ impl TenantRef {
         self.node().signatures.run(self.party(None), work).await
     }
 
-    /// Signs with a key of `generate_key`. If another node received the request, that node signs.
+    /// Signs with a key of `generate_key`. If another node received the request, that node may sign.
     pub async fn sign(&self, key: &SigningKey, message: &str) -> Result<Vec<u8>, RequestError> {
         let job = SignatureJob {
             party: self.party(None),
@@ -102,7 +110,7 @@ impl TenantRef {
             key: key.clone(),
             message: message.into(),
         };
-        match job.run_at_receiving_node().await? {
+        match job.run_at_receiving_node(self.node()).await? {
             Some(signature) => Ok(signature),
             None => job.run(self.node()).await,
         }

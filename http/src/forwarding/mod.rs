@@ -52,6 +52,9 @@ use codec::Reply;
 /// Maximum time for a response from the former leader after a new leader was elected.
 const GRACE: Duration = Duration::from_millis(100);
 
+/// Round trips that extend this time: one for the response, and two for a lost packet.
+const GRACE_ROUND_TRIPS: u32 = 3;
+
 /// Period in which an idempotent request is retried. It is shorter than the ten seconds in which a
 /// used refresh token still returns its successor. A retry therefore never looks like token theft.
 const REPEATS_FOR: Duration = Duration::from_secs(8);
@@ -259,7 +262,7 @@ impl<'j, 'a, B: Stream> LeaderForwarder<'j, 'a, B> {
             // leader.
             () = async {
                 runtime.wait_for_new_leader(shard, peer, term).await;
-                sleep(GRACE).await;
+                sleep(GRACE + gateway.round_trip(peer) * GRACE_ROUND_TRIPS).await;
             }, if !lines => Err(CallError::Unknown),
             () = gateway.wait_for_silence(peer) => Err(CallError::Unknown),
         };

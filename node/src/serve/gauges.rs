@@ -39,6 +39,10 @@ pub fn update_cluster(app: &App, disk: Option<DiskSpace>) {
         gauge!("janua_cluster_nodes").set(view.nodes.len() as f64);
         gauge!("janua_cluster_nodes_reachable").set(reachable as f64);
         gauge!("janua_cluster_shards_without_quorum").set(view.without_quorum.len() as f64);
+        for peer in view.nodes.iter().filter(|peer| peer.node.id != view.node) {
+            let seconds = peer.round_trip.map_or(f64::NAN, |time| time.as_secs_f64());
+            gauge!("janua_peer_round_trip_seconds", "peer" => peer.node.name.clone()).set(seconds);
+        }
     }
     if let Ok(runtime) = app.runtime() {
         let is_paused = runtime.deliveries_paused_since().is_some();

@@ -1,5 +1,6 @@
 //! The sources of readiness, metrics and the node's part of the cluster status.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
@@ -77,6 +78,11 @@ impl Monitoring {
         Some(AbortOnDropHandle::new(tokio::runtime::Handle::current().spawn(sampling)))
     }
 
+    fn round_trips(&self) -> Option<BTreeMap<u64, Duration>> {
+        let nodes = self.app()?.membership().ok()?.local_view().nodes;
+        Some(nodes.iter().filter_map(|peer| Some((peer.node.id, peer.round_trip?))).collect())
+    }
+
     fn app(&self) -> Option<Arc<App>> {
         self.app.get()?.upgrade()
     }
@@ -98,6 +104,7 @@ impl Monitoring {
         }
         NodeFacts {
             started: Some(self.started),
+            round_trips: self.round_trips().unwrap_or_default(),
             disk_bytes: Some(log + state),
             disk_free_bytes: disk.map(|disk| disk.free),
             disk_capacity_bytes: disk.map(|disk| disk.capacity),

@@ -38,6 +38,8 @@ pub struct Reachability {
     pub is_reachable: bool,
     /// Last time at which it was reachable; `None` if it never was since the observer's start.
     pub last_seen: Option<Timestamp>,
+    /// The usual round trip to another node that is reachable.
+    pub round_trip: Option<Duration>,
 }
 
 /// A change of the leader of a shard.
@@ -136,7 +138,8 @@ impl Inner {
                 observations.last_seen.insert(node.id, now);
             }
             let last_seen = observations.last_seen.get(&node.id).copied();
-            Reachability { node: node.clone(), is_reachable, last_seen }
+            let round_trip = self.link.round_trip(node.id).filter(|_| node.id != self.me());
+            Reachability { node: node.clone(), is_reachable, round_trip, last_seen }
         };
         nodes.iter().filter(|node| node.state != NodeState::Removed).map(observe).collect()
     }

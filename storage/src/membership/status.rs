@@ -29,6 +29,8 @@ pub type Describe = Box<dyn Fn() -> NodeFacts + Send + Sync>;
 pub struct NodeFacts {
     /// Start of the process.
     pub started: Option<Timestamp>,
+    /// Round trips to the other nodes that it reaches.
+    pub round_trips: BTreeMap<u64, Duration>,
     /// Size of the log and of the state.
     pub disk_bytes: Option<u64>,
     /// Space that the file system of the data directory has left.

@@ -1,7 +1,10 @@
-//! Repeated chaos tests: see `janua_tests::chaos`.
+//! Repeated chaos tests: see `janua_tests::chaos` and `janua_tests::slow_links`.
 
-use clap::Parser;
+use std::process::ExitCode;
+
+use clap::{Parser, Subcommand};
 use janua_tests::chaos::run_random_faults;
+use janua_tests::slow_links;
 
 /// Inject random faults into a cluster of three nodes, and check all responses
 #[derive(Debug, Parser)]
@@ -13,13 +16,25 @@ struct Cli {
     /// Number of runs, each with the next seed
     #[arg(long, default_value_t = 10)]
     runs: u64,
+    #[command(subcommand)]
+    mode: Option<Mode>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Mode {
+    /// Run three nodes on links with delay, loss and a limited rate
+    Network(slow_links::Options),
 }
 
 #[tokio::main]
-async fn main() {
+async fn main() -> ExitCode {
     let cli = Cli::parse();
+    if let Some(Mode::Network(options)) = &cli.mode {
+        return if slow_links::run(options).await { ExitCode::SUCCESS } else { ExitCode::FAILURE };
+    }
     for seed in cli.seed..cli.seed.saturating_add(cli.runs) {
         eprintln!("seed {seed}");
         run_random_faults(seed).await;
     }
+    ExitCode::SUCCESS
 }

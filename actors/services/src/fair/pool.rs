@@ -45,6 +45,11 @@ impl Pool {
         self.max_waiting.store(max_waiting, Ordering::Relaxed);
     }
 
+    /// Returns the number of waiting jobs of all parties.
+    pub fn count_waiting(&self) -> usize {
+        self.waiters.lock().total_waiting()
+    }
+
     /// Waits for a slot.
     pub async fn acquire(self: &Arc<Self>, party: Party) -> Result<Slot, PoolError> {
         let slot = self.enqueue(party)?;

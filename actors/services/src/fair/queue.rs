@@ -49,6 +49,11 @@ impl<T> FairQueue<T> {
         Self { slots, root: Group::new(0), turn: 0 }
     }
 
+    /// Returns the number of waiting jobs of all parties.
+    pub(super) fn total_waiting(&self) -> usize {
+        self.root.count_waiting()
+    }
+
     /// Adds a job behind the other jobs of its party.
     pub fn push(&mut self, party: Party, job: T) {
         self.turn += 1;

@@ -59,6 +59,11 @@ impl HashingPool {
         self.checking.run(party, |_| check()).await
     }
 
+    /// Estimates the time until all waiting hashes have started.
+    pub fn backlog(&self) -> Duration {
+        self.hashing.backlog()
+    }
+
     /// Returns the PHC string of a new password.
     pub async fn hash(&self, party: Party, password: Plaintext) -> Result<String, HashingError> {
         let (cost, salt) = (self.cost, self.clock.random());

@@ -50,6 +50,11 @@ impl Workers {
         self.cost_us.load(Ordering::Relaxed)
     }
 
+    /// Estimates the time until all waiting jobs have started.
+    pub fn backlog(&self) -> Duration {
+        Duration::from_micros(self.cost_us() * self.pool.count_waiting() as u64 / self.cores as u64)
+    }
+
     /// Moves the estimate by an eighth of its difference from the measurement.
     pub fn update_estimate(&self, took: Duration) {
         let took = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);

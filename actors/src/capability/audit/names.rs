@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use futures::future::try_join_all;
 use janua_base::error::StorageError;
 use janua_base::ids::{ApiKeyId, OrganizationId, TenantNumber, UserId};
 use janua_state::capability::administrators::AdministratorId;
@@ -41,7 +42,8 @@ impl TenantRef {
         }
         if reader.is_none() {
             // The log of a tenant stays readable while shard 0 is unavailable.
-            let found = timeout(ADMINISTRATORS_TIMEOUT, self.administrator_names(ids)).await;
+            let within = self.0.node.extend_limit(ADMINISTRATORS_TIMEOUT);
+            let found = timeout(within, self.administrator_names(ids)).await;
             names.extend(found.ok().and_then(Result::ok).unwrap_or_default());
         }
         Ok(names)
@@ -51,13 +53,16 @@ impl TenantRef {
         &self,
         ids: BTreeSet<String>,
     ) -> Result<Vec<(String, String)>, RequestError> {
-        let mut names = Vec::new();
+        let mut reads = Vec::new();
         for text in ids {
             let Ok(id) = text.parse::<AdministratorId>() else { continue };
-            let user = self.0.node.get_anywhere::<User>(TenantNumber::CLUSTER, id.user()).await?;
-            names.extend(user.map(|user| (text, person(&user.profile))));
+            reads.push(async move {
+                let user =
+                    self.0.node.get_anywhere::<User>(TenantNumber::CLUSTER, id.user()).await?;
+                Ok::<_, RequestError>(user.map(|user| (text, person(&user.profile))))
+            });
         }
-        Ok(names)
+        Ok(try_join_all(reads).await?.into_iter().flatten().collect())
     }
 }
 

@@ -67,7 +67,8 @@ impl ScimCaller {
             let record = RecordRequest { organization, request, status, reason };
             tenant.node.propose(tenant.number, &record).await
         };
-        let recorded = tokio::time::timeout(MAX_RECORDING_TIME, recorded).await;
+        let within = tenant.node.extend_limit(MAX_RECORDING_TIME);
+        let recorded = tokio::time::timeout(within, recorded).await;
         let recorded: Result<(), RequestError> =
             recorded.unwrap_or_else(|late| Err(RequestError::unavailable(late.to_string())));
         if let Err(error) = recorded {

@@ -84,7 +84,7 @@ pub struct MetricsPoint {
 
 pub(super) async fn local_view(call: Call, _: Empty) -> Result<Data<ClusterView>, Error> {
     let view = call.app.membership()?.local_view();
-    let observed = |Reachability { node, is_reachable, last_seen }| ObservedNode {
+    let observed = |Reachability { node, is_reachable, last_seen, .. }| ObservedNode {
         id: node.id,
         name: node.name,
         reachable: is_reachable,

@@ -105,6 +105,8 @@ pub struct ClusterNode {
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_seen_at: Option<Timestamp>,
+    /// Round trips to the other nodes that it reaches; empty if the node does not respond.
+    round_trips: Vec<ClusterRoundTrip>,
     #[schema(example = "0.1.0")]
     program_version: String,
     /// Start of the process. This field and the following ones are null if the node does not respond.
@@ -124,6 +126,16 @@ pub struct ClusterNode {
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     certificate_expires_at: Option<Timestamp>,
+}
+
+/// The usual round trip to another node.
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ClusterRoundTrip {
+    #[schema(example = 2)]
+    node: u64,
+    #[schema(example = 81.5)]
+    round_trip_ms: f64,
 }
 
 /// Membership state of a node.
@@ -205,6 +217,10 @@ impl Cluster {
             let leads = |shard: &&ShardStatus| {
                 shard.leader.as_ref().is_some_and(|(leader, _)| *leader == node.id)
             };
+            let round_trips = facts.round_trips.iter().map(|(node, time)| ClusterRoundTrip {
+                node: *node,
+                round_trip_ms: time.as_micros() as f64 / 1000.0,
+            });
             ClusterNode {
                 id: node.id,
                 name: node.name.clone(),
@@ -218,6 +234,7 @@ impl Cluster {
                 leads: status.shards.iter().filter(leads).map(|shard| shard.id.0).collect(),
                 reachable: connection.is_reachable,
                 last_seen_at: connection.last_seen,
+                round_trips: round_trips.collect(),
                 program_version: format!("{major}.{minor}.{patch}"),
                 started_at: facts.started,
                 disk_bytes: facts.disk_bytes,

@@ -229,7 +229,28 @@ fn table(status: &Value) -> String {
         let shown = ["id", "leader", "term", "tenants"].map(|field| text(&shard[field]));
         shards.push(shown.into_iter().chain([replicas.join(", ")]).collect());
     }
-    format!("{head}\n{}\n{}", aligned(&nodes), aligned(&shards))
+    let round_trips = round_trips(&list(&status["nodes"]));
+    format!("{head}\n{}\n{round_trips}{}", aligned(&nodes), aligned(&shards))
+}
+
+/// Formats the round trip between each pair of nodes.
+fn round_trips(nodes: &[Value]) -> String {
+    if nodes.len() < 2 {
+        return String::new();
+    }
+    let mut rows = vec![vec!["round trip".to_owned()]];
+    for from in nodes {
+        rows[0].push(format!("to {}", text(&from["name"])));
+        let mut row = vec![text(&from["name"])];
+        for to in nodes {
+            let mut pairs = from["roundTrips"].as_array().into_iter().flatten();
+            let pair = pairs.find(|pair| pair["node"] == to["id"]);
+            let time = pair.and_then(|pair| pair["roundTripMs"].as_f64());
+            row.push(time.map_or("-".into(), |time| format!("{time:.1} ms")));
+        }
+        rows.push(row);
+    }
+    aligned(&rows) + "\n"
 }
 
 #[cfg(test)]

@@ -87,6 +87,7 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_disk_free_bytes", "Free space in the file system of the data directory"),
     ("janua_http_connections", "Connections of clients"),
     ("janua_http_requests_in_flight", "Requests that are being answered"),
+    ("janua_peer_round_trip_seconds", "Round trip to another node; NaN while it is unreachable"),
     ("janua_ready", "1 if the node is ready for requests"),
     ("janua_mail_failing", "1 while the mail server accepts no mail, else 0"),
     (
