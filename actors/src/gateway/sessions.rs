@@ -76,7 +76,9 @@ pub trait Links: Send + Sync + 'static {
     }
 
     /// The usual round trip to a node that responds.
-    fn round_trip(&self, peer: u64) -> Option<Duration>;
+    fn round_trip(&self, _: u64) -> Option<Duration> {
+        None
+    }
 
     /// Changes when another node reports that it leads a shard, connects or disconnects.
     fn leader_changes(&self) -> watch::Receiver<u64> {
