@@ -223,16 +223,21 @@ impl Cluster {
         .await
     }
 
-    /// Waits until replicas and leaders are balanced over the nodes.
+    /// Waits until replicas and leaders are balanced over the nodes. It ends their probations.
     pub async fn wait_until_balanced(&self) {
-        let mut last = None;
-        let settled = wait::until("every node has its share", async || {
+        wait::until("every node has its share", async || {
             let status = self.status().await?;
-            let settled = status.is_balanced(self.shards).then_some(());
-            last = Some(status);
-            settled
-        });
-        settled.await;
+            let is_balanced = status.is_balanced(self.shards);
+            let is_on_probation = |node: &Value| node["probationEndsAt"].is_string();
+            if !is_balanced && Status::list(&status.0["nodes"]).any(is_on_probation) {
+                for Node { api, .. } in &self.nodes {
+                    let request = api.request(Method::POST, "/admin/cluster/rebalance");
+                    drop(send(request.bearer_auth(OPERATOR_TOKEN)).await);
+                }
+            }
+            is_balanced.then_some(())
+        })
+        .await;
     }
 
     /// Returns the number of the node that leads the default tenant's shard.

@@ -6,6 +6,7 @@
 
 pub mod backup;
 mod blocking;
+mod catch_up;
 mod data_directory;
 pub mod error;
 mod fatal_state;

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::catch_up::CHANGE_EXCHANGES;
 use super::error::Unavailable;
 use super::lease;
 use super::raft::{IDLE_HEARTBEAT, Types};
@@ -22,7 +23,7 @@ use super::shard::{Running, Shard};
 
 /// Time limit for a change of members.
 const CHANGE_DEADLINE: Duration = Duration::from_secs(10);
-/// Time limit for a new leader to appear.
+/// Time limit for a new leader to appear, in addition to the exchanges between the nodes.
 const TRANSFER_DEADLINE: Duration = Duration::from_secs(1);
 /// Time within which a successor must receive all entries of this leader. A slower one would delay all requests, because
 /// the leader accepts no writes during a transfer.
@@ -34,13 +35,17 @@ const RESPONSE_WINDOW: Duration = IDLE_HEARTBEAT.saturating_add(Duration::from_m
 pub(super) const LOST: Duration = Duration::from_millis(1_500);
 
 /// Waits until another node has all entries that this leader has now.
-async fn wait_for_entries(running: &Running, node: u64) -> Result<(), Unavailable> {
+async fn wait_for_entries(
+    running: &Running,
+    node: u64,
+    limit: Duration,
+) -> Result<(), Unavailable> {
     let last = running.metrics.borrow_watched().last_log_index;
     let has_all = |metrics: &RaftMetrics<Types>| {
         let matched = metrics.replication.as_ref().and_then(|all| all.get(&node)?.as_ref());
         metrics.state != ServerState::Leader || matched.map(|entry| entry.index()) >= last
     };
-    let waited = running.raft.wait(Some(CATCH_UP_DEADLINE)).metrics(has_all, "a successor").await;
+    let waited = running.raft.wait(Some(limit)).metrics(has_all, "a successor").await;
     waited.map(drop).map_err(|_| Unavailable::new(format!("node {node} has not caught up")))
 }
 
@@ -173,7 +178,8 @@ impl Shard {
     /// Invariant: this node gives up its lease before the other one may start an election.
     pub async fn transfer_leadership(&self, to: u64) -> Result<(), Unavailable> {
         let running = self.require_running()?;
-        wait_for_entries(&running, to).await?;
+        let exchange = self.exchange_time();
+        wait_for_entries(&running, to, CATCH_UP_DEADLINE + exchange * 3).await?;
         let term = {
             let metrics = running.metrics.borrow_watched();
             if metrics.state != ServerState::Leader {
@@ -186,7 +192,7 @@ impl Shard {
         triggered.map_err(|fatal| Unavailable::new(fatal.to_string()))?;
         let mut leadership = self.leadership();
         let led = leadership.wait_for(|now| now.stopped || now.term > term && now.leader.is_some());
-        match timeout(TRANSFER_DEADLINE, led).await {
+        match timeout(TRANSFER_DEADLINE + exchange * CHANGE_EXCHANGES, led).await {
             Ok(_) => Ok(()),
             Err(_) => Err(Unavailable::new(format!("node {to} does not take over"))),
         }

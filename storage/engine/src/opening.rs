@@ -222,6 +222,7 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
         quorum_lost: watch::Sender::new(false),
         placed_here: watch::Sender::new(true),
         claimed_ms: AtomicU64::default(),
+        catch_up: Mutex::default(),
         removals,
         data_versions: opening.data_versions.clone(),
     });

@@ -35,6 +35,7 @@ pub async fn watch_disk(log: Arc<Log>, link: Option<Arc<Link>>) {
         was_stalled = stalled.is_some();
         if let Some(link) = &link {
             link.set_stalled(was_stalled);
+            link.set_sync_time(log.progress().sync_time());
         }
     }
 }

@@ -20,6 +20,7 @@ use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
+use super::catch_up::CatchUp;
 use super::error::Unavailable;
 use super::leader_liveness::LeaderLiveness;
 use super::members::LOST;
@@ -116,6 +117,7 @@ pub struct Shard {
     /// Time of the last claim of another node to lead the shard, in milliseconds of `liveness`; 0
     /// if never.
     pub(super) claimed_ms: AtomicU64,
+    pub(super) catch_up: Mutex<CatchUp>,
     /// Sender for requests to remove the replica.
     pub(super) removals: mpsc::Sender<ReplicaRemoval>,
     /// Supported and agreed data versions, which limit the allowed commands.

@@ -15,6 +15,7 @@ use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
+use super::catch_up::CHANGE_EXCHANGES;
 use super::data_directory::DataDirectory;
 use super::error::OpenError;
 use super::fatal_state::FatalState;
@@ -33,6 +34,8 @@ use super::{ClusterListener, Components, Options, blocking, raft, rejection, scr
 /// lead.
 const TRANSFER_DEADLINE: Duration = Duration::from_secs(3);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// Unit in which the commit times of successors are compared.
+const SIMILAR_SPEED: Duration = Duration::from_millis(50);
 /// Time limit for the shards to get a leader during opening; after it, `health` reports the others.
 const LEAD_DEADLINE: Duration = Duration::from_secs(10);
 
@@ -106,8 +109,7 @@ impl Shards {
             opened.close_directory(false).await;
             return Err(problem);
         }
-        // `health` reports shards without a leader.
-        drop(timeout(LEAD_DEADLINE, opened.all_have_leaders()).await);
+        opened.wait_for_leaders().await;
         opened.scrub(unread);
         Ok(opened)
     }
@@ -194,7 +196,9 @@ impl Shards {
         let Some(link) = &self.link else { return };
         link.leave();
         let handed = join_all(self.shards.iter().map(|shard| transfer_leadership(shard, link)));
-        drop(timeout(TRANSFER_DEADLINE, handed).await);
+        // The time suffices for a second successor.
+        let exchanges = link.exchange_time() * CHANGE_EXCHANGES * 2;
+        drop(timeout(TRANSFER_DEADLINE + exchanges, handed).await);
         for shard in self.shards.iter().filter(|shard| !shard.is_alone() && shard.is_leader()) {
             tracing::warn!(shard = shard.id().0, "the leadership of a shard was not transferred");
         }
@@ -215,7 +219,7 @@ impl Shards {
         self.shards.iter()
     }
 
-    /// Returns the reasons why storage does not serve.
+    /// Returns the reasons why storage does not serve. A change of a leader is none: requests wait for it.
     pub fn health(&self) -> Health {
         let stopped = self.scheduler.lock().as_ref().is_some_and(AbortOnDropHandle::is_finished);
         let stopped = stopped.then(|| "the heartbeats have stopped: start the node again".into());
@@ -223,7 +227,8 @@ impl Shards {
             format!("the disk has not finished a write for {} seconds", time.as_secs())
         });
         let problems = self.shards.iter().filter_map(|shard| {
-            shard.problem().or_else(|| self.link.as_ref()?.leader_problem(shard))
+            let problem = shard.problem().or_else(|| self.link.as_ref()?.leader_problem(shard));
+            problem.filter(|_| !shard.was_served_recently()).or_else(|| shard.lag_problem())
         });
         let reasons = stopped.into_iter().chain(disk).chain(problems).collect();
         // Checked last: the failure may have caused the other reasons a moment ago.
@@ -286,6 +291,19 @@ impl Shards {
         drop(link.leader_changes().wait_for(|_| link.leader_of(shard).is_some()).await);
     }
 
+    /// Waits for the leaders of the shards. A node without others waits for as long as its disk works.
+    async fn wait_for_leaders(&self) {
+        let log = self.log.progress();
+        let work = || log.writes() + self.iter().map(|shard| shard.next_index()).sum::<u64>();
+        let mut before = work();
+        while timeout(LEAD_DEADLINE, self.all_have_leaders()).await.is_err()
+            && self.iter().all(|shard| shard.is_alone())
+            && (work() != before || log.stalled_for().is_some())
+        {
+            before = work();
+        }
+    }
+
     /// Returns once each shard has a leader, or has stopped.
     async fn all_have_leaders(&self) {
         let settled = join_all(self.shards.iter().map(|shard| async {
@@ -310,7 +328,7 @@ impl Shards {
     }
 }
 
-/// Transfers the leadership of a shard. Tries the most advanced voter first, until this node no
+/// Transfers the leadership of a shard. Tries the best voter first, until this node no
 /// longer leads or there is no other voter.
 async fn transfer_leadership(shard: &Shard, link: &Link) {
     let mut tried = BTreeSet::new();
@@ -319,7 +337,12 @@ async fn transfer_leadership(shard: &Shard, link: &Link) {
         let up: Vec<u64> = others.filter(|id| link.can_take_over(*id)).collect();
         let untried =
             up.iter().filter(|id| shard.has_recent_response(**id) && !tried.contains(*id));
-        match untried.copied().min_by_key(|id| members.lag(*id)) {
+        let rank = |id: &u64| {
+            let time = link.commit_time(*id, &members.voters).unwrap_or(Duration::MAX);
+            let speed = time.as_millis() / SIMILAR_SPEED.as_millis();
+            (!link.has_caught_up(*id, shard), link.probation(*id), speed, members.lag(*id))
+        };
+        match untried.copied().min_by_key(rank) {
             Some(successor) => {
                 tried.insert(successor);
                 if let Err(problem) = shard.transfer_leadership(successor).await {

@@ -25,8 +25,6 @@ use super::tree_loading::{self, StartAttempts, StartFailure};
 
 /// Time limit for a quorum to confirm a read.
 const READ_DEADLINE: Duration = Duration::from_secs(1);
-/// Time limit for a new instance to respond.
-const START_DEADLINE: Duration = Duration::from_secs(30);
 /// Maximum number of reads that wait for a quorum.
 pub const WAITING_READS: usize = 4_096;
 
@@ -70,8 +68,13 @@ impl Start {
             Ok(raft) => raft,
             Err(error) => return Err(self.start_failure(shard, &error)),
         };
-        let stood = timeout(START_DEADLINE, self.elect_or_initialize(shard, &raft)).await;
-        let stood = stood.unwrap_or_else(|_| Err("Raft does not answer".into()));
+        // The disk may take any time. openraft does not answer a request if its core ends meanwhile.
+        let wait = raft.wait(None);
+        let stood = tokio::select! {
+            biased;
+            stood = self.elect_or_initialize(shard, &raft) => stood,
+            _ = wait.metrics(|now| now.running_state.is_err(), "the end") => Err("Raft has ended".into()),
+        };
         if let Err(problem) = stood {
             // The instance ends, even if its shutdown fails.
             drop(raft.shutdown().await);

@@ -50,8 +50,10 @@ use janua_state::capability::cluster::{self, Announce, Node, NodeState, Version}
 use janua_state::capability::tenants::Cluster;
 use janua_state::view::View;
 
-/// Time limit for a node to report the shards that it leads.
-const REPORT_DEADLINE: Duration = Duration::from_millis(700);
+/// Time limit for a connected node to answer a request, in addition to the exchanges with it.
+const CALL_DEADLINE: Duration = Duration::from_secs(4);
+/// Number of exchanges that a request takes at most: TCP, TLS, hello, request and commit, with lost packets.
+const CALL_EXCHANGES: u32 = 12;
 
 /// Function that returns the current time and random bytes, which the layer above provides.
 pub type TimeAndSeed = Arc<dyn Fn() -> (Timestamp, [u8; 32]) + Send + Sync>;
@@ -241,7 +243,7 @@ impl Membership {
             return Some("the node is leaving the cluster".into());
         }
         let problem = || "the node's clock differs from the clocks of a quorum: correct it".into();
-        self.inner.link.clock().is_deviating().then(problem)
+        self.inner.link.clock().is_deviating().then(problem).or_else(|| self.inner.start_problem())
     }
 }
 
@@ -311,17 +313,27 @@ impl Inner {
     }
 
     fn request_rebalance(&self) -> ControlResponse {
+        self.link.end_probations();
         self.rebalances.send_modify(|times| *times += 1);
         ControlResponse::Done
     }
 
-    /// Sends a request to a node, which may be this one.
+    /// Sends a request to a node, which may be this one. The wait ends with the connection to it.
     async fn call(&self, node: u64, message: &ControlRequest) -> Option<ControlResponse> {
         if node == self.me() {
             return matches!(message, ControlRequest::Rebalance).then(|| self.request_rebalance());
         }
         let request = codec::encode(message).ok()?;
-        let answer = self.link.call(node, &request, REPORT_DEADLINE).await.ok()?;
-        codec::decode(&answer).ok()
+        let mut connections = self.link.leader_changes();
+        let lost = async { while self.link.is_up(node) && connections.changed().await.is_ok() {} };
+        tokio::select! {
+            biased;
+            () = lost => None,
+            answer = self.link.call(node, &request, self.call_deadline()) => codec::decode(&answer.ok()?).ok(),
+        }
+    }
+
+    fn call_deadline(&self) -> Duration {
+        CALL_DEADLINE + self.link.exchange_time() * CALL_EXCHANGES
     }
 }

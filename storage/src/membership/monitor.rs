@@ -40,6 +40,8 @@ pub struct Reachability {
     pub last_seen: Option<Timestamp>,
     /// The usual round trip to another node that is reachable.
     pub round_trip: Option<Duration>,
+    /// Time before which leadership does not return to it.
+    pub probation_ends: Option<Timestamp>,
 }
 
 /// A change of the leader of a shard.
@@ -73,6 +75,8 @@ pub(super) struct Observations {
     leaders: BTreeMap<ShardId, (u64, u64)>,
     /// Start of the present loss of each quorum.
     lost_since: BTreeMap<ShardId, Instant>,
+    /// All replicas of this node have caught up once.
+    has_started: bool,
     /// The last elections, oldest first.
     pub elections: VecDeque<Election>,
 }
@@ -90,6 +94,7 @@ pub async fn run(inner: Arc<Inner>) {
     loop {
         connections.mark_unchanged();
         inner.observe();
+        inner.start_problem();
         // A change and a timeout have the same effect.
         drop(timeout(INTERVAL, connections.changed()).await);
     }
@@ -129,6 +134,24 @@ impl Inner {
         view
     }
 
+    /// Reports the replicas that a starting node waits for: all that are placed on it, also those that it
+    /// has yet to receive. After they have caught up once, the engine reports those that fall behind.
+    pub(super) fn start_problem(&self) -> Option<String> {
+        if self.observations.lock().has_started {
+            return None;
+        }
+        let nodes = self.known.borrow().clone().unwrap_or_default();
+        let has_placement =
+            nodes.iter().any(|node| node.id == self.me() && node.state != NodeState::Joining);
+        let is_placed = |shard: &Shard| {
+            placement::place(&nodes, shard.id(), *self.replicas.borrow()).holds(self.me())
+        };
+        let behind = self.shards.iter().filter(|shard| !shard.has_caught_up());
+        let count = behind.filter(|shard| !has_placement || is_placed(shard)).count();
+        self.observations.lock().has_started |= count == 0;
+        (count > 0).then(|| format!("the node is catching up: {count} of its replicas are behind"))
+    }
+
     /// Returns the connections to the nodes that were not removed.
     pub(super) fn observe_nodes(&self, nodes: &[Node]) -> Vec<Reachability> {
         let (now, mut observations) = (self.link.clock().now(), self.observations.lock());
@@ -139,7 +162,8 @@ impl Inner {
             }
             let last_seen = observations.last_seen.get(&node.id).copied();
             let round_trip = self.link.round_trip(node.id).filter(|_| node.id != self.me());
-            Reachability { node: node.clone(), is_reachable, round_trip, last_seen }
+            let probation_ends = self.link.probation(node.id).map(|time| now.after(time));
+            Reachability { node: node.clone(), is_reachable, round_trip, last_seen, probation_ends }
         };
         nodes.iter().filter(|node| node.state != NodeState::Removed).map(observe).collect()
     }
@@ -173,6 +197,9 @@ impl Inner {
             Some(_) => ElectionCause::Failure,
         };
         let from = before.map(|(_, leader)| leader);
+        if cause == ElectionCause::Failure && from == Some(self.me()) && to != self.me() {
+            self.link.record_own_loss();
+        }
         if observations.elections.len() == MAX_ELECTIONS {
             observations.elections.pop_front();
         }

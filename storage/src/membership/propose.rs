@@ -21,10 +21,6 @@ use super::Inner;
 use super::control::{ControlRequest, ControlResponse};
 use crate::replication;
 
-/// Time limit for a proposal, including changes of the leader.
-const DEADLINE: Duration = Duration::from_secs(8);
-/// Time limit for one node to answer.
-const CALL_DEADLINE: Duration = Duration::from_secs(3);
 /// Pause between attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
@@ -62,7 +58,8 @@ impl Inner {
         command: EncodedCommand,
         message: &ControlRequest,
     ) -> Result<Outcome, ProposalError> {
-        let deadline = Instant::now() + DEADLINE;
+        // The time suffices for a change of the leader.
+        let deadline = Instant::now() + self.call_deadline() * 2;
         loop {
             let problem = match self.propose_exclusively(command.clone()).await {
                 Ok(outcome) => return Ok(outcome),
@@ -121,7 +118,7 @@ impl Inner {
         let leader = unavailable.leader().ok_or_else(|| unavailable.to_string())?;
         let text = |problem: &dyn std::fmt::Display| format!("node {leader}: {problem}");
         let request = codec::encode(message).map_err(|error| text(&error))?;
-        let answer = self.link.call(leader, &request, CALL_DEADLINE).await;
+        let answer = self.link.call(leader, &request, self.call_deadline()).await;
         match codec::decode(&answer.map_err(|error| text(&error))?) {
             Ok(ControlResponse::Outcome(outcome)) => Ok(*outcome),
             Ok(ControlResponse::Unavailable(problem) | ControlResponse::Rejected(problem)) => {

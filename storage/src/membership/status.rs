@@ -1,14 +1,14 @@
 //! The status of the cluster, and the load of its nodes. One node collects both from all that it reaches.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::future::join_all;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
-use janua_engine::Members;
+use janua_engine::{Members, Shard};
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
@@ -50,6 +50,10 @@ pub struct NodeReport {
     facts: NodeFacts,
     /// Reason why the node's storage has stopped, in whole or in part.
     stopped: Option<String>,
+    /// Shards whose replicas have caught up.
+    caught_up: Vec<ShardId>,
+    /// Shards that the node leads with a quorum.
+    serves: Vec<ShardId>,
     elections: Vec<Election>,
 }
 
@@ -72,11 +76,11 @@ pub struct Sample {
 /// Verdict about the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Health {
-    /// Every node works.
+    /// Every node works, every shard serves, and every replica has caught up.
     Healthy,
-    /// A node has failed, and every shard has a quorum.
+    /// A node has failed or is behind, or a leader is changing. Every shard has a quorum.
     Degraded,
-    /// A shard has no quorum.
+    /// A shard has no quorum of replicas that have caught up.
     Unavailable,
 }
 
@@ -108,8 +112,21 @@ pub struct ShardStatus {
     pub id: ShardId,
     /// Leader, and the members that it reports; `None` if no node claims to lead.
     pub leader: Option<(u64, Members)>,
+    /// The leader reaches a quorum.
+    pub serves: bool,
+    /// Nodes that work, and whose replicas have caught up. Only these count for any tolerance.
+    pub caught_up: BTreeSet<u64>,
     /// Number of tenants.
     pub tenants: usize,
+}
+
+impl ShardStatus {
+    /// Checks whether a node has a replica that has not caught up with the leader.
+    fn is_behind(&self, node: u64) -> bool {
+        let Some((_, members)) = self.leader.as_ref().filter(|_| self.serves) else { return false };
+        let is_member = members.voters.contains(&node) || members.learners.contains(&node);
+        is_member && !self.caught_up.contains(&node)
+    }
 }
 
 type Reports = BTreeMap<u64, NodeReport>;
@@ -145,8 +162,8 @@ impl Membership {
         let nodes = inner.observe_nodes(&recorded);
         let shards = inner.shard_statuses(&reports)?;
         let works = |id: u64| {
-            (id == inner.me() || nodes.iter().any(|one| one.node.id == id && one.is_reachable))
-                && reports.get(&id).is_none_or(|report| report.stopped.is_none())
+            reports.get(&id).is_some_and(|report| report.stopped.is_none())
+                && shards.iter().all(|shard| shard.serves && !shard.is_behind(id))
         };
         let tolerated = shards.iter().map(|shard| {
             let voters = match &shard.leader {
@@ -156,7 +173,7 @@ impl Membership {
                 }
                 None => inner.voters(inner.shards.shard(shard.id), &recorded),
             };
-            tolerated_failures(&voters, works)
+            tolerated_failures(&voters, |node| shard.caught_up.contains(&node))
         });
         let tolerated = tolerated.min().flatten();
         let health = match tolerated {
@@ -172,7 +189,7 @@ impl Membership {
             replicas: settings.replicas.map_or(inner.options.replicas, usize::from),
             health,
             tolerated_failures: tolerated.unwrap_or_default(),
-            warnings: warnings(&nodes, &reports),
+            warnings: warnings(&nodes, &shards, &reports),
             elections: elections(&reports),
             nodes: nodes.iter().map(|one| (one.clone(), facts(one.node.id))).collect(),
             shards,
@@ -189,7 +206,13 @@ impl Inner {
         self.observe();
         let elections = self.observations.lock().elections.iter().copied().collect();
         let has_stopped = self.shards.iter().any(|shard| shard.leadership().borrow().stopped);
+        let has_stopped = has_stopped || self.link.is_stalled();
+        let shards_that = |holds: fn(&Shard) -> bool| {
+            self.shards.iter().filter(|shard| holds(shard)).map(|shard| shard.id()).collect()
+        };
         NodeReport {
+            caught_up: shards_that(Shard::has_caught_up),
+            serves: shards_that(Shard::serves),
             shards: self.report(),
             facts: self.describe.get().map(|describe| describe()).unwrap_or_default(),
             stopped: has_stopped.then(|| self.shards.health().reasons.join("; ")),
@@ -201,7 +224,7 @@ impl Inner {
         if node == self.me() {
             return (node, self.own_samples());
         }
-        match self.call_if_up(node, &ControlRequest::Samples).await {
+        match self.call(node, &ControlRequest::Samples).await {
             Some(ControlResponse::Samples(samples)) => (node, samples),
             _ => (node, Vec::new()),
         }
@@ -211,14 +234,10 @@ impl Inner {
         if node == self.me() {
             return Some((node, self.node_report()));
         }
-        match self.call_if_up(node, &ControlRequest::Status).await? {
+        match self.call(node, &ControlRequest::Status).await? {
             ControlResponse::Status(report) => Some((node, *report)),
             _ => None,
         }
-    }
-
-    async fn call_if_up(&self, node: u64, request: &ControlRequest) -> Option<ControlResponse> {
-        if self.link.is_up(node) { self.call(node, request).await } else { None }
     }
 
     fn shard_statuses(&self, reports: &Reports) -> Result<Vec<ShardStatus>, StorageError> {
@@ -227,9 +246,18 @@ impl Inner {
         let records = records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?;
         let tenants = View::new(&records, TenantNumber::CLUSTER).tenant_numbers()?;
         let count = self.shards.iter().count() as u16;
+        let caught_up = |id: ShardId| {
+            let working = reports.iter().filter(|(_, report)| report.stopped.is_none());
+            working
+                .filter(|(_, report)| report.caught_up.contains(&id))
+                .map(|(node, _)| *node)
+                .collect()
+        };
         let shards = (0..count).map(ShardId).map(|id| ShardStatus {
             id,
             leader: leader_of(&led, id),
+            serves: reports.values().any(|report| report.serves.contains(&id)),
+            caught_up: caught_up(id),
             tenants: tenants.iter().filter(|number| number.shard(count) == id).count(),
         });
         Ok(shards.collect())
@@ -237,13 +265,18 @@ impl Inner {
 }
 
 /// Collects the problems of the nodes. A problem that all reporting nodes share appears once.
-fn warnings(nodes: &[Reachability], reports: &Reports) -> Vec<String> {
+fn warnings(nodes: &[Reachability], shards: &[ShardStatus], reports: &Reports) -> Vec<String> {
     let mut all = Vec::new();
+    all.extend(list(shards, |shard| !shard.serves).map(|list| format!("no leader serves {list}")));
     for Reachability { node, is_reachable, .. } in nodes {
         if !is_reachable {
             all.push(format!("{} is unreachable", node.name));
+        } else if !reports.contains_key(&node.id) {
+            all.push(format!("{} does not report its status", node.name));
         }
         let Some(report) = reports.get(&node.id) else { continue };
+        let behind = list(shards, |shard| shard.is_behind(node.id));
+        all.extend(behind.map(|list| format!("{} is behind in {list}", node.name)));
         all.extend(report.stopped.iter().map(|reason| format!("{}: {reason}", node.name)));
         for warning in &report.facts.warnings {
             if !reports.values().all(|other| other.facts.warnings.contains(warning)) {
@@ -257,6 +290,14 @@ fn warnings(nodes: &[Reachability], reports: &Reports) -> Vec<String> {
         all.push("the nodes run different versions of the program".into());
     }
     all
+}
+
+/// Names the shards that meet a condition, if there are any.
+fn list(shards: &[ShardStatus], holds: impl Fn(&ShardStatus) -> bool) -> Option<String> {
+    let found = shards.iter().filter(|shard| holds(shard));
+    let ids: Vec<_> = found.map(|shard| shard.id.to_string()).collect();
+    let noun = if ids.len() == 1 { "shard" } else { "shards" };
+    (!ids.is_empty()).then(|| format!("{noun} {}", ids.join(", ")))
 }
 
 /// Merges the observations of the nodes. The former leader has the exact cause of an election, and the first

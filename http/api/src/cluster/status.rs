@@ -45,11 +45,11 @@ pub struct Cluster {
 #[derive(Serialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ClusterHealth {
-    /// Every node works.
+    /// Every node works, every shard serves, and every replica has caught up.
     Healthy,
-    /// A node has failed, and every shard has a quorum.
+    /// A node has failed or is behind, or a leader is changing. Every shard has a quorum.
     Degraded,
-    /// A shard has no quorum.
+    /// A shard has no quorum of replicas that have caught up.
     Unavailable,
 }
 
@@ -107,6 +107,10 @@ pub struct ClusterNode {
     last_seen_at: Option<Timestamp>,
     /// Round trips to the other nodes that it reaches; empty if the node does not respond.
     round_trips: Vec<ClusterRoundTrip>,
+    /// Time before which leadership does not return to a node that was lost.
+    #[serde(serialize_with = "serialize::optional_as_text")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    probation_ends_at: Option<Timestamp>,
     #[schema(example = "0.1.0")]
     program_version: String,
     /// Start of the process. This field and the following ones are null if the node does not respond.
@@ -195,6 +199,8 @@ pub struct ClusterReplica {
     /// Number of log entries that the replica lags behind.
     #[schema(example = 0)]
     lag_entries: u64,
+    /// True if the replica follows its leader closely. Only then it counts for `toleratedFailures`.
+    caught_up: bool,
 }
 
 /// Role of a replica.
@@ -235,6 +241,7 @@ impl Cluster {
                 reachable: connection.is_reachable,
                 last_seen_at: connection.last_seen,
                 round_trips: round_trips.collect(),
+                probation_ends_at: connection.probation_ends,
                 program_version: format!("{major}.{minor}.{patch}"),
                 started_at: facts.started,
                 disk_bytes: facts.disk_bytes,
@@ -284,6 +291,7 @@ impl ClusterShard {
                     role: role(*node, &members.established_voters),
                     matched_index,
                     lag_entries: members.last.saturating_sub(matched_index),
+                    caught_up: status.caught_up.contains(node),
                 }
             })
         });

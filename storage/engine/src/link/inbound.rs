@@ -59,8 +59,8 @@ async fn read_all(
                 Read::Understood(Outgoing::Ping { leaving, leads, writes }) => {
                     link.record_leaders(from, leaving, &leads);
                     link.seen.record_writes(from, run, writes);
-                    let time = link.clock().system_time();
-                    answers.send(Incoming::Pong { time }).await.map_err(gone)?;
+                    let (time, condition) = (link.clock().system_time(), link.condition());
+                    answers.send(Incoming::Pong { time, condition }).await.map_err(gone)?;
                 }
                 Read::Understood(Outgoing::Request { id, request: Request::Transfer(_), .. })
                     if !link.may_lead() =>

@@ -15,14 +15,20 @@ use crate::shard::Shard;
 impl Link {
     /// Checks whether the clock and the disk of this node allow it to lead groups of several nodes.
     pub fn may_lead(&self) -> bool {
-        self.clock.is_confirmed()
-            && !self.clock.is_deviating()
-            && !self.is_stalled.load(Ordering::Relaxed)
+        self.clock.is_confirmed() && !self.clock.is_deviating() && !self.is_stalled()
+    }
+
+    /// Checks whether the log of this node waits for its disk.
+    pub fn is_stalled(&self) -> bool {
+        self.is_stalled.load(Ordering::Relaxed)
     }
 
     /// Sets whether the log of this node waits for its disk.
     pub fn set_stalled(&self, stalled: bool) {
         if self.is_stalled.swap(stalled, Ordering::Relaxed) != stalled {
+            if !stalled {
+                self.record_own_loss();
+            }
             self.changed();
         }
     }

@@ -5,6 +5,7 @@
 //! Links identify nodes by number. Membership is defined by the records, not here.
 
 mod accept;
+mod condition;
 mod connect;
 mod discovery;
 mod hello;
@@ -12,6 +13,7 @@ mod identity;
 mod inbound;
 mod leaders;
 mod peer;
+mod probation;
 mod processes;
 mod refusal;
 mod revocation;
@@ -105,6 +107,7 @@ pub struct Link {
     is_leaving: AtomicBool,
     /// The log of this node waits for its disk.
     is_stalled: AtomicBool,
+    conditions: Mutex<condition::Conditions>,
     seen: Arc<SeenProcesses>,
     /// Nodes that were removed from the cluster.
     removed: watch::Sender<BTreeSet<u64>>,
@@ -153,6 +156,7 @@ impl Link {
             leaving: RwLock::default(),
             is_leaving: AtomicBool::new(false),
             is_stalled: AtomicBool::new(false),
+            conditions: Mutex::default(),
             seen: Arc::default(),
             removed: watch::Sender::default(),
             writes: OnceLock::new(),

@@ -260,6 +260,7 @@ impl Connector {
     }
 
     fn set_up(&self, up: bool) {
+        self.link.record_connection(self.peer.node, up);
         if self.peer.up.send_replace(up) && !up {
             *self.peer.lost.lock() = Some(Instant::now());
         }
@@ -361,7 +362,8 @@ impl Connector {
                     (id, answer)
                 }
                 Read::Unknown(Some(id)) => (id, Err("the response cannot be decoded".into())),
-                Read::Understood(Incoming::Pong { time }) => {
+                Read::Understood(Incoming::Pong { time, condition }) => {
+                    self.link.record_condition(node, *condition);
                     self.link.compare_clocks(node, time);
                     continue;
                 }

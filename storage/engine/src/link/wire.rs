@@ -16,6 +16,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
+use super::condition::Condition;
 use super::refusal::Refusal;
 use crate::raft::{SnapshotMeta, Types, Vote};
 
@@ -114,6 +115,8 @@ pub enum Incoming {
     Pong {
         /// System clock of the node that answers.
         time: Timestamp,
+        /// Condition of that node.
+        condition: Box<Condition>,
     },
 }
 

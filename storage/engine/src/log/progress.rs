@@ -25,12 +25,17 @@ pub type PeerWrites = Box<dyn Fn() -> Vec<u8> + Send + Sync>;
 /// nodes.
 pub const STALLED: Duration = Duration::from_secs(2);
 
+/// Number of recent writes whose durations are kept.
+const RECENT_WRITES: usize = 8;
+
 /// Progress of the log thread.
 pub struct Progress {
     origin: Instant,
     writes: AtomicU64,
     /// Start of the current write in milliseconds since `origin`; 0 if there is none.
     started_ms: AtomicU64,
+    /// Durations of the recent writes, newest first.
+    durations: Mutex<[Duration; RECENT_WRITES]>,
     peer_writes: OnceLock<PeerWrites>,
     /// Last copy of the other nodes' numbers in the log.
     peer_writes_copy: Mutex<Vec<u8>>,
@@ -43,6 +48,7 @@ impl Progress {
             origin: Instant::now(),
             writes: AtomicU64::new(writes),
             started_ms: AtomicU64::new(0),
+            durations: Mutex::default(),
             peer_writes: OnceLock::new(),
             peer_writes_copy: Mutex::default(),
         }
@@ -80,6 +86,11 @@ impl Progress {
         (started > 0 && running >= STALLED).then_some(running)
     }
 
+    /// Returns the shortest duration of the recent writes. Single slow writes do not change it.
+    pub fn sync_time(&self) -> Duration {
+        self.durations.lock().iter().min().copied().unwrap_or_default()
+    }
+
     /// Counts a write that is on stable storage.
     pub fn count_write(&self) {
         self.writes.fetch_add(1, Ordering::Release);
@@ -96,7 +107,10 @@ impl Progress {
         let written = write();
         self.started_ms.store(0, Ordering::Relaxed);
         if has_content {
-            metrics::histogram!("janua_log_sync_seconds").record(start.elapsed().as_secs_f64());
+            let (duration, mut durations) = (start.elapsed(), self.durations.lock());
+            durations.rotate_right(1);
+            durations[0] = duration;
+            metrics::histogram!("janua_log_sync_seconds").record(duration.as_secs_f64());
         }
         written
     }
