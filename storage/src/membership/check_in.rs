@@ -11,12 +11,15 @@ use janua_engine::link::wire::Hello;
 use janua_engine::link::{
     self, Channel, Identity, IdentityError, ProcessInfo, Refusal, Rejected, Secrets,
 };
+use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::node_identity::{NodeIdentity, hex};
 
 /// Time limit for members to respond, before a node starts without them.
 const RESPONSE: Duration = Duration::from_millis(500);
+/// Further round trips that a distant member receives: TCP, TLS and hello, with a lost packet.
+const ROUND_TRIPS: u32 = 6;
 /// Time for which members may take the last process of this node for alive.
 const LAST_PROCESS: Duration = Duration::from_secs(3);
 /// Pause between two checks.
@@ -72,15 +75,29 @@ struct Response {
     result: io::Result<()>,
 }
 
+/// Waits for the time in which a running member responds. The system of a member that hangs or starts
+/// still accepts connections, which shows the round trip.
+async fn response_time(address: &str) {
+    sleep(RESPONSE).await;
+    let start = Instant::now();
+    if timeout(RESPONSE, TcpStream::connect(address)).await.is_ok() {
+        sleep(start.elapsed() * ROUND_TRIPS).await;
+    }
+}
+
 impl CheckIn<'_> {
     /// Returns the agreed version, if it is newer than this node supports. A node that was offline may
     /// not have it in its own directory.
     pub async fn run(&self, now: Timestamp) -> Result<u16, CheckInError> {
         let node = self.identity.map_or(0, |identity| identity.node);
         let identity = Identity::new(self.secrets, node, now)?;
-        let deadline = Instant::now() + LAST_PROCESS;
+        let start = Instant::now();
         loop {
-            match self.evaluate(self.contact_all(&identity).await) {
+            let round = Instant::now();
+            let responses = self.contact_all(&identity).await;
+            // Distant members notice the end of a process later.
+            let deadline = start + LAST_PROCESS + round.elapsed() * 3;
+            match self.evaluate(responses) {
                 Err(CheckInError::Refused(Refusal::Duplicate { .. }))
                     if Instant::now() < deadline =>
                 {
@@ -123,9 +140,10 @@ impl CheckIn<'_> {
             ..Hello::default()
         };
         let connected = link::connect(identity, address, Channel::Control, hello);
-        let connected = timeout(RESPONSE, connected).await;
-        let connected = connected.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
-        connected.map(drop)
+        tokio::select! {
+            connected = connected => connected.map(drop),
+            () = response_time(address) => Err(io::ErrorKind::TimedOut.into()),
+        }
     }
 
     /// Decides from the responses. An address may have been given to a node of another cluster, so

@@ -18,6 +18,9 @@ use super::lobby::Lobby;
 /// Minimum and maximum pause between rounds through the members.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 
+/// Time limit for a connected member to answer. It exceeds the limit of the member's proposal.
+const RESPONSE: Duration = Duration::from_secs(60);
+
 /// Reasons why a node cannot join.
 #[derive(Debug, thiserror::Error)]
 pub enum JoinError {
@@ -198,7 +201,7 @@ pub(super) async fn send_to_member(
     let (mut stream, theirs) = link::connect(identity, member, Channel::Control, hello).await?;
     let request = codec::encode(message).map_err(io::Error::other)?;
     let round_trip = link::exchange(&mut stream, &request);
-    let answer = tokio::time::timeout(Duration::from_secs(15), round_trip).await;
+    let answer = tokio::time::timeout(RESPONSE, round_trip).await;
     let response = match answer {
         Ok(Ok(answer)) => codec::decode(&answer).map_err(io::Error::other)?,
         // Only a member accepts the connection.

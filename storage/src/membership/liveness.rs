@@ -16,8 +16,8 @@ use tokio::time::timeout;
 
 use super::node_identity::NodeIdentity;
 
-/// Time limit for a live system to accept a connection.
-const REACH: Duration = Duration::from_secs(2);
+/// Time limit for a live system to accept a connection. TCP repeats a lost request twice within it.
+const REACH: Duration = Duration::from_secs(4);
 
 /// Member that responds.
 #[derive(Debug, Clone, PartialEq, Eq)]

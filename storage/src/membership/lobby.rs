@@ -16,7 +16,7 @@ use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::rustls::server::Acceptor;
 
 /// Time limit for one connection.
-const VISIT: Duration = Duration::from_secs(3);
+const VISIT: Duration = Duration::from_secs(10);
 /// Maximum number of concurrent connections.
 const MAX_VISITS: usize = 64;
 /// Pause after a failed accept.

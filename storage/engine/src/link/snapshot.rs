@@ -1,16 +1,20 @@
 //! Transfer of a snapshot to another replica. It has a connection of its own, so it delays no
 //! heartbeat. The receiver installs the snapshot only after it has verified every byte.
+//!
+//! Decision: only silence ends a transfer. The receiver reports that it still works, so link, disk and
+//! installation may take any time.
 
 use std::io;
 use std::ops::ControlFlow;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::ShardId;
 use openraft::alias::SnapshotOf;
 use openraft::raft::SnapshotResponse;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::time::timeout;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::time::{sleep, timeout};
 
 use super::wire::{self, SnapshotHead};
 use super::{Channel, Link, Peer, Stream, authority_of};
@@ -21,10 +25,10 @@ use crate::snapshot::{Received, SnapshotFile};
 
 /// Number of bytes read and written at once.
 const CHUNK: usize = 256 * 1024;
-/// Time limit for one chunk.
-const CHUNK_DEADLINE: Duration = Duration::from_secs(10);
-/// Time limit for the receiver to install the snapshot.
-const INSTALL_DEADLINE: Duration = Duration::from_secs(600);
+/// Time without a byte from the other node after which a transfer fails.
+const SILENCE: Duration = Duration::from_secs(10);
+/// Interval at which the receiver sends `None` instead of its result.
+const KEEP_ALIVE: Duration = Duration::from_secs(1);
 
 type TransferResult = Result<SnapshotResponse<Types>, String>;
 
@@ -50,10 +54,23 @@ pub async fn send(
 }
 
 async fn send_by(
-    mut stream: Stream,
+    stream: Stream,
     head: SnapshotHead,
     snapshot: SnapshotFile,
 ) -> io::Result<SnapshotResponse<Types>> {
+    let (from, to) = tokio::io::split(stream);
+    tokio::select! {
+        biased;
+        result = read_result(from) => result?.map_err(io::Error::other),
+        Err(error) = write_snapshot(to, head, snapshot) => Err(error),
+    }
+}
+
+async fn write_snapshot(
+    mut stream: impl AsyncWrite + Unpin,
+    head: SnapshotHead,
+    snapshot: SnapshotFile,
+) -> io::Result<()> {
     let bytes = head.bytes;
     wire::write(&mut stream, &head).await?;
     let mut at = 0;
@@ -63,26 +80,59 @@ async fn send_by(
         if chunk.is_empty() {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        within(CHUNK_DEADLINE, stream.write_all(&chunk)).await?;
+        stream.write_all(&chunk).await?;
         at += chunk.len() as u64;
     }
-    within(CHUNK_DEADLINE, stream.flush()).await?;
-    let response: TransferResult =
-        within(INSTALL_DEADLINE, wire::read(&mut stream, wire::MAX_CONTROL_FRAME_BYTES)).await?;
-    response.map_err(io::Error::other)
+    stream.flush().await
 }
 
-async fn within<T>(deadline: Duration, work: impl Future<Output = io::Result<T>>) -> io::Result<T> {
-    timeout(deadline, work).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+async fn read_result(mut from: impl AsyncRead + Unpin) -> io::Result<TransferResult> {
+    loop {
+        let message = wire::read(&mut from, wire::MAX_CONTROL_FRAME_BYTES);
+        if let Some(result) = unless_silent(message).await? {
+            return Ok(result);
+        }
+    }
+}
+
+/// Finishes the work of the receiver, and reports meanwhile that it continues.
+async fn keep_alive<T>(to: &mut (impl AsyncWrite + Unpin), work: impl Future<Output = T>) -> T {
+    let mut work = pin!(work);
+    loop {
+        tokio::select! {
+            biased;
+            done = &mut work => return done,
+            () = sleep(KEEP_ALIVE) => {}
+        }
+        // A complete snapshot is also installed if its sender is gone.
+        drop(unless_silent(wire::write(to, &None::<TransferResult>)).await);
+    }
+}
+
+async fn read_chunk(from: &mut (impl AsyncRead + Unpin), length: usize) -> io::Result<Vec<u8>> {
+    let (mut chunk, mut filled) = (vec![0; length], 0);
+    while filled < length {
+        match unless_silent(from.read(&mut chunk[filled..])).await? {
+            0 => return Err(io::ErrorKind::UnexpectedEof.into()),
+            count => filled += count,
+        }
+    }
+    Ok(chunk)
+}
+
+async fn unless_silent<T>(work: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    timeout(SILENCE, work).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
 
 /// Receives a snapshot and installs it.
 pub async fn receive(link: &Arc<Link>, from: u64, mut stream: Stream) -> io::Result<()> {
     let head: SnapshotHead =
-        within(CHUNK_DEADLINE, wire::read(&mut stream, wire::MAX_CONTROL_FRAME_BYTES)).await?;
+        unless_silent(wire::read(&mut stream, wire::MAX_CONTROL_FRAME_BYTES)).await?;
     let shard = link.shard(head.shard).ok_or(io::ErrorKind::NotFound)?;
     let received = shard.core.snapshots.receive(shard.id(), from)?;
-    let response: TransferResult = match take(&shard, &mut stream, &head, &received).await {
+    let (mut input, mut output) = tokio::io::split(stream);
+    let taken = take(&shard, &mut input, &head, &received);
+    let response: TransferResult = match keep_alive(&mut output, taken).await {
         Ok(response) => Ok(response),
         Err(problem) => {
             tracing::warn!(
@@ -96,20 +146,20 @@ pub async fn receive(link: &Arc<Link>, from: u64, mut stream: Stream) -> io::Res
     };
     // An installed snapshot has another name by now.
     drop(received);
-    wire::write(&mut stream, &response).await
+    wire::write(&mut output, &Some(response)).await
 }
 
 async fn take(
     shard: &Arc<Shard>,
-    stream: &mut Stream,
+    stream: &mut (impl AsyncRead + Unpin),
     head: &SnapshotHead,
     received: &Received,
 ) -> Result<SnapshotResponse<Types>, String> {
     let text = |error: io::Error| error.to_string();
     let mut at = 0;
     while at < head.bytes {
-        let mut chunk = vec![0; CHUNK.min((head.bytes - at) as usize)];
-        within(CHUNK_DEADLINE, stream.read_exact(&mut chunk)).await.map_err(text)?;
+        let chunk =
+            read_chunk(stream, CHUNK.min((head.bytes - at) as usize)).await.map_err(text)?;
         let (file, length) = (received.snapshot.clone(), chunk.len() as u64);
         blocking::run(move || file.write_chunk(at, &chunk)).await.flatten().map_err(text)?;
         at += length;
@@ -130,4 +180,27 @@ async fn take(
     let snapshot = SnapshotOf::<Types, SnapshotFile> { meta, snapshot: received.snapshot.clone() };
     let installed = running.raft.install_full_snapshot(head.vote, snapshot).await;
     installed.map_err(|error| error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_silence_ends_a_transfer() {
+        let (mut sender, mut receiver) = tokio::io::duplex(64);
+        let slow_link = async {
+            for byte in 0..8 {
+                sleep(SILENCE / 2).await;
+                sender.write_u8(byte).await.expect("a write");
+            }
+        };
+        tokio::join!(read_chunk(&mut receiver, 8), slow_link).0.expect("a chunk");
+        tokio::select! {
+            () = keep_alive(&mut receiver, sleep(SILENCE * 100)) => {}
+            result = read_result(&mut sender) => panic!("{result:?}"),
+        }
+        read_result(&mut sender).await.expect_err("a silent receiver");
+        read_chunk(&mut receiver, 8).await.expect_err("a silent sender");
+    }
 }

@@ -24,6 +24,7 @@ mod stored;
 mod verify;
 mod visit;
 mod walk;
+mod watchdog;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -8,8 +8,6 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc;
-use std::time::Duration;
 
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
@@ -18,14 +16,9 @@ use parking_lot::Mutex;
 use super::Tree;
 use super::cache::RecordCache;
 use super::cleaner::Cleaner;
+use super::watchdog::{self, Limits};
 use crate::files::private_dir;
 use crate::log::writer::panic_text;
-
-/// Time limit for sled to open, plus an allowance for each GiB. After it the files count as
-/// damaged, and the state is rebuilt, which also takes time.
-const OPEN_TIMEOUT: Duration = Duration::from_secs(4);
-const OPEN_TIMEOUT_PER_GIB: Duration = Duration::from_secs(10);
-const GIB: u64 = 1024 * 1024 * 1024;
 
 /// Size of sled's cache of pages in bytes. Records that are read again are in `RecordCache`, which needs less memory
 /// for each of them.
@@ -184,18 +177,27 @@ fn name(shard: ShardId, generation: u64) -> String {
     format!("shard-{shard}-{generation}")
 }
 
-/// Opens sled on a separate thread, since damaged files make it panic or hang. A thread that hangs
-/// is abandoned, and its directory is renamed.
+/// Opens sled under a watchdog, since damaged files make it panic or hang.
+///
+/// Invariant: an abandoned instance never touches the files of its successor. sled opens files by
+/// path at any time. So its path leads through an empty directory, the fence: `state/fence-0/..`.
+/// In the directory of the successor that name is a file, and the path is invalid.
 fn open_guarded(dir: &Path) -> Result<sled::Db, StorageError> {
-    let timeout = open_timeout(dir);
-    let (sender, opened) = mpsc::channel();
-    let config = sled::Config::new().path(dir).cache_capacity(PAGE_CACHE).flush_every_ms(None);
-    std::thread::Builder::new().name("sled-open".into()).spawn(move || {
-        // The receiver is gone after a timeout.
-        drop(sender.send(guarded(|| config.open())));
-    })?;
-    let timed_out = |_| Err(StorageError::Damaged("sled did not open in time".into()));
-    opened.recv_timeout(timeout).unwrap_or_else(timed_out)
+    let fence = fence(dir, closed_fences(dir));
+    private_dir(&fence)?;
+    let config =
+        sled::Config::new().path(fence.join("..")).cache_capacity(PAGE_CACHE).flush_every_ms(None);
+    let opened = watchdog::run(Limits::for_size(size(dir)), move || guarded(|| config.open()))?;
+    opened.unwrap_or_else(|| Err(StorageError::Damaged("sled hangs while it opens".into())))
+}
+
+fn fence(dir: &Path, number: u32) -> PathBuf {
+    dir.join(format!("fence-{number}"))
+}
+
+/// Returns the number of abandoned databases that had this directory.
+fn closed_fences(dir: &Path) -> u32 {
+    (0..u32::MAX).find(|number| !fence(dir, *number).is_file()).unwrap_or_default()
 }
 
 /// Runs a sled operation, which may panic on damaged files. All errors count as damage, which a
@@ -217,14 +219,14 @@ fn refuses_writes(kind: io::ErrorKind) -> bool {
     matches!(kind, StorageFull | QuotaExceeded | ReadOnlyFilesystem | PermissionDenied)
 }
 
-fn open_timeout(dir: &Path) -> Duration {
+fn size(dir: &Path) -> u64 {
     let mut bytes = 0;
     // Unreadable files are ignored.
     drop(for_each_file(dir, &mut |path| {
         bytes += fs::metadata(path)?.len();
         Ok(())
     }));
-    OPEN_TIMEOUT + OPEN_TIMEOUT_PER_GIB.mul_f64(bytes as f64 / GIB as f64)
+    bytes
 }
 
 /// Calls `work` with every file in a directory, recursively, and then with the directory.
@@ -251,7 +253,7 @@ fn drop_guarded(db: Option<sled::Db>) {
 
 /// Replaces a directory by an empty one, and deletes the old one as far as possible.
 fn abandon(dir: &Path) -> io::Result<()> {
-    let mut number = 0;
+    let (last_fence, mut number) = (closed_fences(dir), 0);
     let aside = loop {
         let aside = dir.with_extension(format!("damaged-{number}"));
         if !aside.exists() {
@@ -264,7 +266,8 @@ fn abandon(dir: &Path) -> io::Result<()> {
         _ => {}
     }
     remove(&aside);
-    private_dir(dir)
+    private_dir(dir)?;
+    (0..=last_fence).try_for_each(|number| File::create(fence(dir, number)).map(drop))
 }
 
 /// Deletes directories that earlier runs could not delete.
@@ -294,12 +297,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_larger_state_has_longer_to_open() {
-        let dir = tempfile::tempdir().expect("a directory");
-        assert!(open_timeout(dir.path()) < Duration::from_secs(5));
-        let file = File::create(dir.path().join("db")).expect("a file");
-        file.set_len(3 * GIB).expect("a sparse file");
-        let timeout = open_timeout(dir.path());
-        assert!((34..35).contains(&timeout.as_secs()), "{timeout:?}");
+    fn an_abandoned_database_cannot_write_into_its_successor() {
+        let parent = tempfile::tempdir().expect("a directory");
+        let dir = parent.path().join("state");
+        let abandoned = open_guarded(&dir).expect("a database");
+        abandon(&dir).expect("an empty directory");
+        let _successor = open_guarded(&dir).expect("a database");
+        // sled stores a large value in a file of its own.
+        drop(abandoned.insert("key", vec![1; 1024 * 1024]));
+        assert_eq!(fs::read_dir(dir.join("blobs")).expect("a directory").count(), 0);
+        std::mem::forget(abandoned);
     }
 }
