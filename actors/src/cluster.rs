@@ -1,6 +1,6 @@
 //! Changes of the cluster by an operator. Each is proposed with its principal, for the audit log.
 
-use janua_state::capability::cluster::{Drain, Maintenance, RecordMaintenance, SetReplicas};
+use janua_state::capability::cluster::{Drain, Maintenance, RecordMaintenance, SetPlacement};
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -12,9 +12,13 @@ impl Runtime {
         self.cluster(context, &Drain { node }).await
     }
 
-    /// Sets the number of replicas of each shard.
-    pub async fn set_replicas(&self, context: &Context, replicas: u8) -> Result<(), RequestError> {
-        self.cluster(context, &SetReplicas { replicas, overwrites: true }).await
+    /// Changes the settings for the placement of shards.
+    pub async fn set_placement(
+        &self,
+        context: &Context,
+        change: &SetPlacement,
+    ) -> Result<(), RequestError> {
+        self.cluster(context, change).await
     }
 
     /// Writes the event of an action that changes no record.

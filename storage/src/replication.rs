@@ -10,7 +10,7 @@ use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use janua_engine::{Change, Logic, Payload, ReadRecord, Shard, Timeline, Unavailable};
-use janua_state::capability::cluster::{self, Node};
+use janua_state::capability::cluster::{self, Node, ShardMap};
 use janua_state::command::{Outcome, Proposal};
 use janua_state::effect::Effect;
 use janua_state::record;
@@ -35,7 +35,9 @@ impl Logic for StateMachine {
 
     fn node_keys(&self, records: &dyn Records) -> Result<Vec<Vec<u8>>, StorageError> {
         let key = |node: &Node| record::key::<Node>(TenantNumber::CLUSTER, node.id);
-        Ok(cluster::nodes(records)?.iter().map(key).collect())
+        let has_map = !cluster::shard_map(records)?.shards.is_empty();
+        let map = has_map.then(|| record::key::<ShardMap>(TenantNumber::CLUSTER, ()));
+        Ok(cluster::nodes(records)?.iter().map(key).chain(map).collect())
     }
 }
 

@@ -24,3 +24,4 @@ mod signing_keys;
 mod slow_links;
 mod watchers;
 mod webhooks;
+mod zones;

@@ -19,7 +19,7 @@ async fn metric(node: &Node, text: &str) -> u64 {
 }
 
 /// Repeats a request until the replica of the node has answered it.
-async fn from_replica(node: &Node, request: impl AsyncFn() -> Response) -> Response {
+pub async fn from_replica(node: &Node, request: impl AsyncFn() -> Response) -> Response {
     wait::until("the replica answers", async || {
         let before = metric(node, READS).await;
         let response = request().await;

@@ -110,6 +110,7 @@ fn node(id: u64, member: &Member) -> Node {
     Node {
         id,
         name: format!("node-{id}"),
+        zone: None,
         http_address: String::new(),
         cluster_address: member.address.clone(),
         state: NodeState::Member,

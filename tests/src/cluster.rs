@@ -9,6 +9,7 @@
 //! ```
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -56,6 +57,13 @@ impl Cluster {
             settings.fold(Node::prepare(), |setup, (key, value)| setup.with(key, value))
         };
         Self::with_setup(count, SHARDS, Box::new(base)).await
+    }
+
+    /// Starts one node for each of these zones.
+    pub async fn in_zones(zones: &'static [&'static str]) -> Self {
+        let next = AtomicUsize::new(0);
+        let base = move || Node::with("node.zone", zones[next.fetch_add(1, Ordering::Relaxed)]);
+        Self::with_setup(zones.len(), SHARDS, Box::new(base)).await
     }
 
     /// Starts a cluster with this basic setup and number of shards.
@@ -227,7 +235,7 @@ impl Cluster {
     pub async fn wait_until_balanced(&self) {
         wait::until("every node has its share", async || {
             let status = self.status().await?;
-            let is_balanced = status.is_balanced(self.shards);
+            let is_balanced = status.is_balanced();
             let is_on_probation = |node: &Value| node["probationEndsAt"].is_string();
             if !is_balanced && Status::list(&status.0["nodes"]).any(is_on_probation) {
                 for Node { api, .. } in &self.nodes {
@@ -259,8 +267,13 @@ impl Cluster {
 
     /// Requests another number of replicas per shard through a node.
     pub async fn set_replicas(&self, number: usize, replicas: u64) -> Response {
+        self.change(number, json!({ "replicas": replicas })).await
+    }
+
+    /// Requests a change of the cluster's settings through a node.
+    pub async fn change(&self, number: usize, settings: Value) -> Response {
         let request = self.node(number).api.request(Method::PATCH, "/admin/cluster");
-        let request = request.bearer_auth(OPERATOR_TOKEN).json(&json!({ "replicas": replicas }));
+        let request = request.bearer_auth(OPERATOR_TOKEN).json(&settings);
         send(request).await.expect("an answer")
     }
 
@@ -345,21 +358,10 @@ impl Status {
     }
 
     /// Returns true if replicas and leaders are balanced over the members.
-    fn is_balanced(&self, shards: u64) -> bool {
-        let members = self.nodes("member");
-        let replicas = self.0["replicas"].as_u64().unwrap_or_default() as usize;
-        let unsettled = self.nodes("joining").len() + self.nodes("draining").len();
-        let copies = members.len().min(replicas);
-        let spread = |shard: u64| {
-            let voters = self.voters_of(shard);
-            // Of two nodes, only the first one votes.
-            let first = if members.len() == 2 { 0 } else { shard as usize % members.len().max(1) };
-            let first = members.iter().nth(first);
-            voters.len() == copies - usize::from(copies > 0 && copies.is_multiple_of(2))
-                && voters.is_subset(&members)
-                && self.leader_of(shard).as_ref() == first
-        };
-        unsettled == 0 && (0..shards).all(spread)
+    fn is_balanced(&self) -> bool {
+        self.0["balanced"] == true
+            && self.nodes("joining").is_empty()
+            && self.nodes("draining").is_empty()
     }
 }
 

@@ -89,12 +89,16 @@ fn cluster(config: &Config, layers: &mut Layers) {
         "cluster.join",
         "must be a list, each a host and a port, such as node-1.internal:7000",
     );
-    let name = is_plain(&config.node.name, b"-_.") && config.node.name.len() <= 64;
-    layers.require(
-        name,
-        "node.name",
-        "must be at most 64 letters, digits, dots, dashes and underscores",
-    );
+    for (key, name) in
+        [("node.name", Some(&config.node.name)), ("node.zone", config.node.zone.as_ref())]
+    {
+        let is_valid = name.is_none_or(|name| is_plain(name, b"-_.") && name.len() <= 64);
+        layers.require(
+            is_valid,
+            key,
+            "must be at most 64 letters, digits, dots, dashes and underscores",
+        );
+    }
     let tenant =
         config.tenancy.default_tenant.as_deref().is_none_or(|id| id.parse::<TenantId>().is_ok());
     layers.require(

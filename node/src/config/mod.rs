@@ -63,6 +63,7 @@ sections! {
     /// Identity of this node.
     node: Node {
         name: String,
+        zone: Option<String>,
         data_dir: PathBuf,
     }
     /// The API's listener and its limits.

@@ -36,6 +36,9 @@ pub fn update_cluster(app: &App, disk: Option<DiskSpace>) {
     if let Ok(membership) = app.membership() {
         let view = membership.local_view();
         let reachable = view.nodes.iter().filter(|node| node.is_reachable).count();
+        let (zones, with_majority) = membership.zone_counts();
+        gauge!("janua_cluster_zones").set(zones as f64);
+        gauge!("janua_cluster_shards_with_zone_majority").set(with_majority as f64);
         gauge!("janua_cluster_nodes").set(view.nodes.len() as f64);
         gauge!("janua_cluster_nodes_reachable").set(reachable as f64);
         gauge!("janua_cluster_shards_without_quorum").set(view.without_quorum.len() as f64);

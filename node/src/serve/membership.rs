@@ -208,6 +208,7 @@ impl ClusterPort {
         let directory = &config.node.data_dir;
         let message = Join {
             name: config.node.name.clone(),
+            zone: config.node.zone.clone(),
             http_address: self.http_address.clone(),
             cluster_address: self.cluster_address.clone(),
             version: membership::version(wiring::supported_version(config)),

@@ -226,6 +226,7 @@ impl Storage {
             if founds { runtime.create_cluster(bootstrap).await.map_err(failed)? } else { None };
         let about = NodeOptions {
             name: config.node.name.clone(),
+            zone: config.node.zone.clone(),
             http_address: self.http_address.to_string(),
             data_dir: directory.clone(),
             identity: self.identity.clone(),

@@ -10,6 +10,7 @@ pub mod lobby;
 mod monitor;
 pub mod node_identity;
 pub mod placement;
+mod planner;
 mod propose;
 mod reconcile;
 pub mod reset;
@@ -19,6 +20,7 @@ pub mod status;
 #[cfg(test)]
 mod tests;
 mod version_agreement;
+mod zones;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
@@ -46,7 +48,7 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_engine::link::{Identity, IdentityError, Link, PROTOCOL, Refusal, Secrets};
 use janua_engine::{Members, Shards};
-use janua_state::capability::cluster::{self, Announce, Node, NodeState, Version};
+use janua_state::capability::cluster::{self, Announce, Node, NodeState, ShardMap, Version};
 use janua_state::capability::tenants::Cluster;
 use janua_state::view::View;
 
@@ -61,6 +63,8 @@ pub type TimeAndSeed = Arc<dyn Fn() -> (Timestamp, [u8; 32]) + Send + Sync>;
 /// Parameters of a node.
 pub struct NodeOptions {
     pub name: String,
+    /// Failure domain.
+    pub zone: Option<String>,
     /// Address for clients.
     pub http_address: String,
     /// Data directory.
@@ -119,8 +123,10 @@ struct Inner {
     /// Counter of requests to transfer leadership to the preferred nodes at once.
     rebalances: watch::Sender<u64>,
     removed: Mutex<bool>,
-    /// Number of replicas of each shard.
-    replicas: watch::Sender<usize>,
+    /// Planned nodes of all shards.
+    shard_map: watch::Sender<ShardMap>,
+    /// Signals possible changes of the cluster-wide settings.
+    settings_changed: Notify,
     /// Lock held while a node joins or a version is agreed on.
     proposal_lock: tokio::sync::Mutex<()>,
     /// Current secrets of the cluster.
@@ -168,7 +174,8 @@ impl Membership {
         let inner = Arc::new(Inner {
             link: link.clone(),
             secrets: Mutex::new(options.secrets.clone()),
-            replicas: watch::Sender::new(options.replicas),
+            shard_map: watch::Sender::default(),
+            settings_changed: Notify::new(),
             proposal_lock: tokio::sync::Mutex::default(),
             options,
             identity: Mutex::new(identity),
@@ -278,6 +285,7 @@ impl Inner {
         Announce {
             id: self.me(),
             name: self.options.name.clone(),
+            zone: self.options.zone.clone(),
             http_address: self.options.http_address.clone(),
             cluster_address: self.link.address().to_owned(),
             version: version(self.shards.data_versions().supported()),

@@ -11,7 +11,9 @@ use janua_state::capability::cluster::{Node, NodeState};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, timeout};
 
-use super::{Inner, Membership, placement};
+use super::placement::Placement;
+use super::zones::Zones;
+use super::{Inner, Membership};
 
 /// Maximum time between two observations.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -85,6 +87,14 @@ impl Membership {
     /// Returns the view of this node at once.
     pub fn local_view(&self) -> LocalView {
         self.inner.observe()
+    }
+
+    /// Returns the number of zones, and of the shards whose majority is in one of them.
+    pub fn zone_counts(&self) -> (usize, usize) {
+        let nodes = self.nodes().unwrap_or_default();
+        let zones = Zones::new(&nodes);
+        let voters = self.inner.shards.iter().map(|shard| self.inner.voters(shard, &nodes));
+        (zones.count(), voters.filter_map(|voters| zones.majority(&voters)).count())
     }
 }
 
@@ -170,7 +180,7 @@ impl Inner {
 
     /// Returns the voters of a shard: those of this node's replica, or else the planned ones.
     pub(super) fn voters(&self, shard: &Shard, nodes: &[Node]) -> Vec<BTreeSet<u64>> {
-        let place = placement::place(nodes, shard.id(), *self.replicas.borrow());
+        let place = Placement::new(&self.shard_map.borrow(), nodes, shard.id());
         let actual = shard.voters();
         // A replica that has left its group no longer learns of changes.
         let is_current =

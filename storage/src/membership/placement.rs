@@ -1,11 +1,15 @@
-//! Placement of shards on nodes. It is a function of the nodes alone, so it needs no agreement. The
-//! leader of a shard moves its own group there, one step at a time.
+//! Steps towards the placement of a shard, which the shard map contains (`planner`). The leader of a
+//! shard moves its own group there, one step at a time.
+
+mod voters;
 
 use std::collections::BTreeSet;
 
 use janua_base::ids::ShardId;
 use janua_engine::Members;
-use janua_state::capability::cluster::{Node, NodeState};
+use janua_state::capability::cluster::{Node, NodeState, ShardMap, ShardPlan};
+
+use super::zones::Zones;
 
 /// Maximum number of missing entries with which a replica may vote and lead.
 const CLOSE: u64 = 512;
@@ -21,6 +25,9 @@ pub struct Placement {
     pub learners: BTreeSet<u64>,
     /// Nodes that may continue to vote while one of the voters is unavailable.
     pub staying: BTreeSet<u64>,
+    /// Members in the leader zones.
+    in_leader_zones: BTreeSet<u64>,
+    zones: Zones,
 }
 
 /// Next step of a leader towards the placement.
@@ -54,37 +61,40 @@ pub struct ClusterView<'a> {
 }
 
 impl Placement {
+    /// Returns the placement of a shard. It has no voters before the first map.
+    pub fn new(map: &ShardMap, nodes: &[Node], shard: ShardId) -> Self {
+        let ShardPlan { voters, leader, mut learners } =
+            map.shards.get(usize::from(shard.0)).cloned().unwrap_or_default();
+        if shard.0 == 0 {
+            // Every node replicates the cluster's own records.
+            let present = nodes.iter().filter(|node| node.state != NodeState::Removed);
+            learners = present.map(|node| node.id).filter(|id| !voters.contains(id)).collect();
+        }
+        let members = map.topology.members.keys().copied();
+        let in_leader_zones =
+            members.clone().filter(|id| map.topology.is_in_leader_zone(*id)).collect();
+        Self {
+            voters,
+            leader,
+            learners,
+            staying: members.collect(),
+            in_leader_zones,
+            zones: Zones::new(nodes),
+        }
+    }
+
+    /// Checks whether a group with this leader needs no further step.
+    pub fn is_reached(&self, leader: u64, members: &Members) -> bool {
+        self.leader == Some(leader)
+            && members.voters == self.voters
+            && members.established_voters == self.voters
+            && members.learners == self.learners
+    }
+
     /// Checks whether a node has a replica.
     pub fn holds(&self, node: u64) -> bool {
         self.voters.contains(&node) || self.learners.contains(&node)
     }
-}
-
-/// Returns the placement of a shard: the wanted number of nodes, or all if there are fewer. Each
-/// shard starts at another node. A node that has not connected with its id yet gets no voter.
-///
-/// Decision: the number of voters is odd. One more would tolerate no further failure, and a group of
-/// two stops when either node fails. Of two nodes the older one votes in every shard, so that the
-/// other one can be thrown away. It has a copy of all data.
-pub fn place(nodes: &[Node], shard: ShardId, replicas: usize) -> Placement {
-    let in_state = |state: NodeState| move |node: &&Node| node.state == state;
-    let members = nodes.iter().filter(in_state(NodeState::Member));
-    let mut staying: Vec<u64> = members.map(|node| node.id).collect();
-    staying.sort_unstable();
-    let count = staying.len();
-    let first = if count == 2 { 0 } else { usize::from(shard.0) };
-    let nth = |number: usize| staying[(first + number) % count];
-    let copies = replicas.min(count);
-    let votes = if copies.is_multiple_of(2) { copies.saturating_sub(1) } else { copies };
-    let voters: BTreeSet<u64> = (0..votes).map(nth).collect();
-    let present = nodes.iter().filter(|node| node.state != NodeState::Removed);
-    let learners = match shard.0 {
-        // Every node replicates the cluster's own records.
-        0 => present.map(|node| node.id).filter(|id| !voters.contains(id)).collect(),
-        _ => (votes..copies).map(nth).collect(),
-    };
-    let leader = (count > 0).then(|| nth(0));
-    Placement { leader, voters, learners, staying: staying.into_iter().collect() }
 }
 
 /// Returns the next step of the leader `me` of a group. An unavailable node delays only its own
@@ -111,12 +121,15 @@ pub fn next(me: u64, members: &Members, place: &Placement, view: &ClusterView<'_
     if let Some(new) = missing.iter().find(|id| (view.responds)(**id)) {
         return Step::AddLearner(*new);
     }
-    let voters = voters(me, members, place, view);
-    if members.voters != voters {
-        let is_safe = is_safe(me, members, &voters, view);
-        return if is_safe { Step::SetVoters(voters) } else { Step::Wait };
+    if let Some(voters) = voters::next(me, members, place, view) {
+        return Step::SetVoters(voters);
     }
-    if view.must_not_lead || !place.voters.contains(&me) {
+    // A leader that stays in the cluster continues until a node can take its vote.
+    let mut new_voters = place.voters.difference(&members.voters).peekable();
+    let is_replaceable =
+        new_voters.peek().is_none() || new_voters.any(|id| is_ready(*id, members, view));
+    let gives_way = !place.voters.contains(&me) && (is_replaceable || !place.staying.contains(&me));
+    if view.must_not_lead || gives_way {
         let successors = place.leader.iter().chain(&place.voters);
         // A draining leader accepts any node that stays.
         let others = if place.staying.contains(&me) { None } else { Some(&place.staying) };
@@ -130,7 +143,15 @@ pub fn next(me: u64, members: &Members, place: &Placement, view: &ClusterView<'_
     if !extra.is_empty() {
         return Step::RemoveLearners(extra);
     }
-    let settled = missing.is_empty() && voters == place.voters;
+    // Any voter in a leader zone is a better leader than one outside, also while other nodes are down.
+    if view.is_stable && !place.in_leader_zones.contains(&me) {
+        let is_near = |id: &&u64| place.in_leader_zones.contains(id) && members.voters.contains(id);
+        let mut successors = place.leader.iter().chain(&place.voters).filter(is_near);
+        if let Some(successor) = successors.find(|id| may_lead(id)) {
+            return Step::TransferLeadership(*successor);
+        }
+    }
+    let settled = missing.is_empty() && members.voters == place.voters;
     match place.leader.filter(|leader| *leader != me) {
         None if settled => Step::Settled,
         Some(leader)
@@ -145,49 +166,24 @@ pub fn next(me: u64, members: &Members, place: &Placement, view: &ClusterView<'_
     }
 }
 
-/// Returns the voters for now. They are the placed nodes that respond and have caught up, and
-/// current voters in place of the missing ones. The leader is always among them, since it does not
-/// remove itself.
-fn voters(me: u64, members: &Members, place: &Placement, view: &ClusterView<'_>) -> BTreeSet<u64> {
-    let is_ready =
-        |id: &u64| members.voters.contains(id) || (view.responds)(*id) && members.lag(*id) <= CLOSE;
-    let mut voters: BTreeSet<u64> = place.voters.iter().copied().filter(is_ready).collect();
-    let lacking = place.voters.len() - voters.len();
-    let others = members.voters.intersection(&place.staying).filter(|id| !voters.contains(id));
-    let others: Vec<u64> = others.copied().take(lacking).collect();
-    voters.extend(others);
-    voters.insert(me);
-    // A group does not grow to an even number of voters while another new one is missing.
-    let grows = members.voters.len() % 2 == 1 && members.voters.is_subset(&voters);
-    if voters.len().is_multiple_of(2) && grows && voters.len() < place.voters.len() {
-        members.voters.clone()
-    } else {
-        voters
-    }
-}
-
-/// Checks whether a change of the voters can finish: it needs a quorum of both the present and the
-/// new ones.
-fn is_safe(me: u64, members: &Members, voters: &BTreeSet<u64>, view: &ClusterView<'_>) -> bool {
-    let has_quorum = |voters: &BTreeSet<u64>, responds: &dyn Fn(u64) -> bool| {
-        2 * voters.iter().filter(|id| **id == me || responds(**id)).count() > voters.len()
-    };
-    has_quorum(&members.voters, view.has_responded) && has_quorum(voters, view.responds)
+/// Checks whether another node responds and has caught up.
+fn is_ready(node: u64, members: &Members, view: &ClusterView<'_>) -> bool {
+    (view.responds)(node) && members.lag(node) <= CLOSE
 }
 
 #[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-
+pub(super) mod tests {
     use janua_base::timestamp::Timestamp;
-    use janua_state::capability::cluster::Version;
+    use janua_state::capability::cluster::{PlacementSettings, Topology, Version};
 
     use super::*;
+    use crate::membership::planner::plan;
 
-    fn node(id: u64, state: NodeState) -> Node {
+    pub fn node(id: u64, state: NodeState) -> Node {
         Node {
             id,
             name: format!("node-{id}"),
+            zone: None,
             http_address: String::new(),
             cluster_address: String::new(),
             state,
@@ -207,13 +203,13 @@ mod tests {
     }
 
     /// Creates a view in which all responding nodes can lead and leadership is stable.
-    fn all_there(responds: &dyn Fn(u64) -> bool) -> ClusterView<'_> {
+    pub fn all_there(responds: &dyn Fn(u64) -> bool) -> ClusterView<'_> {
         let (has_responded, can_lead) = (responds, responds);
         ClusterView { responds, has_responded, can_lead, is_stable: true, must_not_lead: false }
     }
 
     /// Creates a group that has caught up.
-    fn group(voters: &[u64], learners: &[u64]) -> Members {
+    pub fn group(voters: &[u64], learners: &[u64]) -> Members {
         Members {
             term: 1,
             voters: set(voters),
@@ -226,19 +222,16 @@ mod tests {
         }
     }
 
-    #[test]
-    fn leaders_and_replicas_are_spread_evenly() {
-        let nodes = nodes(5);
-        let (mut leads, mut holds) = (BTreeMap::new(), BTreeMap::new());
-        for shard in 0..15 {
-            let place = place(&nodes, ShardId(shard), 3);
-            *leads.entry(place.leader.expect("a leader")).or_insert(0) += 1;
-            for voter in &place.voters {
-                *holds.entry(*voter).or_insert(0) += 1;
-            }
-        }
-        assert_eq!(leads.into_values().collect::<Vec<_>>(), [3; 5]);
-        assert_eq!(holds.into_values().collect::<Vec<_>>(), [9; 5]);
+    /// Places a shard on consecutive members, from the one at its own number.
+    fn place(nodes: &[Node], shard: ShardId, replicas: u8) -> Placement {
+        let settings = PlacementSettings { replicas: Some(replicas), ..Default::default() };
+        let topology = Topology::new(nodes, settings);
+        let mut members = topology.members.keys().copied().cycle().skip(shard.0.into());
+        let voters = members.clone().take(replicas.into()).collect();
+        let shards = vec![ShardPlan { voters, leader: members.next(), learners: set(&[]) }];
+        let mut map = plan(&ShardMap { shards, ..Default::default() }, topology, 1);
+        map.shards = vec![map.shards[0].clone(); usize::from(shard.0) + 1];
+        Placement::new(&map, nodes, shard)
     }
 
     #[test]
@@ -330,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leaving_node_does_not_wait_for_absent_nodes() {
+    fn a_leaving_node_waits_for_an_absent_successor_unless_it_has_failed() {
         let mut nodes = nodes(4);
         nodes[0].state = NodeState::Draining;
         let place = place(&nodes, ShardId(1), 3);
@@ -338,6 +331,9 @@ mod tests {
         let without_4 = |id| id != 4;
         let view = all_there(&without_4);
         let step = next(2, &group(&[1, 2, 3], &[]), &place, &view);
+        assert_eq!(step, Step::TransferLeadership(3));
+        assert_eq!(next(3, &group(&[1, 2, 3], &[]), &place, &view), Step::Wait);
+        let step = next(2, &group(&[1, 2, 3], &[]), &place, &all_there(&|id| id == 3));
         assert_eq!(step, Step::SetVoters(set(&[2, 3])));
         let step = next(1, &group(&[1, 2, 3], &[]), &place, &view);
         assert_eq!(step, Step::TransferLeadership(3));

@@ -37,7 +37,7 @@ struct LedGroup {
 /// Runs until it is aborted.
 pub async fn reconcile(inner: Arc<Inner>, shard: Arc<Shard>) {
     let (mut nodes, mut rebalances) = (inner.known.subscribe(), inner.rebalances.subscribe());
-    let mut replicas = inner.replicas.subscribe();
+    let mut shard_map = inner.shard_map.subscribe();
     let (mut leadership, mut leader_changes) = (shard.leadership(), inner.link.leader_changes());
     let mut led = None;
     loop {
@@ -45,14 +45,14 @@ pub async fn reconcile(inner: Arc<Inner>, shard: Arc<Shard>) {
         rebalances.mark_unchanged();
         leadership.mark_unchanged();
         leader_changes.mark_unchanged();
-        replicas.mark_unchanged();
+        shard_map.mark_unchanged();
         let known = nodes.borrow_and_update().clone().unwrap_or_default();
         let wait = inner.reconcile_shard(&shard, &known, &mut led, rebalance_requested).await;
         tokio::select! {
             // The senders live as long as this task.
             _ = nodes.changed() => {}
             _ = leader_changes.changed() => {}
-            _ = replicas.changed() => {}
+            _ = shard_map.changed() => {}
             _ = rebalances.changed() => rebalances.mark_changed(),
             changed = leadership.changed() => if changed.is_err() { return },
             () = sleep(wait) => {}
@@ -69,8 +69,7 @@ impl Inner {
         led: &mut Option<LedGroup>,
         rebalance_requested: bool,
     ) -> Duration {
-        let replicas = *self.replicas.borrow();
-        let place = placement::place(nodes, shard.id(), replicas);
+        let place = Placement::new(&self.shard_map.borrow(), nodes, shard.id());
         let placed = place.voters.is_empty() || place.holds(self.me());
         shard.set_placed_here(placed);
         let Some(members) = shard.members() else {

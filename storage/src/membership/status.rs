@@ -9,11 +9,14 @@ use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_engine::{Members, Shard};
+use janua_state::capability::cluster::{PlacementSettings, Topology};
 use janua_state::view::View;
 use serde::{Deserialize, Serialize};
 
 use super::control::{ControlRequest, ControlResponse, Report};
 use super::monitor::{MAX_ELECTIONS, tolerated_failures};
+use super::placement::Placement;
+use super::zones::{self, Zones};
 use super::{Election, Inner, Membership, Reachability, leader_of};
 
 /// Time that one sample covers.
@@ -47,6 +50,8 @@ pub struct NodeFacts {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct NodeReport {
     shards: Report,
+    /// Nodes and settings in the node's replica of shard 0.
+    topology: Option<Topology>,
     facts: NodeFacts,
     /// Reason why the node's storage has stopped, in whole or in part.
     stopped: Option<String>,
@@ -91,11 +96,15 @@ pub struct Status {
     pub cluster: [u8; 16],
     /// Agreed data version.
     pub agreed: u16,
-    /// Number of replicas of each shard.
-    pub replicas: usize,
+    /// Settings for the placement; they always have a number of replicas.
+    pub placement: PlacementSettings,
+    /// All replicas and leaders are on their planned nodes.
+    pub is_balanced: bool,
     pub health: Health,
     /// Number of further nodes that may fail, whichever they are.
     pub tolerated_failures: usize,
+    /// Number of further zones that may fail, whichever they are.
+    pub tolerated_zone_failures: usize,
     /// Problems that the operator has to correct.
     pub warnings: Vec<String>,
     /// The last elections that running nodes have observed, newest first.
@@ -165,17 +174,21 @@ impl Membership {
             reports.get(&id).is_some_and(|report| report.stopped.is_none())
                 && shards.iter().all(|shard| shard.serves && !shard.is_behind(id))
         };
-        let tolerated = shards.iter().map(|shard| {
-            let voters = match &shard.leader {
-                Some((_, members)) => {
-                    let established = members.established_voters.clone();
-                    std::iter::once(established).chain(members.changing.clone()).collect()
-                }
-                None => inner.voters(inner.shards.shard(shard.id), &recorded),
-            };
-            tolerated_failures(&voters, |node| shard.caught_up.contains(&node))
+        let voters_of = |shard: &ShardStatus| match &shard.leader {
+            Some((_, members)) => {
+                let established = members.established_voters.clone();
+                std::iter::once(established).chain(members.changing.clone()).collect()
+            }
+            None => inner.voters(inner.shards.shard(shard.id), &recorded),
+        };
+        let all_voters: Vec<Vec<_>> = shards.iter().map(voters_of).collect();
+        let zones = Zones::new(&recorded);
+        let tolerated = shards.iter().zip(&all_voters).map(|(shard, voters)| {
+            let counts = |node: u64| shard.caught_up.contains(&node);
+            (tolerated_failures(voters, counts), zones.tolerated_failures(voters, counts))
         });
-        let tolerated = tolerated.min().flatten();
+        let (tolerated, tolerated_zones): (Vec<_>, Vec<_>) = tolerated.unzip();
+        let tolerated = tolerated.into_iter().min().flatten();
         let health = match tolerated {
             None => Health::Unavailable,
             Some(_) if nodes.iter().all(|one| works(one.node.id)) => Health::Healthy,
@@ -183,13 +196,27 @@ impl Membership {
         };
         let facts = |id| reports.get(&id).map(|report| report.facts.clone()).unwrap_or_default();
         let (cluster, settings) = (inner.identity.lock().cluster, inner.cluster_settings()?);
+        // This node's replica may lack a change that the leader of shard 0 has answered.
+        let first_leader = shards.first().and_then(|shard| shard.leader.as_ref());
+        let topology = first_leader.and_then(|(id, _)| reports.get(id)?.topology.clone());
+        let topology = topology.unwrap_or_else(|| Topology::new(&recorded, settings.placement));
+        let is_balanced = topology == settings.shard_map.topology
+            && shards.iter().all(|shard| {
+                let place = Placement::new(&settings.shard_map, &recorded, shard.id);
+                shard.leader.as_ref().is_some_and(|(id, members)| place.is_reached(*id, members))
+            });
+        let mut placement = topology.settings;
+        placement.replicas = placement.replicas.or(u8::try_from(inner.options.replicas).ok());
+        let zone_warnings = zones::warnings(&recorded, &all_voters, &placement.leader_zones);
         Ok(Status {
             cluster,
             agreed: settings.version,
-            replicas: settings.replicas.map_or(inner.options.replicas, usize::from),
+            placement,
+            is_balanced,
             health,
             tolerated_failures: tolerated.unwrap_or_default(),
-            warnings: warnings(&nodes, &shards, &reports),
+            tolerated_zone_failures: tolerated_zones.into_iter().min().unwrap_or_default(),
+            warnings: [warnings(&nodes, &shards, &reports), zone_warnings].concat(),
             elections: elections(&reports),
             nodes: nodes.iter().map(|one| (one.clone(), facts(one.node.id))).collect(),
             shards,
@@ -214,10 +241,15 @@ impl Inner {
             caught_up: shards_that(Shard::has_caught_up),
             serves: shards_that(Shard::serves),
             shards: self.report(),
+            topology: self.topology().ok(),
             facts: self.describe.get().map(|describe| describe()).unwrap_or_default(),
             stopped: has_stopped.then(|| self.shards.health().reasons.join("; ")),
             elections,
         }
+    }
+
+    fn topology(&self) -> Result<Topology, StorageError> {
+        Ok(Topology::new(&self.nodes()?, self.cluster_settings()?.placement))
     }
 
     async fn samples_of(&self, node: u64) -> (u64, Vec<Sample>) {

@@ -102,6 +102,7 @@ impl Member {
             Arc::new(Shards::open(options, components).await.expect("an open data directory"));
         let options = NodeOptions {
             name: format!("node-{}", identity.node),
+            zone: None,
             http_address: String::new(),
             data_dir: directory.path().into(),
             founded: identity.founded,
@@ -133,6 +134,7 @@ impl Member {
         let port = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let message = Join {
             name: name.into(),
+            zone: None,
             http_address: String::new(),
             cluster_address: port.local_addr().expect("an address").to_string(),
             version: version(supported),

@@ -1,5 +1,5 @@
 //! Agreement of the cluster on a data version. The leader of shard 0 proposes the newest version
-//! that every node supports, and the records store it.
+//! that every node supports, and the records store it. It also proposes each new shard map.
 //!
 //! Invariant: a node that does not support the agreed version cannot join, and does not start.
 
@@ -10,23 +10,27 @@ use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::version::{OLDEST, TooOld};
 use janua_engine::Unavailable;
-use janua_state::capability::cluster::{self, AgreeOnVersion, Node, NodeState, SetReplicas};
+use janua_state::capability::cluster::{
+    self, AgreeOnVersion, Node, NodeState, PlacementSettings, SetPlacement, SetShardMap, ShardMap,
+    Topology,
+};
 use janua_state::command::{EncodedCommand, Outcome};
+use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
-use super::Inner;
 use super::run::{NOW_AND_THEN, SOON};
+use super::{Inner, planner};
 
 /// Pause after a failed proposal.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Cluster-wide settings in the records.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterSettings {
     /// Agreed data version.
     pub version: u16,
-    /// Number of replicas of each shard, if it is recorded.
-    pub replicas: Option<u8>,
+    pub placement: PlacementSettings,
+    pub shard_map: ShardMap,
 }
 
 /// Runs until it is aborted.
@@ -40,6 +44,7 @@ pub async fn agree(inner: Arc<Inner>) {
         tokio::select! {
             // The sender lives as long as this task.
             _ = nodes.changed() => {}
+            () = inner.settings_changed.notified() => {}
             changed = leadership.changed() => if changed.is_err() { return },
             () = sleep(wait) => {}
         }
@@ -51,23 +56,30 @@ impl Inner {
     pub(super) fn cluster_settings(&self) -> Result<ClusterSettings, StorageError> {
         let records = self.shards.shard(ShardId(0)).follow();
         let records = records.map_err(|unavailable| StorageError::Io(unavailable.to_string()))?;
-        let (version, replicas) = (cluster::agreed(&records)?, cluster::replicas(&records)?);
-        Ok(ClusterSettings { version, replicas })
+        Ok(ClusterSettings {
+            version: cluster::agreed(&records)?,
+            placement: cluster::placement_settings(&records)?,
+            shard_map: cluster::shard_map(&records)?,
+        })
     }
 
     /// Proposes settings that can be recorded now, and returns the time until the next check.
     async fn propose_settings(&self, nodes: &[Node]) -> Duration {
         let Ok(settings) = self.cluster_settings() else { return SOON };
         let supported = self.supported_by_all(nodes);
+        let topology = Topology::new(nodes, settings.placement);
         let command = if supported > settings.version {
             EncodedCommand::new(&AgreeOnVersion { version: supported })
+        } else if topology.settings.replicas.is_none() {
+            let replicas = u8::try_from(self.options.replicas).ok();
+            EncodedCommand::new(&SetPlacement { replicas, is_initial: true, ..Default::default() })
+        } else if topology != settings.shard_map.topology && !topology.members.is_empty() {
+            let (previous, shards) = (settings.shard_map, self.shards.iter().count());
+            let planned = spawn_blocking(move || planner::plan(&previous, topology, shards));
+            let Ok(map) = planned.await else { return RETRY_DELAY };
+            EncodedCommand::new(&SetShardMap(map))
         } else {
-            match u8::try_from(self.options.replicas) {
-                Ok(replicas) if settings.replicas.is_none() => {
-                    EncodedCommand::new(&SetReplicas { replicas, overwrites: false })
-                }
-                _ => return NOW_AND_THEN,
-            }
+            return NOW_AND_THEN;
         };
         let Ok(command) = command else { return NOW_AND_THEN };
         self.shards.data_versions().record_agreed(settings.version);
@@ -79,11 +91,11 @@ impl Inner {
                 SOON
             }
             Ok(Err(rejection)) => {
-                tracing::debug!(?rejection, "the version of the cluster was not changed");
+                tracing::debug!(?rejection, "the settings of the cluster were not changed");
                 RETRY_DELAY
             }
             Err(unavailable) => {
-                tracing::debug!(%unavailable, "the version of the cluster was not changed");
+                tracing::debug!(%unavailable, "the settings of the cluster were not changed");
                 RETRY_DELAY
             }
         }
@@ -114,10 +126,8 @@ impl Inner {
     pub(super) fn apply_settings(&self) {
         let Ok(settings) = self.cluster_settings() else { return };
         self.shards.data_versions().record_agreed(settings.version);
-        self.replicas.send_if_modified(|replicas| {
-            let wanted = settings.replicas.map_or(self.options.replicas, usize::from);
-            std::mem::replace(replicas, wanted) != wanted
-        });
+        self.shard_map.send_if_modified(|map| std::mem::replace(map, settings.shard_map) != *map);
+        self.settings_changed.notify_one();
         if let Err(error) = self.shards.raise_version(settings.version) {
             tracing::warn!(%error, "the version of the data directory was not stored");
         }

@@ -1,12 +1,12 @@
 //! Cluster management for the operator: nodes, shards, leaders and replicas.
 
 mod monitoring;
+mod placement;
 mod status;
 
 use std::fmt::Display;
 use std::time::Duration;
 
-use garde::Validate;
 use janua_actors::error::RequestError;
 use janua_http::call::Call;
 use janua_http::capability::Capability;
@@ -15,12 +15,10 @@ use janua_http::error::{Code, Detail, Error};
 use janua_http::input::{Empty, Json};
 use janua_http::openapi::Tag;
 use janua_http::output::{Data, Done};
-use janua_state::capability::cluster::{Maintenance, REPLICAS};
+use janua_state::capability::cluster::{Maintenance, SetPlacement};
 use janua_state::command::Rejection;
-use serde::Deserialize;
-use utoipa::ToSchema;
-use utoipa::openapi::schema::{Object, ObjectBuilder, SchemaType, Type};
 
+use self::placement::ChangeClusterRequest;
 use self::status::Cluster;
 
 /// `Retry-After` if the cluster has no leader that can decide.
@@ -45,8 +43,9 @@ fn endpoints() -> Vec<Endpoint> {
             .describes("Get the requests and latencies of each node in the last hour"),
         get("/health/cluster", Access::Service, Limit::Free, monitoring::local_view)
             .describes("The nodes that this node reaches, and the shards without a quorum"),
-        patch("/admin/cluster", Access::Operator, Limit::Api, change)
-            .describes("Set the number of replicas per shard; they are moved in the background"),
+        patch("/admin/cluster", Access::Operator, Limit::Api, change).describes(
+            "Set replicas, leader zones or read replicas; shards move in the background",
+        ),
         delete("/admin/cluster/nodes/{id}", Access::Operator, Limit::Api, remove)
             .describes("Move all replicas away from a node and remove it from the cluster")
             .errors(&[Code::ResourceNotFound, Code::ValidationError]),
@@ -59,28 +58,6 @@ fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
-/// Changes to the cluster.
-#[derive(Deserialize, Validate, ToSchema)]
-pub struct ChangeClusterRequest {
-    /// Target number of replicas for each shard: 1, 3 or 5.
-    #[garde(inner(custom(is_possible)))]
-    #[schema(schema_with = replicas_schema)]
-    replicas: Option<u8>,
-}
-
-fn is_possible(wanted: &u8, _: &()) -> garde::Result {
-    if REPLICAS.contains(wanted) { Ok(()) } else { Err(garde::Error::new("must be 1, 3 or 5")) }
-}
-
-fn replicas_schema() -> Object {
-    ObjectBuilder::new()
-        .schema_type(SchemaType::from_iter([Type::Integer, Type::Null]))
-        .enum_values(Some(REPLICAS))
-        .description(Some("Target number of replicas for each shard"))
-        .examples([3])
-        .build()
-}
-
 async fn show(call: Call, _: Empty) -> Result<Data<Cluster>, Error> {
     let status = call.app.membership()?.status().await.map_err(unavailable)?;
     Ok(Data(Cluster::of(&status, call.app.runtime()?.deliveries_paused_since())))
@@ -90,13 +67,18 @@ async fn change(
     call: Call,
     Json(body): Json<ChangeClusterRequest>,
 ) -> Result<Data<Cluster>, Error> {
-    if let Some(replicas) = body.replicas {
-        call.app.runtime()?.set_replicas(&call.context(), replicas).await?;
+    let change = SetPlacement::from(body);
+    match call.app.runtime()?.set_placement(&call.context(), &change).await {
+        Err(RequestError::Rejected(Rejection::NotFound, _)) => {
+            let problem = "must contain only zones that a node has as its node.zone";
+            return Err(Error::invalid(vec![Detail::new("leaderZones", problem)]));
+        }
+        result => result?,
     }
-    let Data(mut cluster) = show(call, Empty).await?;
-    // This node's replica may not have the change yet.
-    cluster.replicas = body.replicas.map_or(cluster.replicas, usize::from);
-    Ok(Data(cluster))
+    let mut status = call.app.membership()?.status().await.map_err(unavailable)?;
+    // While the leader changes, this node's replica may not have the change yet.
+    status.placement = change.merge(status.placement);
+    Ok(Data(Cluster::of(&status, call.app.runtime()?.deliveries_paused_since())))
 }
 
 async fn remove(call: Call, _: Empty) -> Result<Done, Error> {

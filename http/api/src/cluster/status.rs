@@ -9,7 +9,10 @@ use janua_storage::membership::node_identity::hex;
 use janua_storage::membership::status::{Health, NodeFacts, ShardStatus, Status};
 use janua_storage::membership::{Election, ElectionCause, Reachability};
 use serde::Serialize;
+use serde_json::Value;
 use utoipa::ToSchema;
+
+use super::placement::{read_replicas_json, read_replicas_schema};
 
 /// The cluster.
 #[derive(Serialize, ToSchema)]
@@ -23,11 +26,21 @@ pub struct Cluster {
     /// Target number of replicas for each shard. A cluster with fewer nodes has one replica on
     /// each.
     #[schema(example = 3)]
-    pub(super) replicas: usize,
+    replicas: usize,
+    /// Zones whose nodes lead the shards; empty for all zones.
+    #[schema(example = json!(["eu-west-1a"]))]
+    leader_zones: Vec<String>,
+    #[schema(schema_with = read_replicas_schema)]
+    read_replicas: Value,
+    /// True if all replicas and leaders are on their planned nodes.
+    balanced: bool,
     health: ClusterHealth,
     /// Number of further nodes that may fail, whichever they are.
     #[schema(example = 1)]
     tolerated_failures: usize,
+    /// Number of further zones that may fail. All nodes without a zone count as one zone.
+    #[schema(example = 1)]
+    tolerated_zone_failures: usize,
     /// Problems that the operator has to correct.
     #[schema(example = json!(["node-3 is unreachable"]))]
     warnings: Vec<String>,
@@ -90,6 +103,9 @@ pub struct ClusterNode {
     id: u64,
     #[schema(example = "node-1")]
     name: String,
+    /// Failure domain, from `node.zone`.
+    #[schema(example = "eu-west-1a")]
+    zone: Option<String>,
     #[schema(example = "127.0.0.1:3000")]
     http_address: String,
     #[schema(example = "127.0.0.1:7000")]
@@ -230,6 +246,7 @@ impl Cluster {
             ClusterNode {
                 id: node.id,
                 name: node.name.clone(),
+                zone: node.zone.clone(),
                 http_address: node.http_address.clone(),
                 cluster_address: node.cluster_address.clone(),
                 state: node.state.into(),
@@ -253,13 +270,17 @@ impl Cluster {
         Self {
             cluster_id: hex(&status.cluster),
             agreed_version: status.agreed,
-            replicas: status.replicas,
+            replicas: status.placement.replicas.map_or(1, usize::from),
+            leader_zones: status.placement.leader_zones.clone(),
+            read_replicas: read_replicas_json(status.placement.read_replicas),
+            balanced: status.is_balanced,
             health: match status.health {
                 Health::Healthy => ClusterHealth::Healthy,
                 Health::Degraded => ClusterHealth::Degraded,
                 Health::Unavailable => ClusterHealth::Unavailable,
             },
             tolerated_failures: status.tolerated_failures,
+            tolerated_zone_failures: status.tolerated_zone_failures,
             warnings: status.warnings.clone(),
             deliveries_paused_at,
             elections: status.elections.iter().map(ClusterElection::from).collect(),

@@ -65,6 +65,30 @@ pub enum ClusterCommand {
         #[arg(long)]
         json: bool,
     },
+    /// Set the number of further replicas per shard, which answer session checks and do not vote
+    ReadReplicas {
+        /// A number, or `all` for one on every node
+        #[arg(value_parser = parse_read_replicas)]
+        count: Value,
+        /// The node to contact.
+        #[command(flatten)]
+        remote: Remote,
+        /// Print the response as JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Keep the leaders in these zones, near the clients
+    LeaderZones {
+        /// Names of zones; without any, every zone may lead
+        #[arg(value_delimiter = ',')]
+        zones: Vec<String>,
+        /// The node to contact.
+        #[command(flatten)]
+        remote: Remote,
+        /// Print the response as JSON
+        #[arg(long)]
+        json: bool,
+    },
     /// Allow this node to create a new cluster, once; needed unless cluster.listen is on loopback
     Init {
         /// Sources of the configuration.
@@ -120,9 +144,13 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
         }
         ClusterCommand::Replicas { replicas, remote, json } => {
             let change = json!({ "replicas": replicas.parse::<u8>().unwrap_or_default() });
-            let status = send(remote, Method::PATCH, "/admin/cluster", Some(&change))?;
-            let text = format!("Each shard will have {} replicas\n", status["replicas"]);
-            print_result(*json, &status, &text)
+            change_placement(remote, &change, *json)
+        }
+        ClusterCommand::ReadReplicas { count, remote, json } => {
+            change_placement(remote, &json!({ "readReplicas": count }), *json)
+        }
+        ClusterCommand::LeaderZones { zones, remote, json } => {
+            change_placement(remote, &json!({ "leaderZones": zones }), *json)
         }
         ClusterCommand::Init { settings, json } => founding::run(settings, *json),
         ClusterCommand::Secret { settings, json } => print_secret(settings, *json),
@@ -131,6 +159,35 @@ pub fn run(command: &ClusterCommand) -> Result<(), Failure> {
         }
         ClusterCommand::Recover(command) => recover::run(command),
     }
+}
+
+fn parse_read_replicas(count: &str) -> Result<Value, &'static str> {
+    match count.parse::<u16>() {
+        Ok(number) => Ok(number.into()),
+        Err(_) if count == "all" => Ok(count.into()),
+        Err(_) => Err("must be a number or `all`"),
+    }
+}
+
+fn change_placement(remote: &Remote, change: &Value, json: bool) -> Result<(), Failure> {
+    let status = send(remote, Method::PATCH, "/admin/cluster", Some(change))?;
+    print_result(json, &status, &format!("Each shard will have {}\n", placement(&status)))
+}
+
+/// Describes the settings for the placement.
+fn placement(status: &Value) -> String {
+    let mut parts = vec![format!("{} replicas", text(&status["replicas"]))];
+    match status["readReplicas"].as_u64() {
+        Some(1) => parts.push("1 read replica".into()),
+        Some(count @ 2..) => parts.push(format!("{count} read replicas")),
+        None if status["readReplicas"] == "all" => parts.push("read replicas on all nodes".into()),
+        _ => {}
+    }
+    let zones: Vec<_> = status["leaderZones"].as_array().into_iter().flatten().map(text).collect();
+    if !zones.is_empty() {
+        parts.push(format!("a leader in zone {}", zones.join(" or ")));
+    }
+    parts.join(", ")
 }
 
 /// Prints the status. Without a quorum, it prints the view of the contacted node, which needs none.
@@ -199,10 +256,10 @@ pub fn node_id(remote: &Remote, node: &str) -> Result<u64, Failure> {
 fn table(status: &Value) -> String {
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let head = format!(
-        "cluster {}, version {}, {} replicas\n",
+        "cluster {}, version {}, {}\n",
         text(&status["clusterId"]),
         text(&status["agreedVersion"]),
-        text(&status["replicas"])
+        placement(status)
     );
     let headings = |headings: &[&str]| headings.iter().map(|title| (*title).to_owned()).collect();
     let mut nodes: Vec<Vec<String>> =
@@ -215,6 +272,11 @@ fn table(status: &Value) -> String {
         let shown = [text(&node["id"]), text(&node["name"]), state].into_iter();
         let reached = ["httpAddress", "clusterAddress"].map(|field| text(&node[field]));
         nodes.push(shown.chain([text(version)]).chain(reached).chain([leads.join(" ")]).collect());
+    }
+    let zones: Vec<_> = list(&status["nodes"]).iter().map(|node| node["zone"].clone()).collect();
+    if zones.iter().any(Value::is_string) {
+        let column = std::iter::once("zone".into()).chain(zones.iter().map(text));
+        nodes.iter_mut().zip(column).for_each(|(row, zone)| row.insert(2, zone));
     }
     let mut shards: Vec<Vec<String>> =
         vec![headings(&["shard", "leader", "term", "tenants", "replicas (entries behind)"])];

@@ -13,6 +13,10 @@ pub fn verdict(status: &Value, now: Timestamp) -> String {
     let tolerated = status["toleratedFailures"].as_u64().unwrap_or_default();
     let mut parts = unreachable(status, now);
     parts.push(format!("tolerates {tolerated} failure{}", if tolerated == 1 { "" } else { "s" }));
+    if list(&status["nodes"]).iter().any(|node| node["zone"].is_string()) {
+        let zones = &status["toleratedZoneFailures"];
+        parts.push(format!("tolerates {zones} zone failure{}", if zones == 1 { "" } else { "s" }));
+    }
     let mut text = format!("{health}: {}\n", parts.join("; "));
     let warnings = list(&status["warnings"]).iter().filter_map(Value::as_str);
     for warning in warnings.filter(|warning| !warning.ends_with(" is unreachable")) {

@@ -65,13 +65,21 @@ fn progress(status: &Value, node: u64) -> Option<String> {
         .filter_map(|shard| shard["id"].as_u64())
         .collect();
     let leaderless = shards.iter().filter(|shard| shard["leader"].is_null()).count();
+    let is_absent = |other: &Value| other["id"] != node && other["reachable"] == false;
+    let hint = if list(&status["nodes"]).iter().any(is_absent) {
+        "; if this lasts, start or remove the unreachable nodes"
+    } else {
+        ""
+    };
     Some(match (held.len(), leaderless) {
         (_, 1..) => format!(
             "{leaderless} of {} shards have no leader; if this lasts, start the other nodes",
             shards.len()
         ),
         (0, _) => "all replicas are moved".into(),
-        (count, _) => format!("{count} of {} shards have a replica on the node", shards.len()),
+        (count, _) => {
+            format!("{count} of {} shards have a replica on the node{hint}", shards.len())
+        }
     })
 }
 

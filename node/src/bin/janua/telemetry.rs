@@ -76,6 +76,8 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_backup_age_seconds", "Time since the start of the last complete backup"),
     ("janua_build_info", "Version of the program"),
     ("janua_cluster_nodes", "Nodes of the cluster"),
+    ("janua_cluster_zones", "Zones that have a node"),
+    ("janua_cluster_shards_with_zone_majority", "Shards with a majority of voters in one zone"),
     ("janua_cluster_nodes_reachable", "Nodes that this node reaches, including itself"),
     (
         "janua_cluster_shards_without_quorum",

@@ -6,6 +6,7 @@
 
 mod deliveries;
 mod events;
+mod placement;
 mod settings;
 
 use serde::{Deserialize, Serialize};
@@ -19,8 +20,12 @@ use janua_base::ids::{TenantNumber, UserId};
 use janua_base::records::Records;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
-pub use settings::{AgreeOnVersion, REPLICAS, SetReplicas, agreed, replicas};
-use settings::{AgreedVersion, ReplicaCount};
+pub use placement::{
+    PlacementSettings, REPLICAS, ReadReplicas, SetPlacement, SetShardMap, ShardMap, ShardPlan,
+    Topology, placement_settings, shard_map,
+};
+use settings::AgreedVersion;
+pub use settings::{AgreeOnVersion, agreed};
 
 use super::{Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command, Rejection, Reply};
@@ -36,7 +41,8 @@ pub const CAPABILITY: Capability = Capability {
         CommandType::of::<Drain>(),
         CommandType::of::<Remove>(),
         CommandType::of::<AgreeOnVersion>(),
-        CommandType::of::<SetReplicas>(),
+        CommandType::of::<SetPlacement>(),
+        CommandType::of::<SetShardMap>(),
         CommandType::of::<SetTime>(),
         CommandType::of::<RecordMaintenance>(),
         CommandType::of::<PauseDeliveries>(),
@@ -46,7 +52,8 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<ShardTime>(),
         RecordType::of::<Node>(),
         RecordType::of::<AgreedVersion>(),
-        RecordType::of::<ReplicaCount>(),
+        RecordType::of::<PlacementSettings>(),
+        RecordType::of::<ShardMap>(),
         RecordType::of::<DeliveryPause>(),
     ],
     events: events::ALL,
@@ -87,6 +94,8 @@ pub struct Node {
     pub id: u64,
     /// The display name, unique among the nodes that have not left.
     pub name: String,
+    /// The failure domain.
+    pub zone: Option<String>,
     /// The address for clients.
     pub http_address: String,
     /// The address for other nodes.
@@ -120,6 +129,8 @@ impl Reply for Node {
 pub struct Join {
     /// The display name.
     pub name: String,
+    /// The failure domain.
+    pub zone: Option<String>,
     /// The address for clients.
     pub http_address: String,
     /// The address for other nodes.
@@ -139,6 +150,8 @@ pub struct Announce {
     pub id: u64,
     /// The display name.
     pub name: String,
+    /// The failure domain.
+    pub zone: Option<String>,
     /// The address for clients.
     pub http_address: String,
     /// The address for other nodes.
@@ -171,8 +184,8 @@ impl Announce {
     /// True if the node's record already has these values.
     pub fn matches(&self, node: &Node) -> bool {
         node.state != NodeState::Joining
-            && (self.id, &self.name, &self.http_address)
-                == (node.id, &node.name, &node.http_address)
+            && (self.id, &self.name, &self.zone, &self.http_address)
+                == (node.id, &node.name, &node.zone, &node.http_address)
             && (&self.cluster_address, self.version, self.incarnation)
                 == (&node.cluster_address, node.version, node.incarnation)
     }
@@ -263,6 +276,7 @@ impl Command for Join {
         let node = Node {
             id: nodes.iter().map(|node| node.id).max().unwrap_or(FOUNDER) + 1,
             name: self.name,
+            zone: self.zone,
             http_address: self.http_address,
             cluster_address: self.cluster_address,
             state: NodeState::Joining,
@@ -301,10 +315,11 @@ impl Command for Announce {
             Some(node) => (node.state, node.joined, node.ticket),
             None => (NodeState::Member, context.now, None),
         };
-        let Self { id, name, http_address, cluster_address, version, incarnation } = self;
+        let Self { id, name, zone, http_address, cluster_address, version, incarnation } = self;
         let node = Node {
             id,
             name,
+            zone,
             http_address,
             cluster_address,
             state,

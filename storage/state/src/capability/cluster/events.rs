@@ -15,6 +15,7 @@ pub(super) const ALL: &[EventType] = &[
     NODE_DRAINING,
     NODE_REMOVED,
     REPLICAS_CHANGED,
+    PLACEMENT_CHANGED,
     REBALANCED,
     TIME_SET,
     DELIVERIES_PAUSED,
@@ -44,6 +45,12 @@ pub(super) const NODE_REMOVED: EventType = of_node("cluster.node_removed", "Node
 pub(super) const REPLICAS_CHANGED: EventType =
     of_cluster("cluster.replicas_changed", "Number of replicas changed")
         .with(&[CLUSTER_ID, DetailType::number("replicas", "Number of replicas per shard", 5)]);
+pub(super) const PLACEMENT_CHANGED: EventType =
+    of_cluster("cluster.placement_changed", "Leader zones or read replicas changed").with(&[
+        CLUSTER_ID,
+        DetailType::list("leaderZones", "Zones whose nodes lead", "eu-west-1a"),
+        DetailType::text("readReplicas", "Number of read replicas per shard, or `all`", "all"),
+    ]);
 const REBALANCED: EventType = of_cluster("cluster.rebalanced", "Leaders rebalanced");
 const TIME_SET: EventType = of_cluster("cluster.time_set", "Time of the shards set");
 pub(super) const DELIVERIES_PAUSED: EventType =

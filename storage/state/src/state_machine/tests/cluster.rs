@@ -6,7 +6,8 @@ use crate::capability::backups::{
 };
 use crate::capability::cluster::{
     self, AgreeOnVersion, Announce, DeliveryPause, Drain, Join, Maintenance, Node, PauseDeliveries,
-    RecordMaintenance, Remove, ResumeDeliveries, SetReplicas, Version,
+    ReadReplicas, RecordMaintenance, Remove, ResumeDeliveries, SetPlacement, SetShardMap, ShardMap,
+    Topology, Version,
 };
 
 impl World {
@@ -18,6 +19,7 @@ impl World {
         self.decide(Announce {
             id,
             name: format!("node-{id}"),
+            zone: Some(format!("zone-{id}")),
             http_address: String::new(),
             cluster_address: String::new(),
             version: Version { protocol: 1, data, program: [0, 1, 0] },
@@ -28,6 +30,7 @@ impl World {
     fn join(&mut self, number: u8, data: u16) -> Result<Node, Rejection> {
         self.decide(Join {
             name: format!("node-{number}"),
+            zone: None,
             http_address: String::new(),
             cluster_address: String::new(),
             version: Version { protocol: 1, data, program: [0, 1, 0] },
@@ -41,7 +44,11 @@ impl World {
     }
 
     fn replicate(&mut self, replicas: u8, overwrites: bool) -> Result<(), Rejection> {
-        self.decide(SetReplicas { replicas, overwrites })
+        self.decide(SetPlacement {
+            replicas: Some(replicas),
+            is_initial: !overwrites,
+            ..Default::default()
+        })
     }
 
     fn of_cluster(&self) -> crate::view::View<'_> {
@@ -116,7 +123,8 @@ fn nodes_older_than_the_agreed_version_are_rejected() {
 #[test]
 fn the_configured_number_of_replicas_applies_until_another_is_set() {
     let mut world = World::new();
-    let replicas = |world: &World| cluster::replicas(&world.records).expect("no fault");
+    let replicas =
+        |world: &World| cluster::placement_settings(&world.records).expect("no fault").replicas;
     assert_eq!(replicas(&world), None);
     assert_eq!(world.replicate(3, false), Ok(()));
     assert_eq!(world.replicate(1, false), Ok(()));
@@ -124,6 +132,26 @@ fn the_configured_number_of_replicas_applies_until_another_is_set() {
     assert_eq!(world.replicate(5, true), Ok(()));
     assert_eq!(world.replicate(2, true), Err(Rejection::Stale));
     assert_eq!(replicas(&world), Some(5));
+}
+
+#[test]
+fn a_leader_zone_needs_a_node_and_outdates_a_shard_map() {
+    let mut world = World::new();
+    assert_eq!(world.announce(1, 1), Ok(()));
+    let topology = Topology { members: [(1, Some("zone-1".into()))].into(), ..Default::default() };
+    let map = SetShardMap(ShardMap { topology, shards: Vec::new() });
+    assert_eq!(world.decide(map.clone()), Ok(()));
+    let lead_in = |zone: &str| SetPlacement {
+        leader_zones: Some(vec![zone.into()]),
+        read_replicas: Some(ReadReplicas::All),
+        ..Default::default()
+    };
+    assert_eq!(world.decide(lead_in("zone-2")), Err(Rejection::NotFound));
+    for _repetition in 0..2 {
+        assert_eq!(world.decide(lead_in("zone-1")), Ok(()));
+    }
+    assert_eq!(world.cluster_events("cluster."), ["placement_changed"]);
+    assert_eq!(world.decide(map), Err(Rejection::Stale));
 }
 
 #[test]
