@@ -154,7 +154,7 @@ impl Inner {
         let has_placement =
             nodes.iter().any(|node| node.id == self.me() && node.state != NodeState::Joining);
         let is_placed = |shard: &Shard| {
-            placement::place(&nodes, shard.id(), *self.replicas.borrow()).holds(self.me())
+            Placement::new(&self.shard_map.borrow(), &nodes, shard.id()).holds(self.me())
         };
         let behind = self.shards.iter().filter(|shard| !shard.has_caught_up());
         let count = behind.filter(|shard| !has_placement || is_placed(shard)).count();
