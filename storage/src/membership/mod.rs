@@ -5,6 +5,7 @@ mod admission;
 pub mod check_in;
 pub mod control;
 pub mod join;
+mod leader_choice;
 pub mod liveness;
 pub mod lobby;
 mod monitor;

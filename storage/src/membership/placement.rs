@@ -11,22 +11,19 @@ use janua_state::capability::cluster::{Node, NodeState, ShardMap, ShardPlan};
 
 use super::zones::Zones;
 
-/// Maximum number of missing entries with which a replica may vote and lead.
-const CLOSE: u64 = 512;
-
 /// Placement of a shard.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Placement {
     /// Nodes that vote.
     pub voters: BTreeSet<u64>,
-    /// Preferred leader.
+    /// Preferred leader: the planned one, until `leader_choice` replaces it.
     pub leader: Option<u64>,
     /// Nodes that replicate without a vote.
     pub learners: BTreeSet<u64>,
     /// Nodes that may continue to vote while one of the voters is unavailable.
     pub staying: BTreeSet<u64>,
     /// Members in the leader zones.
-    in_leader_zones: BTreeSet<u64>,
+    pub in_leader_zones: BTreeSet<u64>,
     zones: Zones,
 }
 
@@ -54,10 +51,17 @@ pub struct ClusterView<'a> {
     /// Returns `true` if a node's replica could lead: it runs, and has not recently failed to take
     /// over.
     pub can_lead: &'a dyn Fn(u64) -> bool,
-    /// Leadership has not changed for a while.
-    pub is_stable: bool,
+    /// Returns `true` if a node's replica has caught up.
+    pub has_caught_up: &'a dyn Fn(u64) -> bool,
     /// This node must not lead.
     pub must_not_lead: bool,
+}
+
+impl ClusterView<'_> {
+    /// Checks whether another node could take over now.
+    pub fn may_lead(&self, node: u64) -> bool {
+        (self.responds)(node) && (self.can_lead)(node) && (self.has_caught_up)(node)
+    }
 }
 
 impl Placement {
@@ -107,9 +111,7 @@ pub fn next(me: u64, members: &Members, place: &Placement, view: &ClusterView<'_
     if let Some(next) = &members.changing {
         return Step::SetVoters(next.clone());
     }
-    let may_lead = |id: &u64| {
-        *id != me && (view.responds)(*id) && (view.can_lead)(*id) && members.lag(*id) <= CLOSE
-    };
+    let may_lead = |id: &u64| *id != me && view.may_lead(*id);
     // A change that another leader began has removed this node. It makes no further change.
     if !members.voters.contains(&me) {
         let successor = members.voters.iter().find(|id| may_lead(id));
@@ -143,23 +145,10 @@ pub fn next(me: u64, members: &Members, place: &Placement, view: &ClusterView<'_
     if !extra.is_empty() {
         return Step::RemoveLearners(extra);
     }
-    // Any voter in a leader zone is a better leader than one outside, also while other nodes are down.
-    if view.is_stable && !place.in_leader_zones.contains(&me) {
-        let is_near = |id: &&u64| place.in_leader_zones.contains(id) && members.voters.contains(id);
-        let mut successors = place.leader.iter().chain(&place.voters).filter(is_near);
-        if let Some(successor) = successors.find(|id| may_lead(id)) {
-            return Step::TransferLeadership(*successor);
-        }
-    }
     let settled = missing.is_empty() && members.voters == place.voters;
     match place.leader.filter(|leader| *leader != me) {
         None if settled => Step::Settled,
-        Some(leader)
-            if view.is_stable
-                && members.voters.contains(&leader)
-                && may_lead(&leader)
-                && members.voters.iter().all(|id| (view.responds)(*id)) =>
-        {
+        Some(leader) if members.voters.contains(&leader) && may_lead(&leader) => {
             Step::TransferLeadership(leader)
         }
         _ => Step::Wait,
@@ -168,7 +157,7 @@ pub fn next(me: u64, members: &Members, place: &Placement, view: &ClusterView<'_
 
 /// Checks whether another node responds and has caught up.
 fn is_ready(node: u64, members: &Members, view: &ClusterView<'_>) -> bool {
-    (view.responds)(node) && members.lag(node) <= CLOSE
+    (view.responds)(node) && members.matched.contains_key(&node) && (view.has_caught_up)(node)
 }
 
 #[cfg(test)]
@@ -202,10 +191,16 @@ pub(super) mod tests {
         ids.iter().copied().collect()
     }
 
-    /// Creates a view in which all responding nodes can lead and leadership is stable.
+    /// Creates a view in which all responding nodes can lead.
     pub fn all_there(responds: &dyn Fn(u64) -> bool) -> ClusterView<'_> {
         let (has_responded, can_lead) = (responds, responds);
-        ClusterView { responds, has_responded, can_lead, is_stable: true, must_not_lead: false }
+        ClusterView {
+            responds,
+            has_responded,
+            can_lead,
+            has_caught_up: &|_| true,
+            must_not_lead: false,
+        }
     }
 
     /// Creates a group that has caught up.
@@ -388,7 +383,7 @@ pub(super) mod tests {
     fn a_node_that_must_not_lead_transfers_its_leadership_at_once() {
         let place = place(&nodes(3), ShardId(0), 3);
         assert_eq!(place.leader, Some(1));
-        let view = ClusterView { is_stable: false, must_not_lead: true, ..all_there(&|_| true) };
+        let view = ClusterView { must_not_lead: true, ..all_there(&|_| true) };
         assert_eq!(next(1, &group(&[1, 2, 3], &[]), &place, &view), Step::TransferLeadership(2));
     }
 }

@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use super::Inner;
 use super::control::{ControlRequest, ControlResponse};
+use super::leader_choice::LeaderChoice;
 use super::placement::{self, ClusterView, Placement, Step};
 use super::run::{NOW_AND_THEN, SOON};
 
@@ -20,8 +21,8 @@ use super::run::{NOW_AND_THEN, SOON};
 const NEXT_CHECK: Duration = Duration::from_millis(250);
 /// Interval at which a replica without a placement is checked for its removal.
 const ORPHAN_CHECK_INTERVAL: Duration = Duration::from_secs(2);
-/// Time without a change of the leader before leadership is transferred.
-const CALM: Duration = Duration::from_secs(2);
+/// Interval at which a leader compares itself with the other voters.
+const LEADER_CHECK: Duration = Duration::from_secs(1);
 /// Minimum and maximum pause before another transfer to a node that did not take over; it doubles
 /// each time.
 const BACKOFF: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(8));
@@ -29,7 +30,7 @@ const BACKOFF: (Duration, Duration) = (Duration::from_secs(2), Duration::from_se
 /// State of a group that this node leads.
 struct LedGroup {
     term: u64,
-    since: Instant,
+    choice: LeaderChoice,
     /// Nodes that did not take over, with the pause before the next attempt and its start.
     failed: BTreeMap<u64, (Duration, Instant)>,
 }
@@ -80,23 +81,25 @@ impl Inner {
             self.remove_replica(shard).await;
             return ORPHAN_CHECK_INTERVAL;
         };
-        let new_group =
-            || LedGroup { term: members.term, since: Instant::now(), failed: BTreeMap::new() };
+        let new_group = || LedGroup {
+            term: members.term,
+            choice: LeaderChoice::new(),
+            failed: BTreeMap::new(),
+        };
         let led = led.get_or_insert_with(new_group);
         if led.term != members.term {
             *led = new_group();
         }
-        let is_stable = rebalance_requested || led.since.elapsed() >= CALM;
-        self.step(shard, &members, &place, led, is_stable).await
+        self.step(shard, &members, place, led, rebalance_requested).await
     }
 
     async fn step(
         &self,
         shard: &Shard,
         members: &Members,
-        place: &Placement,
+        mut place: Placement,
         led: &mut LedGroup,
-        is_stable: bool,
+        rebalance_requested: bool,
     ) -> Duration {
         let step = {
             let failed =
@@ -105,12 +108,16 @@ impl Inner {
                 responds: &|node| self.link.can_take_over(node),
                 has_responded: &|node| shard.has_recent_response(node),
                 can_lead: &|node| shard.has_recent_response(node) && !failed(node),
-                is_stable,
+                has_caught_up: &|node| self.link.has_caught_up(node, shard),
                 must_not_lead: !self.link.may_lead(),
             };
-            placement::next(self.me(), members, place, &view)
+            place.leader =
+                led.choice.update(&self.link, shard, members, &place, &view, rebalance_requested);
+            placement::next(self.me(), members, &place, &view)
         };
         match step {
+            Step::Settled if led.choice.has_successor() => return NEXT_CHECK,
+            Step::Settled if members.voters.len() > 1 => return LEADER_CHECK,
             Step::Settled => return NOW_AND_THEN,
             Step::Wait => return NEXT_CHECK,
             _ => {}
@@ -130,8 +137,7 @@ impl Inner {
             }
             tracing::warn!(shard = shard.id().0, %problem, "the members of a shard could not be changed");
             if let Some(successor) = successor {
-                let (wait, _) =
-                    led.failed.get(&successor).copied().unwrap_or((BACKOFF.0 / 2, led.since));
+                let wait = led.failed.get(&successor).map_or(BACKOFF.0 / 2, |(wait, _)| *wait);
                 led.failed.insert(successor, ((wait * 2).min(BACKOFF.1), Instant::now()));
             }
             return NEXT_CHECK;
