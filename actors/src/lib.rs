@@ -21,6 +21,7 @@ pub mod party;
 pub mod phone;
 pub mod pkce;
 pub mod proposal;
+pub mod recent_traces;
 pub mod redirect;
 pub mod replica_reads;
 pub mod routing;

@@ -5,6 +5,7 @@
 
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 use janua_services::fair::{Network, Party};
+use janua_services::trace::{self, TraceContext};
 use janua_state::view::View;
 use tokio::task::JoinHandle;
 
@@ -44,7 +45,7 @@ impl Sender {
 pub(crate) fn spawn<T: Send + 'static>(
     work: impl Future<Output = T> + Send + 'static,
 ) -> JoinHandle<T> {
-    ractor::concurrency::spawn(Sender::current().scope(work))
+    ractor::concurrency::spawn(trace::scope(TraceContext::current(), Sender::current().scope(work)))
 }
 
 impl LocalNode {

@@ -15,6 +15,7 @@ use sha2::{Digest, Sha256};
 
 use crate::context::{ClientIdempotencyKey, Context};
 use crate::error::RequestError;
+use crate::recent_traces::DeliveryCause;
 use crate::runtime::LocalNode;
 use crate::tenant::{LimitKey, Permit, TenantRef};
 
@@ -279,10 +280,12 @@ impl LocalNode {
         context: &Context,
         command: EncodedCommand,
     ) -> Proposal {
+        let (proposed, seed) = (self.clock.now(), self.clock.random());
+        self.recent_traces.record(proposed, DeliveryCause::Proposal(tenant, seed));
         Proposal {
             tenant,
-            proposed: self.clock.now(),
-            seed: self.clock.random(),
+            proposed,
+            seed,
             mail_channel: self.mail.channel(),
             default_self_service: self.default_self_service(),
             account_changes: self.account_changes,

@@ -45,9 +45,16 @@ impl ReturnUrl {
         parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> String {
         let mut url = self.0.clone();
-        url.query_pairs_mut().extend_pairs(parameters);
+        let own = self.0.query().filter(|own| !own.is_empty()).map(|own| format!("{own}&"));
+        url.set_query(Some(&(own.unwrap_or_default() + &query(parameters))));
         url.into()
     }
+}
+
+/// Encodes the parameters of a redirect. Unlike in a form, `~` stays as it is, like every unreserved character.
+pub fn query<'a>(parameters: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
+    let mut form = url::form_urlencoded::Serializer::new(String::new());
+    form.extend_pairs(parameters).finish().replace("%7E", "~")
 }
 
 /// Parses the URL in `field` and checks that the tenant has listed it.

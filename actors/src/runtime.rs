@@ -36,6 +36,7 @@ use crate::extension::Extension;
 use crate::gateway::{Gateway, Links};
 use crate::mail::{self, MailHealth, MailLimits};
 use crate::outbox::OutboxSenderMessage;
+use crate::recent_traces::RecentTraces;
 use crate::replica_reads::ReadBatches;
 use crate::replica_reads::scope::{self, ScopedClock};
 use crate::routing::RemoteTenants;
@@ -81,6 +82,7 @@ pub struct LocalNode {
     pub(crate) extensions: OnceLock<Vec<Arc<dyn Extension>>>,
     /// Notifications of new events.
     pub event_notifier: EventNotifier,
+    pub recent_traces: RecentTraces,
     pub(crate) open_streams: Arc<OpenStreams>,
     pub(crate) session_actors: SessionActors,
     runtime: OnceLock<Weak<Inner>>,
@@ -196,6 +198,7 @@ impl Runtime {
             geoip: GeoIp::new(options.geoip),
             dns: options.dns,
             event_notifier: EventNotifier::default(),
+            recent_traces: RecentTraces::default(),
             open_streams: OpenStreams::new(options.streams, options.streams_per_session),
             session_actors: SessionActors::new(options.session_actors, options.watched_sessions),
             runtime: OnceLock::new(),

@@ -38,7 +38,8 @@ pub(crate) fn redirect(app: &App, endpoint: &Endpoint, request: &RequestHead) ->
         return None;
     }
     public.set_port(opened.port()).ok()?;
-    let target = request.uri.path_and_query()?;
+    // Forms encode this unreserved character, which can triple the length of `state`.
+    let target = request.uri.path_and_query()?.as_str().replace("%7E", "~");
     let location = format!("{}{target}", public.as_str().trim_end_matches('/'));
     let mut response = Response::default();
     *response.status_mut() = StatusCode::TEMPORARY_REDIRECT;

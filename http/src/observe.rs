@@ -7,6 +7,8 @@ use std::time::Duration;
 use http::{HeaderValue, Method, StatusCode};
 use metrics::{Counter, Gauge, Histogram, Label};
 
+use crate::request_span::RequestSpan;
+
 /// Statuses whose counters are cached for each route. Other counters are looked up for every
 /// request.
 const STATUSES: [u16; 18] =
@@ -66,12 +68,13 @@ pub struct Finished<'a> {
     /// The duration of the request.
     pub duration: Duration,
     pub request_id: &'a HeaderValue,
+    pub span: Option<&'a RequestSpan>,
     /// The node that produced the response.
     pub node: &'a str,
 }
 
-/// Counts a request and writes its log line: errors at level `info`, the rest at `debug`. Failed
-/// health checks are expected while a node starts, and are repeated every few seconds.
+/// Counts a request and writes its log line: errors and sampled traces at level `info`, the rest at `debug`.
+/// Failed health checks are expected while a node starts, and are repeated every few seconds.
 pub fn record(finished: &Finished<'_>) {
     let metrics = finished.route.unwrap_or(&UNMATCHED);
     metrics.record(finished.status, finished.duration);
@@ -80,10 +83,12 @@ pub fn record(finished: &Finished<'_>) {
     let duration_ms = finished.duration.as_micros() as f64 / 1000.0;
     let request_id = finished.request_id.to_str().unwrap_or_default();
     let (route, node) = (metrics.route, finished.node);
-    if status >= 400 && !route.starts_with("/health/") {
-        tracing::info!(method, route, status, duration_ms, request_id, node, "request");
+    let trace_id = finished.span.map(RequestSpan::trace_id);
+    let is_sampled = finished.span.is_some_and(|span| span.is_sampled_by_caller);
+    if is_sampled || status >= 400 && !route.starts_with("/health/") {
+        tracing::info!(method, route, status, duration_ms, request_id, trace_id, node, "request");
     } else {
-        tracing::debug!(method, route, status, duration_ms, request_id, node, "request");
+        tracing::debug!(method, route, status, duration_ms, request_id, trace_id, node, "request");
     }
 }
 

@@ -15,6 +15,7 @@ use http::header::CONNECTION;
 use http::{HeaderValue, Method, Request, Version};
 use hyper::body::Body;
 use janua_base::ids::TenantNumber;
+use janua_services::trace::{self, TraceContext};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
@@ -35,9 +36,10 @@ use crate::lines::Chunks;
 use crate::observe::{Finished, InFlightGuard};
 use crate::output::Response;
 use crate::request_head::RequestHead;
+use crate::request_span::RequestSpan;
 use crate::{
     access, client_address, cors, event_stream, fetch_destination, head_checks, idempotency,
-    loopback, observe, request_id, response_headers, session_stream,
+    long_redirect, loopback, observe, request_id, response_headers, session_stream,
 };
 
 /// Returns the response to a request from `peer` on a listener.
@@ -70,6 +72,7 @@ where
     {
         app.report_untrusted_proxy(peer);
     }
+    let span = RequestSpan::start(endpoint, &mut head.headers);
     let mut request = RequestHead {
         listener,
         client: client_address::client(peer, &head.headers, &app.settings.trusted_proxies),
@@ -107,8 +110,12 @@ where
         status: response.status(),
         duration: started.elapsed(),
         request_id: &request.request_id,
+        span: span.as_ref(),
         node: &app.settings.node_name,
     });
+    if let Some(span) = span {
+        span.end(response.status());
+    }
     if request.method == Method::HEAD { response_headers::without_body(response) } else { response }
 }
 
@@ -122,7 +129,10 @@ pub(crate) async fn attempt<'a, B: Stream>(
 ) -> Result<Response, RetryReason> {
     (context.tenant, context.named, context.handled) = Default::default();
     // Pinned here, because each wrapper would otherwise contain a copy of the large future.
-    let answered = guard(app, deadline, pin!(handle(app, request, body, context))).await;
+    let answered = {
+        let handling = pin!(handle(app, request, body, context));
+        guard(app, deadline, trace::scope(TraceContext::of(&request.headers), handling)).await
+    };
     let mut response = match context.limit_failed_revocation(answered) {
         Ok(response) => response,
         Err(error) => match error.retry_reason() {
@@ -357,4 +367,5 @@ fn finish(app: &App, request: &RequestHead, response: &mut Response) {
     headers.insert(request_id::HEADER, request.request_id.clone());
     response_headers::secure(headers, app.https);
     cors::vary(headers);
+    long_redirect::shorten(&app.settings.public_url, response);
 }

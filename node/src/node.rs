@@ -117,6 +117,11 @@ impl Node {
         self.addresses.1
     }
 
+    /// Returns the reasons for which `/health/ready` answers 503; none if the node is ready.
+    pub fn unready(&self) -> Vec<String> {
+        self.app.upgrade().map_or_else(|| vec!["the node has stopped".into()], |app| app.unready())
+    }
+
     /// Reads the configuration files again, and applies `cluster.secret` and `cluster.previous_secret`.
     ///
     /// # Errors

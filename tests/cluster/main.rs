@@ -22,6 +22,8 @@ mod scaling;
 mod scheduled_backups;
 mod signing_keys;
 mod slow_links;
+mod traces;
 mod watchers;
+mod webhook_backlog;
 mod webhooks;
 mod zones;

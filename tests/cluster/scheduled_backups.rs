@@ -10,7 +10,9 @@ use std::time::Duration;
 use futures::{StreamExt, stream};
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
-use janua_services::backup_store::{BackupName, BackupStore, Bucket, BucketSettings};
+use janua_services::backup_store::{
+    BackupName, BackupStore, Bucket, BucketCredentials, BucketSettings,
+};
 use janua_tests::cluster::{Cluster, OPERATOR_TOKEN, free_address};
 use janua_tests::node::{answer, client};
 use janua_tests::process::{Lines, Process};
@@ -29,8 +31,11 @@ fn store(server: &SeaweedFs, secret: &str) -> BackupStore {
         endpoint: Some(server.endpoint.clone()),
         region: "us-east-1".into(),
         prefix: "janua".into(),
-        access_key_id: KEY_ID.into(),
-        secret_access_key: Secret::given(secret),
+        credentials: BucketCredentials::AccessKey {
+            id: KEY_ID.into(),
+            secret: Secret::given(secret),
+            session_token: None,
+        },
         trust: None,
         part_bytes: PART_BYTES,
         timeout: Duration::from_secs(60),

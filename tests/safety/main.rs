@@ -1,6 +1,7 @@
 //! Guarantees under failures and attacks, one file each.
 
 mod backup;
+mod bucket_credentials;
 mod damage;
 mod descriptors;
 mod disk;
@@ -13,4 +14,5 @@ mod operators;
 mod revocation;
 mod secrets;
 mod startup;
+mod systemd;
 mod unwritable_outputs;

@@ -34,6 +34,12 @@ impl Response {
         Ok(Self { status, headers, text, body })
     }
 
+    /// Returns the size of the head in HTTP/1.1, with the longest status line and `Connection`.
+    pub fn head_bytes(&self) -> usize {
+        let lines = self.headers.iter().map(|(name, value)| name.as_str().len() + value.len() + 4);
+        "HTTP/1.1 307 Temporary Redirect\r\nconnection: close\r\n\r\n".len() + lines.sum::<usize>()
+    }
+
     /// Returns a header, or an empty text if it is missing.
     pub fn header(&self, name: &str) -> &str {
         self.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()

@@ -83,6 +83,13 @@ impl Visitor {
     /// Sends a request, and stores its page and cookies.
     pub async fn receive(&mut self, request: reqwest::RequestBuilder) {
         self.page = answer(request).await;
+        // The buffer of nginx. Only the reserved characters of a client's `state` may exceed it.
+        let target = [self.page.header("location"), self.page.header("refresh")].concat();
+        let state = target
+            .split(['?', '&'])
+            .find(|pair| pair.starts_with("state=") && target.contains("iss="));
+        let escapes = state.unwrap_or_default().replace("%7E", "").matches('%').count();
+        assert!(self.page.head_bytes() - 2 * escapes <= 4096, "{:?}", self.page.headers);
         for line in self.page.headers.get_all(SET_COOKIE) {
             let line = line.to_str().expect("plain text");
             let is_strict =

@@ -8,6 +8,7 @@ use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
 use janua_openid_state::Client;
+use janua_services::trace::{self, TraceContext};
 use janua_services::upstream::jws::ProviderKeys;
 use quick_cache::sync::Cache;
 use serde_json::Value;
@@ -95,10 +96,10 @@ impl Provider {
             let pause = fetched.next_fetch.map_or(Duration::ZERO, |_| RELOAD_INTERVAL);
             fetched.next_fetch = Some(now.after(pause));
             let (provider, url, source) = (self.clone(), url.clone(), client.source.of_urls());
-            fetched.running.spawn(async move {
+            fetched.running.spawn(trace::scope(TraceContext::current(), async move {
                 let _slot = slot;
                 Some((provider.fetch_keys(&url, source).await?, now))
-            });
+            }));
             fetched.finish().await;
         }
         Ok(fetched.keys.as_ref().map(|(keys, _)| keys.clone()))

@@ -20,7 +20,9 @@ use janua_base::ids::{ShardId, TenantNumber};
 use janua_openid_state::{Client, Logout, LogoutDelivery, ReportLogout};
 use janua_services::fair::Party;
 use janua_services::outbound::DeliveryRequest;
+use janua_services::trace;
 use janua_state::command::Rejection;
+use janua_state::event::Event;
 use janua_state::record;
 use janua_state::view::View;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
@@ -257,7 +259,10 @@ impl Provider {
             headers,
             body: format!("logout_token={token}"),
         };
-        let failure = match sender.deliver(request).await {
+        let event = self.read(|view| view.get::<Event>(logout.sequence)).await?;
+        let traces = &self.tenant.node().recent_traces;
+        let cause = event.and_then(|event| traces.of_event(self.tenant.number(), &event));
+        let failure = match trace::scope(cause, sender.deliver(request)).await {
             Ok((200..300, _)) => return Ok(true),
             Ok((status, _)) => format!("status {status}"),
             Err(error) => error.to_string(),

@@ -12,4 +12,5 @@ pub mod geoip;
 pub mod hashing;
 pub mod outbound;
 pub mod smtp;
+pub mod trace;
 pub mod upstream;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use janua_base::url_source::UrlSource;
+use janua_services::trace;
 use janua_state::capability::phones::{Confirm, SendCode};
 use janua_state::command::Rejection;
 use janua_state::outbox::{Channel, Message};
@@ -95,9 +96,9 @@ impl TenantRef {
         let secret = secret.as_ref().map_or(&[][..], |secret| secret.expose().as_bytes());
         let outbound = &self.0.node.outbound;
         let _slot = outbound.slot(self.party(None)).await.map_err(RequestError::from)?;
-        let sent = outbound
-            .post_signed(&sms.relay_url, UrlSource::Server, secret, now, body.to_string())
-            .await;
+        let sending =
+            outbound.post_signed(&sms.relay_url, UrlSource::Server, secret, now, body.to_string());
+        let sent = trace::scope(self.0.node.recent_traces.of_message(message.id), sending).await;
         sent.map_err(|error| DeliveryError::Temporary(error.to_string()))
     }
 }

@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
 use crate::error::RequestError;
+use crate::recent_traces::DeliveryCause;
 use crate::tenant::TenantRef;
 
 impl TenantRef {
@@ -24,6 +25,7 @@ impl TenantRef {
         let clock = &self.0.node.clock;
         let (ms, random) = clock.id_bits();
         let id = MessageId::new(ms, random);
+        self.0.node.recent_traces.record(id.time(), DeliveryCause::Message(id));
         let text = serde_json::to_vec(content).map(Zeroizing::new);
         let text = text.map_err(|error| RequestError::unavailable(error.to_string()))?;
         let content = cached.key.encrypt(clock.random(), &associated_data(id), &text)?;

@@ -16,10 +16,11 @@ use janua_base::ids::{OrganizationId, ShardId, TenantNumber};
 use janua_state::view::View;
 use janua_webhooks_state::{Webhook, WebhookId};
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
+use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinSet;
 
 use crate::endpoint::{Arguments, Endpoint, EndpointMessage};
-use crate::{Deliveries, Reports, Webhooks};
+use crate::{Deliveries, Reports, Webhooks, backlog};
 
 /// Delay before a failed read of webhooks is repeated.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
@@ -44,6 +45,8 @@ pub(crate) enum DispatcherMessage {
     EventsWritten(Owner),
     /// A webhook had nothing to do since the message with this number.
     EndpointIdle(Owner, WebhookId, u64),
+    /// Requests the webhooks with a running actor. Only these can have a backlog.
+    ListRunning(oneshot::Sender<Vec<(TenantRef, WebhookId)>>),
 }
 
 /// The message never leaves the node.
@@ -56,6 +59,8 @@ pub(crate) struct State {
     node: Arc<LocalNode>,
     deliveries: Arc<Deliveries>,
     owners: BTreeMap<Owner, OwnerWebhooks>,
+    /// Wakes the measurement of the backlog.
+    changed: Arc<Notify>,
     _tasks: JoinSet<()>,
 }
 
@@ -93,8 +98,10 @@ impl Actor for Dispatcher {
             }));
         }
         tasks.spawn(Reports::flush_continually(node.clone(), deliveries.clone()));
+        let changed = Arc::new(Notify::new());
+        tasks.spawn(backlog::measure_continually(myself.clone(), changed.clone()));
         *deliveries.dispatcher.write() = Some(myself);
-        Ok(State { node, deliveries, owners: BTreeMap::new(), _tasks: tasks })
+        Ok(State { node, deliveries, owners: BTreeMap::new(), changed, _tasks: tasks })
     }
 
     async fn handle(
@@ -131,7 +138,13 @@ impl Actor for Dispatcher {
                     drop(endpoint.take_if(|running| running.messages == message));
                 }
             }
+            DispatcherMessage::ListRunning(reply) => {
+                let _ =
+                    reply.send(state.owners.values().flat_map(OwnerWebhooks::running).collect());
+                return Ok(());
+            }
         }
+        state.changed.notify_one();
         Ok(())
     }
 
@@ -234,6 +247,11 @@ impl OwnerWebhooks {
             }
         });
         Self { owner, webhooks, endpoints: HashMap::new(), _events: events }
+    }
+
+    fn running(&self) -> impl Iterator<Item = (TenantRef, WebhookId)> {
+        let running = self.endpoints.iter().filter(|(_, endpoint)| endpoint.is_some());
+        running.map(|(id, _)| (self.webhooks.tenant.clone(), *id))
     }
 
     /// Notifies all webhooks, and starts the actors that are not running.

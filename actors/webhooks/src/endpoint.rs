@@ -11,6 +11,7 @@ use janua_base::ids::EventId;
 use janua_base::timestamp::Timestamp;
 use janua_engine::View as ShardView;
 use janua_services::outbound::DeliveryRequest;
+use janua_services::trace;
 use janua_state::capability::audit;
 use janua_state::event::Event;
 use janua_webhooks_state::{
@@ -288,7 +289,10 @@ impl State {
 
     async fn send(&mut self, webhook: &Webhook, event: &Event) -> Result<Attempt, RequestError> {
         let body = audit::to_payload(event).to_string();
-        let attempt = self.arguments.webhooks.send(webhook, event.id, body, self.is_slow).await?;
+        let webhooks = &self.arguments.webhooks;
+        let cause = webhooks.tenant.node().recent_traces.of_event(webhooks.tenant.number(), event);
+        let attempt =
+            trace::scope(cause, webhooks.send(webhook, event.id, body, self.is_slow)).await?;
         self.is_slow = !attempt.is_success() || u128::from(attempt.duration_ms) > SLOW.as_millis();
         Ok(attempt)
     }

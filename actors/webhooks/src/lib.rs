@@ -3,6 +3,7 @@
 //! The dispatcher of a node starts an actor for each webhook with new events, if the node leads the shard. The actor
 //! sends one event after the other. Its progress is reported in batches.
 
+mod backlog;
 mod dispatcher;
 mod endpoint;
 mod headers;

@@ -16,6 +16,7 @@ use crate::app::App;
 use crate::body::{BodyError, CHUNK, END, RequestBody};
 use crate::event_stream;
 use crate::pipeline::{self, RequestContext};
+use crate::request_span::RequestSpan;
 use crate::stream::Body;
 
 /// Handler of requests from other nodes.
@@ -62,10 +63,11 @@ impl RequestHandler for ForwardedRequestHandler {
 
 async fn answer(
     app: &Arc<App>,
-    request: codec::Request,
+    mut request: codec::Request,
     chunks: Option<Chunks>,
     deadline: Instant,
 ) -> ReplyContent {
+    let span = RequestSpan::start_forwarded(app, &mut request.head);
     let mut context = RequestContext::of_forwarded(&request);
     let mut body: RequestBody<Full<Bytes>> = match chunks {
         Some(chunks) => RequestBody::Remote(chunks),
@@ -74,6 +76,9 @@ async fn answer(
     let answered = pipeline::attempt(app, &request.head, &mut body, &mut context, deadline).await;
     match answered {
         Ok(mut response) => {
+            if let Some(span) = span {
+                span.end(response.status());
+            }
             if !request.sender_has_replica {
                 event_stream::open(app, &mut response);
             }

@@ -72,6 +72,20 @@ tests:
         eval_time: 15m
         exp_samples: [{ labels: '{alertname="JanuaReplicaBehind"}', value: 1 }]
 
+  - name: a webhook is late, at first only that of an organization
+    interval: 1m
+    input_series:
+      - { series: 'janua_webhook_backlog_age_seconds{job="janua", owner="organization"}', values: 9000x60 }
+      - { series: 'janua_webhook_backlog_age_seconds{job="janua", owner="tenant"}', values: 0+60x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 27m
+        exp_samples: [{ labels: '{alertname="JanuaWebhookBacklog"}', value: 1 }]
+
   - name: elections repeat
     interval: 1m
     input_series:

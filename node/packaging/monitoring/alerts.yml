@@ -121,6 +121,17 @@ groups:
           summary: Webhooks and mail are paused after a restore
           description: Run `janua cluster resume`.
 
+      # Webhooks of organizations are left out, because anybody may be able to create one.
+      - alert: JanuaWebhookBacklog
+        expr: |
+          max by (job) (janua_webhook_backlog_age_seconds{owner!="organization"}) > 900
+            or sum by (job) (janua_webhook_backlog_events{owner!="organization"}) > 1000
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The events of a webhook are not being delivered in time
+          description: The leader's log names the webhook. Check its receiver, and limits.webhook_delivery.
+
       - alert: JanuaMailFailing
         expr: max by (job) (janua_mail_failing) == 1
         for: 10m

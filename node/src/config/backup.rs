@@ -2,8 +2,53 @@
 
 use std::time::Duration;
 
-use super::Config;
 use super::layers::Layers;
+use super::{Backup, Config, Input, Source};
+
+/// Keys, each with a standard variable of the AWS SDKs. The first variable of a key takes precedence.
+type AwsVariables = &'static [(&'static str, &'static str)];
+
+const ACCESS_KEY: AwsVariables = &[
+    ("backup.access_key_id", "AWS_ACCESS_KEY_ID"),
+    ("backup.secret_access_key", "AWS_SECRET_ACCESS_KEY"),
+    ("backup.session_token", "AWS_SESSION_TOKEN"),
+];
+
+const WEB_IDENTITY: AwsVariables = &[
+    ("backup.role_arn", "AWS_ROLE_ARN"),
+    ("backup.web_identity_token_file", "AWS_WEB_IDENTITY_TOKEN_FILE"),
+];
+
+const SERVICE: AwsVariables = &[
+    ("backup.region", "AWS_REGION"),
+    ("backup.region", "AWS_DEFAULT_REGION"),
+    ("backup.endpoint", "AWS_ENDPOINT_URL_S3"),
+    ("backup.endpoint", "AWS_ENDPOINT_URL"),
+    ("backup.sts_endpoint", "AWS_ENDPOINT_URL_STS"),
+    ("backup.sts_endpoint", "AWS_ENDPOINT_URL"),
+    ("backup.role_session_name", "AWS_ROLE_SESSION_NAME"),
+];
+
+/// Fills the empty keys of a bucket from the standard variables. A configured access key is never mixed with them.
+pub(super) fn add_aws_variables(inputs: &[Input], layers: &mut Layers) {
+    let has_any =
+        |layers: &Layers, keys: AwsVariables| keys.iter().any(|(key, _)| layers.is_given(key));
+    if !layers.is_given("backup.bucket") || has_any(layers, ACCESS_KEY) {
+        return;
+    }
+    let value_of = |name: &str| {
+        inputs.iter().rev().find_map(|input| {
+            let Input::Variables(variables) = input else { return None };
+            variables.iter().find(|(known, value)| known == name && !value.is_empty())
+        })
+    };
+    let uses_key = !has_any(layers, WEB_IDENTITY) && value_of("AWS_ACCESS_KEY_ID").is_some();
+    for &(key, name) in SERVICE.iter().chain(if uses_key { ACCESS_KEY } else { WEB_IDENTITY }) {
+        if let Some((name, value)) = value_of(name).filter(|_| !layers.is_given(key)) {
+            layers.add_text(key, value, Source::Variable(name.clone()));
+        }
+    }
+}
 
 pub(super) fn check(config: &Config, layers: &mut Layers) {
     let backup = &config.backup;
@@ -44,9 +89,23 @@ pub(super) fn check(config: &Config, layers: &mut Layers) {
         "backup.bucket",
         "must be only the name of a bucket; backup.prefix names a folder",
     );
-    let rule = "must be given with backup.bucket";
-    layers.require(backup.access_key_id.is_some(), "backup.access_key_id", rule);
-    layers.require(backup.secret_access_key.is_some(), "backup.secret_access_key", rule);
+    check_credentials(backup, layers);
+}
+
+fn check_credentials(backup: &Backup, layers: &mut Layers) {
+    let uses_role = backup.role_arn.is_some() || backup.web_identity_token_file.is_some();
+    if uses_role {
+        for (key, _) in WEB_IDENTITY {
+            layers.require(layers.is_given(key), key, "must be given for a web identity");
+        }
+        for (key, _) in ACCESS_KEY {
+            layers.require(!layers.is_given(key), key, "must be empty with a web identity");
+        }
+    } else {
+        let rule = "must be given with backup.bucket, unless backup.role_arn is given";
+        layers.require(backup.access_key_id.is_some(), "backup.access_key_id", rule);
+        layers.require(backup.secret_access_key.is_some(), "backup.secret_access_key", rule);
+    }
 }
 
 fn has_store(config: &Config) -> bool {

@@ -47,6 +47,9 @@ pub fn check(config: &Config, layers: &mut Layers) {
         });
         require("mail.smtp_ca", trusted);
     }
+    if let Some(file) = &config.backup.web_identity_token_file {
+        require("backup.web_identity_token_file", read(file).map(drop));
+    }
     if let Some(file) = &config.backup.ca_file {
         require("backup.ca_file", authority(file).map(drop));
     }

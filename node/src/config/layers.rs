@@ -109,6 +109,11 @@ impl Layers {
         }
     }
 
+    /// True if a layer above the defaults has a value for `key` that is not empty.
+    pub fn is_given(&self, key: &str) -> bool {
+        self.entries.get(key).is_some_and(|entry| entry.value.as_str() != Some(""))
+    }
+
     fn is_known(&self, key: &str) -> bool {
         match key.strip_prefix("oauth.").and_then(|rest| rest.split_once('.')) {
             Some((name, key)) => !name.is_empty() && OAUTH_KEYS.contains(&key),

@@ -24,7 +24,7 @@ pub use self::check::warnings;
 use self::layers::Layers;
 use self::memory::CacheBytes;
 pub use self::problem::{Problem, Source};
-pub use self::values::{LogFormat, Number, OrOff, Secret, SigningAlgorithm, Span, WebUrl};
+pub use self::values::{LogFormat, Number, Secret, SigningAlgorithm, Span, SpanOrZero, WebUrl};
 
 /// A size in bytes: 1 KiB to 1 TiB.
 pub type Bytes = Number<1024, { 1 << 40 }>;
@@ -87,8 +87,8 @@ sections! {
         request_timeout: Span,
         import_timeout: Span,
         idle_timeout: Span,
-        shutdown_delay: OrOff<Span>,
-        shutdown_timeout: Span,
+        shutdown_delay: SpanOrZero,
+        shutdown_timeout: SpanOrZero,
     }
     /// Communication with the other nodes.
     cluster: Cluster {
@@ -99,7 +99,7 @@ sections! {
         previous_secret: Option<Secret>,
         shards: Number<1, 1024>,
         replicas: Number<1, 5>,
-        quorum_timeout: Span,
+        quorum_timeout: SpanOrZero,
         max_data_version: Option<Number<1, { version::NEWEST as u64 }>>,
     }
     /// Storage and its encryption.
@@ -122,6 +122,11 @@ sections! {
         prefix: Option<String>,
         access_key_id: Option<String>,
         secret_access_key: Option<Secret>,
+        session_token: Option<Secret>,
+        role_arn: Option<String>,
+        role_session_name: String,
+        web_identity_token_file: Option<PathBuf>,
+        sts_endpoint: Option<WebUrl>,
         ca_file: Option<PathBuf>,
         part_bytes: Number<{ 5 << 20 }, { 1 << 30 }>,
         timeout: Span,
@@ -146,7 +151,7 @@ sections! {
     /// Session limits.
     sessions: Sessions {
         per_user: Number<1, 500>,
-        fresh: Span,
+        fresh: SpanOrZero,
         streams: Number<1, 10_000>,
         actors: Number<0, 10_000_000>,
         watched: Number<0, 10_000_000>,
@@ -182,7 +187,7 @@ sections! {
     webhooks: Webhooks {
         allowed_networks: Vec<IpNet>,
         allow_private_addresses: bool,
-        retries: Vec<Span>,
+        retries: Vec<SpanOrZero>,
         per_organization: Number<1, 1000>,
     }
     /// The OpenID provider.
@@ -190,7 +195,7 @@ sections! {
         unused_registrations: Number<1, 1_000_000>,
         unused_registrations_per_address: Number<1, 1_000_000>,
         grants_per_user: Number<1, 500>,
-        logout_retries: Vec<Span>,
+        logout_retries: Vec<SpanOrZero>,
     }
     /// Outgoing HTTP calls.
     outbound: Outbound {
@@ -226,6 +231,7 @@ sections! {
     log: Log {
         format: LogFormat,
         level: String,
+        otlp_endpoint: Option<WebUrl>,
     }
 }
 
@@ -331,12 +337,13 @@ pub enum Input {
 }
 
 impl Input {
-    /// Returns the variables of this process that begin with `JANUA_`.
+    /// Returns the variables of this process that begin with `JANUA_` or `AWS_`.
     pub fn environment() -> Self {
         let variables = std::env::vars_os().filter_map(|(name, value)| {
             Some((name.into_string().ok()?, value.into_string().ok()?))
         });
-        Self::Variables(variables.filter(|(name, _)| name.starts_with("JANUA_")).collect())
+        let is_read = |name: &str| name.starts_with("JANUA_") || name.starts_with("AWS_");
+        Self::Variables(variables.filter(|(name, _)| is_read(name)).collect())
     }
 }
 
@@ -362,6 +369,7 @@ fn read(inputs: &[Input]) -> (Config, Layers) {
             Input::Value(source, key, value) => layers.add_text(key, value, source.clone()),
         }
     }
+    backup::add_aws_variables(inputs, &mut layers);
     let config = Config::read(&mut layers);
     check::combinations(&config, &mut layers);
     (config, layers)

@@ -146,7 +146,7 @@ pub struct Span(pub Duration);
 
 impl Setting for Span {
     fn allowed() -> String {
-        "a duration, such as 30s, 15min, 1h or 7d".into()
+        "a duration, such as 30s, 15min, 1h or 7d, and for this setting longer than zero".into()
     }
 
     fn read(value: &Value) -> Option<Self> {
@@ -161,32 +161,26 @@ impl Serialize for Span {
     }
 }
 
-/// `T`, or `"0"` for off.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(untagged)]
-pub enum OrOff<T> {
-    /// Enabled.
-    On(T),
-    /// Disabled.
-    #[serde(serialize_with = "zero")]
-    Off,
-}
+/// A duration that may be zero.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SpanOrZero(pub Duration);
 
-fn zero<S: Serializer>(serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_str("0")
-}
-
-impl<T: Setting> Setting for OrOff<T> {
+impl Setting for SpanOrZero {
     fn allowed() -> String {
-        format!("{}, or 0 for off", T::allowed())
+        "a duration, such as 0s, 30s, 15min, 1h or 7d".into()
     }
 
     fn read(value: &Value) -> Option<Self> {
-        match value {
-            Value::Integer(0) => Some(Self::Off),
-            Value::String(text) if text == "0" => Some(Self::Off),
-            value => T::read(value).map(Self::On),
+        if value.as_integer() == Some(0) || value.as_str() == Some("0") {
+            return Some(Self(Duration::ZERO));
         }
+        humantime::parse_duration(value.as_str()?).ok().map(Self)
+    }
+}
+
+impl Serialize for SpanOrZero {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Span(self.0).serialize(serializer)
     }
 }
 

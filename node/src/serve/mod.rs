@@ -233,7 +233,7 @@ impl Storage {
             founded: keys.is_some(),
             supersedes: data_dir::superseded(directory),
             replicas: wiring::replicas(config),
-            removal_delay: wiring::shutdown_delay(config),
+            removal_delay: config.http.shutdown_delay.0,
             quorum_timeout: config.cluster.quorum_timeout.0,
             secrets: self.secrets.clone(),
         };

@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{rejoin, wiring};
+use super::rejoin;
 use crate::config::Config;
 use crate::error::{Error, failed};
 
@@ -59,7 +59,7 @@ impl Running {
 async fn hand_over(config: &Config, app: &App, shards: &Shards) {
     app.announce_stop();
     shards.transfer_leadership().await;
-    let delay = wiring::shutdown_delay(config);
+    let delay = config.http.shutdown_delay.0;
     if !delay.is_zero() && shards.link().is_some_and(|link| link.has_successor()) {
         tracing::info!(?delay, "requests are served until load balancers have noticed the stop");
         sleep(delay).await;

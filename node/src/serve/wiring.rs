@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::time::Duration;
 
 use janua_actors::backup::Schedule;
 use janua_actors::capability::administrators::ConsoleOptions;
@@ -16,7 +15,9 @@ use janua_base::version;
 use janua_engine::Options as Storage;
 use janua_http::settings::{Connections, Rates, Settings as Http, Sizes, Timeouts, TlsFiles};
 use janua_openid_actors::ProviderOptions;
-use janua_services::backup_store::{BackupStore, Bucket as BucketClient, BucketSettings};
+use janua_services::backup_store::{
+    BackupStore, Bucket as BucketClient, BucketCredentials, BucketSettings, WebIdentity,
+};
 use janua_services::hashing::Cost;
 use janua_services::outbound::{OutboundSettings, Proxy};
 use janua_services::smtp::Relay;
@@ -31,7 +32,7 @@ use zeroize::Zeroizing;
 
 use crate::ExtensionOptions;
 use crate::config::files::{authority, key_material};
-use crate::config::{self, Config, Number, OrOff, SigningAlgorithm, WebUrl};
+use crate::config::{self, Config, Number, SigningAlgorithm, WebUrl};
 use crate::error::{Error, failed};
 
 /// Reads the keys that wrap the secret files of the data directory. Each command calls this once,
@@ -149,9 +150,7 @@ fn backup_schedule(config: &Config) -> Result<Option<Schedule>, Error> {
 /// Returns the place of scheduled backups, if one is configured.
 pub fn backup_store(config: &Config) -> Result<Option<BackupStore>, Error> {
     let backup = &config.backup;
-    let (Some(name), Some(secret_access_key)) =
-        (&backup.bucket, secret(backup.secret_access_key.as_ref()))
-    else {
+    let Some(name) = &backup.bucket else {
         return Ok(backup.directory.clone().map(BackupStore::Directory));
     };
     let trust = backup.ca_file.as_deref().map(authority).transpose();
@@ -160,8 +159,7 @@ pub fn backup_store(config: &Config) -> Result<Option<BackupStore>, Error> {
         endpoint: backup.endpoint.as_ref().map(|url| url.as_str().into()),
         region: backup.region.clone(),
         prefix: backup.prefix.clone().unwrap_or_default(),
-        access_key_id: backup.access_key_id.clone().unwrap_or_default(),
-        secret_access_key,
+        credentials: bucket_credentials(backup),
         trust: trust.map_err(|problem| failed(format!("backup.ca_file: {problem}")))?,
         part_bytes: saturate(backup.part_bytes),
         timeout: backup.timeout.0,
@@ -169,6 +167,24 @@ pub fn backup_store(config: &Config) -> Result<Option<BackupStore>, Error> {
     let bucket = BucketClient::new(settings, outbound(config)?);
     let bucket = bucket.map_err(|error| failed(format!("backup.bucket: {error}")))?;
     Ok(Some(BackupStore::Bucket(Box::new(bucket))))
+}
+
+fn bucket_credentials(backup: &config::Backup) -> BucketCredentials {
+    match backup.role_arn.clone().zip(backup.web_identity_token_file.clone()) {
+        Some((role_arn, token_file)) => BucketCredentials::WebIdentity(WebIdentity {
+            role_arn,
+            token_file,
+            session_name: backup.role_session_name.clone(),
+            endpoint: backup.sts_endpoint.as_ref().map(|url| url.as_str().into()),
+        }),
+        None => BucketCredentials::AccessKey {
+            id: backup.access_key_id.clone().unwrap_or_default(),
+            secret: Secret::given(
+                backup.secret_access_key.as_ref().map_or("", config::Secret::expose),
+            ),
+            session_token: secret(backup.session_token.as_ref()),
+        },
+    }
 }
 
 /// Returns the options of the console. Its passkeys belong to its own address, whatever those of tenants belong to.
@@ -288,14 +304,6 @@ fn providers(config: &Config) -> Result<BTreeMap<String, DeploymentProvider>, Er
         Ok((name.clone(), configured))
     });
     configured.collect()
-}
-
-/// Returns the time in which a node that stops or leaves still serves.
-pub fn shutdown_delay(config: &Config) -> Duration {
-    match config.http.shutdown_delay {
-        OrOff::On(delay) => delay.0,
-        OrOff::Off => Duration::ZERO,
-    }
 }
 
 /// Returns the settings of the HTTP server.

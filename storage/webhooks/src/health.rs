@@ -3,6 +3,7 @@
 use janua_base::error::StorageError;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::audit::EventFilter;
+use janua_state::event::Event;
 use janua_state::event_type::{EventType, matches};
 use janua_state::view::View;
 
@@ -29,6 +30,18 @@ impl Webhook {
             if self.is_active { view.count_events(&self.filter(), cursor.position)? } else { 0 };
         let last_success = delivered.iter().map(|delivery| delivery.last_attempt.at).max();
         Ok(Health { backlog, last_success, failing_since: cursor.failing_since })
+    }
+
+    /// Returns the size of the backlog and the time of its first event; `None` if it is empty.
+    pub fn backlog(&self, view: &View<'_>) -> Result<Option<(u64, Timestamp)>, StorageError> {
+        let (filter, cursor) = (self.filter(), view.get::<Cursor>(self.id)?.unwrap_or_default());
+        let count = view.count_events(&filter, cursor.position)?;
+        if count == 0 {
+            return Ok(None);
+        }
+        let batch = view.next_events(&filter, cursor.position, 1)?;
+        // A search that has ended early gives an estimate.
+        Ok(view.get::<Event>(batch.last)?.map(|first| (count, first.time)))
     }
 
     /// The conditions of the events that the webhook receives.

@@ -78,7 +78,8 @@ async fn a_registration_brings_no_allowance_and_a_large_push_costs_more() {
     let node = Node::with("limits.oauth", "4/hour").start().await;
     for (bytes, status) in [(2048, 201), (1, 201), (1, 429)] {
         let agent = Application::register(&node).await;
-        let request = agent.request("par", &agent.query(&[("state", &"s".repeat(bytes))]));
+        let request =
+            agent.request("par", &agent.query(&[("state", &"s".repeat(bytes)), ("nonce", "")]));
         assert_eq!(answer(request).await.status, status);
     }
     let notes = Application::create(&node, json!({})).await;

@@ -7,6 +7,7 @@ mod limits;
 mod login_methods;
 mod logins;
 mod logout;
+mod long_heads;
 mod organizations;
 mod pushed;
 mod requests;
@@ -17,6 +18,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use janua_base::secret::SecretHash;
 use janua_tests::node::{Api, answer};
 use janua_tests::users::PASSWORD;
 use janua_tests::visitor::Visitor;
@@ -43,6 +45,13 @@ type Answer = BTreeMap<String, String>;
 
 fn encode(fields: Fields<'_>) -> String {
     url::form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish()
+}
+
+/// Returns unreserved characters without a pattern.
+fn unreserved(length: usize) -> String {
+    let alphabet: Vec<_> = ('a'..='z').chain('A'..='Z').chain("0123456789-._~".chars()).collect();
+    let byte = |index| SecretHash::of(&format!("{length} {index}")).0[0];
+    (0..length).map(|index| alphabet[usize::from(byte(index)) % alphabet.len()]).collect()
 }
 
 fn with_form(request: RequestBuilder, text: String) -> RequestBuilder {
@@ -89,12 +98,15 @@ impl Application {
 
     /// Returns the parameters of a valid request, with changes. An empty value counts as absent.
     fn query(&self, changes: Fields<'_>) -> String {
+        // With the longest values, `Visitor` checks the size of the response heads in every flow.
+        let (state, nonce) = (unreserved(2048), unreserved(512));
         let mut fields = BTreeMap::from([
             ("client_id", self.id.as_str()),
             ("response_type", "code"),
             ("redirect_uri", BACK),
             ("scope", "openid"),
-            ("state", "s"),
+            ("state", &state),
+            ("nonce", &nonce),
             ("code_challenge", CHALLENGE),
             ("code_challenge_method", "S256"),
         ]);

@@ -33,7 +33,7 @@ async fn a_pushed_request_yields_one_code_and_cannot_be_changed() {
             "{address}&nonce=other&state=other&prompt=login&redirect_uri=https://evil.example"
         ))
         .await;
-    assert_eq!(signed_in.answer()["state"], "s");
+    assert_eq!(signed_in.answer()["state"], super::unreserved(2048));
     assert_eq!(notes.redeem(&signed_in).await.claim("nonce"), "pushed");
 
     signed_in.open(&address).await;

@@ -2,11 +2,17 @@
 //!
 //! Decision: the browser carries a pending request, encrypted, in the address of each page. An anonymous request then
 //! causes no write, and requests in several tabs share no state.
+//!
+//! Decision: it is compressed, so that a redirect with the longest `state` and `nonce` fits into the buffer of a proxy.
+//! The length reveals no secret, because nobody can combine own text with the parameters of another request.
 
+use std::io::Read;
 use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use flate2::Compression;
+use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use janua_actors::error::RequestError;
 use janua_base::codec;
 use janua_base::encryption::{Encrypted, Key};
@@ -35,6 +41,8 @@ impl Provider {
     ) -> Result<String, RequestError> {
         let key = self.pending_key().await?;
         let bytes = codec::encode(&(self.now().after(TTL), request))?;
+        let bytes = read_all(DeflateEncoder::new(bytes.as_slice(), Compression::default()))
+            .ok_or_else(|| RequestError::unavailable("a pending request cannot be compressed"))?;
         let encrypted = key.encrypt(
             self.tenant.node().clock.random(),
             &associated_data::<P>(receiver),
@@ -61,5 +69,12 @@ fn associated_data<P: Pending>(receiver: &str) -> Vec<u8> {
 fn decrypt<P: Pending>(key: &Key, text: &str) -> Option<(Timestamp, P)> {
     let (receiver, text) = text.rsplit_once('.')?;
     let encrypted: Encrypted = codec::decode(&URL_SAFE_NO_PAD.decode(text).ok()?).ok()?;
-    codec::decode(&key.decrypt(&associated_data::<P>(receiver), &encrypted).ok()?).ok()
+    let compressed = key.decrypt(&associated_data::<P>(receiver), &encrypted).ok()?;
+    codec::decode(&read_all(DeflateDecoder::new(compressed.as_slice()))?).ok()
+}
+
+fn read_all(mut reader: impl Read) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    reader.read_to_end(&mut bytes).ok()?;
+    Some(bytes)
 }

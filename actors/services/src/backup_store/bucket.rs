@@ -6,24 +6,22 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures::StreamExt;
-use janua_base::secret::Secret;
 use reqwest::header::{CONTENT_LENGTH, ETAG};
 use reqwest::{Method, Response};
 use rusty_s3::actions::{CreateMultipartUpload, ListObjectsV2};
 use rusty_s3::{Credentials, S3Action, UrlStyle};
 use tokio::fs::File;
 use tokio::io::AsyncWriteExt;
-use tokio::time::sleep;
 use url::Url;
 
+use super::credentials::{BucketCredentials, CredentialSource};
 use super::directory::failure;
+use super::request::{self, error_code};
 use super::{Chunks, StoreError};
 use crate::outbound::{OutboundSettings, Trust, root};
 
 /// Validity of the signature of a request.
 const SIGNED_FOR: Duration = Duration::from_secs(3600);
-/// Delays before further attempts of a request that has failed temporarily.
-const RETRIES: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(2)];
 /// Maximum number of parts of an object.
 const MAX_PARTS: u16 = 10_000;
 
@@ -35,8 +33,7 @@ pub struct BucketSettings {
     pub region: String,
     /// Folder of the backups; empty for the root of the bucket.
     pub prefix: String,
-    pub access_key_id: String,
-    pub secret_access_key: Secret,
+    pub credentials: BucketCredentials,
     /// Certificate authorities, if the service has a private one.
     pub trust: Option<Trust>,
     /// Size of each part of an upload but the last.
@@ -48,7 +45,7 @@ pub struct BucketSettings {
 /// Client of a bucket.
 pub struct Bucket {
     bucket: rusty_s3::Bucket,
-    credentials: Credentials,
+    credentials: CredentialSource,
     /// Start of the keys of all backups.
     prefix: String,
     part_bytes: usize,
@@ -77,10 +74,7 @@ impl Bucket {
         let folder = settings.prefix.trim_matches('/');
         Ok(Self {
             bucket: bucket.map_err(|error| StoreError(error.to_string()))?,
-            credentials: Credentials::new(
-                settings.access_key_id,
-                settings.secret_access_key.expose(),
-            ),
+            credentials: CredentialSource::new(settings.credentials),
             prefix: if folder.is_empty() { String::new() } else { format!("{folder}/") },
             part_bytes: settings.part_bytes,
             http: http.map_err(|error| StoreError(root(&error).to_string()))?,
@@ -96,16 +90,20 @@ impl Bucket {
     }
 
     pub(super) async fn put(&self, name: &str, chunks: Chunks<'_>) -> Result<(), StoreError> {
-        let (key, credentials) = (self.key(name), Some(&self.credentials));
-        let url = self.bucket.create_multipart_upload(credentials, &key).sign(SIGNED_FOR);
+        let (key, credentials) = (self.key(name), self.credentials().await?);
+        let url = self.bucket.create_multipart_upload(Some(&credentials), &key).sign(SIGNED_FOR);
         let created = self.text(Method::POST, url, &[]).await?;
         let created =
             CreateMultipartUpload::parse_response(&created).map_err(|error| self.error(error))?;
         let upload = created.upload_id();
         let uploaded = self.upload(&key, upload, chunks).await;
-        if uploaded.is_err() {
-            let url =
-                self.bucket.abort_multipart_upload(credentials, &key, upload).sign(SIGNED_FOR);
+        if uploaded.is_err()
+            && let Ok(credentials) = self.credentials().await
+        {
+            let url = self
+                .bucket
+                .abort_multipart_upload(Some(&credentials), &key, upload)
+                .sign(SIGNED_FOR);
             // A lifecycle rule of the bucket removes the parts that stay.
             drop(self.send(Method::DELETE, url, &[]).await);
         }
@@ -130,10 +128,11 @@ impl Bucket {
             }
         }
         tags.push(self.upload_part(key, upload, tags.len(), &buffer).await?);
+        let credentials = self.credentials().await?;
         let (url, body) = {
             let tags = tags.iter().map(String::as_str);
             let complete =
-                self.bucket.complete_multipart_upload(Some(&self.credentials), key, upload, tags);
+                self.bucket.complete_multipart_upload(Some(&credentials), key, upload, tags);
             (complete.sign(SIGNED_FOR), complete.body())
         };
         // The service may report a failure with the status 200.
@@ -154,8 +153,8 @@ impl Bucket {
         let number = u16::try_from(earlier + 1).ok().filter(|number| *number <= MAX_PARTS);
         let number = number
             .ok_or_else(|| self.error("the backup has too many parts: raise backup.part_bytes"))?;
-        let url =
-            self.bucket.upload_part(Some(&self.credentials), key, number, upload).sign(SIGNED_FOR);
+        let credentials = self.credentials().await?;
+        let url = self.bucket.upload_part(Some(&credentials), key, number, upload).sign(SIGNED_FOR);
         let response = self.send(Method::PUT, url, part).await?;
         let tag = response.headers().get(ETAG).and_then(|tag| tag.to_str().ok());
         tag.map(str::to_owned).ok_or_else(|| self.error("a part has received no ETag"))
@@ -165,7 +164,8 @@ impl Bucket {
     pub(super) async fn list(&self, start: &str) -> Result<Vec<(String, u64)>, StoreError> {
         let (mut files, mut continuation) = (Vec::new(), None::<String>);
         loop {
-            let mut list = self.bucket.list_objects_v2(Some(&self.credentials));
+            let credentials = self.credentials().await?;
+            let mut list = self.bucket.list_objects_v2(Some(&credentials));
             list.with_prefix(self.key(start));
             if let Some(token) = continuation.take() {
                 list.with_continuation_token(token);
@@ -185,7 +185,8 @@ impl Bucket {
 
     async fn get(&self, name: &str) -> Result<Response, StoreError> {
         let key = self.key(name);
-        let url = self.bucket.get_object(Some(&self.credentials), &key).sign(SIGNED_FOR);
+        let credentials = self.credentials().await?;
+        let url = self.bucket.get_object(Some(&credentials), &key).sign(SIGNED_FOR);
         self.send(Method::GET, url, &[]).await
     }
 
@@ -214,7 +215,8 @@ impl Bucket {
 
     pub(super) async fn remove(&self, name: &str) -> Result<(), StoreError> {
         let key = self.key(name);
-        let url = self.bucket.delete_object(Some(&self.credentials), &key).sign(SIGNED_FOR);
+        let credentials = self.credentials().await?;
+        let url = self.bucket.delete_object(Some(&credentials), &key).sign(SIGNED_FOR);
         self.send(Method::DELETE, url, &[]).await.map(drop)
     }
 
@@ -223,41 +225,27 @@ impl Bucket {
         response.text().await.map_err(|error| self.error(root(&error)))
     }
 
-    /// Sends a request until it succeeds or fails permanently.
-    ///
-    /// Invariant: an error contains neither the URL, which has the signature, nor the text of the response, which may
-    /// quote it.
     async fn send(&self, method: Method, url: Url, body: &[u8]) -> Result<Response, StoreError> {
-        let mut delays = RETRIES.into_iter();
-        loop {
+        let sent = request::send(|| {
             let mut request = self.http.request(method.clone(), url.clone());
             if [Method::POST, Method::PUT].contains(&method) {
                 request = request.header(CONTENT_LENGTH, body.len()).body(body.to_vec());
             }
-            let (problem, is_temporary) = match request.send().await {
-                Ok(response) if response.status().is_success() => return Ok(response),
-                Ok(response) => {
-                    let status = response.status();
-                    let text = response.text().await.unwrap_or_default();
-                    let code = error_code(&text).unwrap_or("no error code");
-                    (format!("{status} ({code})"), status.is_server_error())
-                }
-                Err(error) => (root(&error.without_url()).to_string(), true),
-            };
-            match delays.next().filter(|_| is_temporary) {
-                Some(delay) => sleep(delay).await,
-                None => return Err(self.error(problem)),
-            }
-        }
+            request
+        });
+        sent.await
+            .inspect_err(|_| self.credentials.renew_early())
+            .map_err(|problem| self.error(problem))
+    }
+
+    async fn credentials(&self) -> Result<Credentials, StoreError> {
+        self.credentials
+            .get(&self.http, self.bucket.region())
+            .await
+            .map_err(|problem| self.error(problem))
     }
 
     fn error(&self, problem: impl std::fmt::Display) -> StoreError {
         StoreError(format!("{}: {problem}", self.location("")))
     }
-}
-
-/// Returns the code of an error response, such as `NoSuchBucket`.
-fn error_code(response: &str) -> Option<&str> {
-    let (code, _) = response.split_once("<Code>")?.1.split_once("</Code>")?;
-    code.get(..code.len().min(64))
 }

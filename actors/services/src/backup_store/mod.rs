@@ -5,8 +5,10 @@
 //! Invariant: a name proves nothing, because everybody who can write to the store can choose it.
 
 mod bucket;
+mod credentials;
 mod directory;
 mod name;
+mod request;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -14,6 +16,7 @@ use std::path::{Path, PathBuf};
 use futures::stream::BoxStream;
 
 pub use self::bucket::{Bucket, BucketSettings};
+pub use self::credentials::{BucketCredentials, WebIdentity};
 pub use self::name::BackupName;
 
 /// Content of a file in chunks. An error cancels the upload.

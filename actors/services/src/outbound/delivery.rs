@@ -13,6 +13,7 @@ use url::Url;
 use super::network::{Reach, root};
 use super::{Outbound, OutboundError, OutboundSettings};
 use crate::fair::{Party, Pool, PoolError, Slot};
+use crate::trace;
 
 /// Timeout of a delivery, including the body of the response.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -121,7 +122,7 @@ impl DeliveryClient {
         };
         let no_response =
             |error| OutboundError::NoResponse(host, self.network.reason(&error, reach));
-        let mut response = client.execute(post).await.map_err(no_response)?;
+        let mut response = trace::execute(client, post).await.map_err(no_response)?;
         let mut body = Vec::new();
         // The status decides. An incomplete body is no failure.
         while let Ok(Some(part)) = response.chunk().await {

@@ -24,6 +24,7 @@ pub(crate) use self::network::root;
 pub use self::proxy::{InvalidProxy, Proxy};
 pub use self::urls::{is_loopback, is_web_url};
 use crate::fair::{Party, Pool, PoolError, Slot};
+use crate::trace;
 
 /// Timeout of a response, including its body.
 const RESPONSE: Duration = Duration::from_secs(6);
@@ -114,7 +115,7 @@ impl Outbound {
         // calls are too rare to benefit from reuse.
         let client = self.settings.client(trust.unwrap_or(&self.trust), reach);
         let client = client.timeout(RESPONSE).build().map_err(no_response)?;
-        let mut response = client.execute(request).await.map_err(no_response)?;
+        let mut response = trace::execute(&client, request).await.map_err(no_response)?;
         let mut answer = oauth2::http::Response::new(Vec::new());
         *answer.status_mut() = response.status();
         *answer.headers_mut() = std::mem::take(response.headers_mut());

@@ -6,6 +6,7 @@
 use askama::Template;
 use http::header::CONTENT_SECURITY_POLICY;
 use http::{HeaderValue, StatusCode};
+use janua_actors::redirect;
 use janua_actors::runtime::SessionCaller;
 use janua_base::secret::Secret;
 use janua_http::call::Call;
@@ -20,7 +21,6 @@ use janua_pages::hosted_flow::receiver_of;
 use janua_pages::page::{Page, see_other};
 use janua_pages::texts::fill;
 use serde::{Deserialize, Serialize};
-use url::form_urlencoded;
 
 use super::texts::Texts;
 use super::{DecisionForm, views};
@@ -156,9 +156,7 @@ impl Departure {
         let mut url = self.uri.clone();
         if !self.fields.is_empty() {
             url.push(if url.contains('?') { '&' } else { '?' });
-            url += &form_urlencoded::Serializer::new(String::new())
-                .extend_pairs(&self.fields)
-                .finish();
+            url += &redirect::query(self.fields.iter().map(|(name, value)| (&**name, &**value)));
         }
         match arrival {
             Arrival::Navigation | Arrival::ForeignForm => see_other(&url).map(Raw),

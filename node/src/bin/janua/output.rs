@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 use crate::cli::Serve;
 use crate::failure::{Failure, failed};
+use crate::systemd::StandardError;
 
 /// Generated keys of a new cluster; `None` for keys from `[bootstrap]`.
 pub struct GeneratedKeys {
@@ -169,7 +170,7 @@ pub fn printable(text: &str) -> String {
 
 /// Writes a line to standard error, and ignores write errors.
 pub fn print_error(line: &str) {
-    drop(writeln!(io::stderr(), "{line}"));
+    drop(StandardError(tracing::Level::ERROR).write_all(format!("{line}\n").as_bytes()));
 }
 
 /// Prints the result of a command, as one JSON object or as text.

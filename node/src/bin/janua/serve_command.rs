@@ -8,10 +8,11 @@ use janua::{Builder, Keys, Node};
 use tokio::signal::unix::Signal;
 
 use crate::cli::Serve;
+use crate::collector::Collector;
 use crate::failure::{Failure, failed};
 use crate::output::{GeneratedKeys, Output};
 use crate::ownership::become_owner;
-use crate::{descriptors, first_link, shutdown, telemetry};
+use crate::{descriptors, first_link, shutdown, systemd, telemetry};
 
 /// Runs a node until a signal stops it.
 pub fn run(command: &Serve) -> Result<(), Failure> {
@@ -24,6 +25,7 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
         shutdown::end_with_standard_input();
     }
     let metrics = telemetry::start(&config.log)?;
+    let _collector = Collector::start(&config);
     let connections = &mut config.http.max_connections.0;
     *connections = descriptors::connections(*connections, descriptors::raise())?;
     let executor = tokio::runtime::Builder::new_multi_thread()
@@ -37,6 +39,7 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
 
 async fn serve(builder: Builder, config: &Config, output: Output) -> Result<(), Failure> {
     let (stop, sighups) = (shutdown::watch_signals()?, shutdown::watch_sighup()?);
+    systemd::notify("STATUS=opening the data directory, or waiting for a cluster; see the log");
     let node = tokio::select! {
         biased;
         node = builder.open(config.clone()) => node?,
@@ -62,6 +65,7 @@ async fn serve(builder: Builder, config: &Config, output: Output) -> Result<(), 
     );
     tokio::select! {
         stopped = node.run_until(shutdown::requested(stop)) => Ok(stopped?),
+        never = systemd::report_readiness(&node) => match never {},
         never = reload_on_sighup(sighups, &node) => match never {},
     }
 }

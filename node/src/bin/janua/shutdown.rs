@@ -10,6 +10,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 
 use crate::failure::{Failure, failed};
+use crate::systemd;
 
 /// Becomes `true` when the node should stop.
 pub type Stop = watch::Receiver<bool>;
@@ -40,6 +41,7 @@ pub fn watch_signals() -> Result<Stop, Failure> {
     Handle::current().spawn(async move {
         signals.next().await;
         tracing::info!("stopping: requests in flight are finished, a second signal ends at once");
+        systemd::notify("STOPPING=1\nSTATUS=stopping");
         sender.send_replace(true);
         signals.next().await;
         tracing::warn!("stopped at once by a second signal");

@@ -11,9 +11,10 @@ use tracing_subscriber::util::SubscriberInitExt;
 
 use crate::failure::{Failure, failed};
 use crate::log_limit::LogLimit;
+use crate::systemd::StandardError;
 
 /// Log levels of libraries. Their messages help only their developers; `log.level` can enable them.
-const QUIET: &str = "openraft=error,openraft::core::heartbeat=off,openraft::raft=off,raft_engine=error,sled=warn,ractor=error,rustls=error,hyper=warn,h2=warn";
+const QUIET: &str = "openraft=error,openraft::core::heartbeat=off,openraft::raft=off,raft_engine=error,sled=warn,ractor=error,rustls=error,hyper=warn,h2=warn,opentelemetry=warn";
 
 /// Histogram buckets for durations, in seconds.
 const SECONDS: [f64; 12] =
@@ -99,6 +100,11 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_session_actors", "Running actors of sessions"),
     ("janua_shard_leader", "1 if the node leads the shard"),
     ("janua_tls_certificate_expiry_seconds", "End of the certificate's validity, in Unix time"),
+    ("janua_webhook_backlog_age_seconds", "Age of the oldest event in the backlog of a webhook"),
+    (
+        "janua_webhook_backlog_events",
+        "Events without an attempt, in the shards that this node leads",
+    ),
     ("process_open_fds", "Open file descriptors"),
     ("process_resident_memory_bytes", "Resident memory"),
 ];
@@ -118,7 +124,7 @@ pub fn start(log: &Log) -> Result<PrometheusHandle, Failure> {
     // with a macro that panics if standard error cannot be written.
     let lines = tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_writer(std::io::stderr)
+        .with_writer(StandardError(tracing::Level::INFO))
         .log_internal_errors(false);
     match log.format {
         LogFormat::Text => lines.with_ansi(false).finish().with(LogLimit::default()).try_init(),

@@ -154,9 +154,7 @@ fn link(
     pending: &PendingEvent,
 ) -> Result<Event, StorageError> {
     let sequence = head.sequence + 1;
-    let place = [&context.tenant.0.to_be_bytes()[..], &sequence.to_be_bytes()].concat();
-    let random = encryption::mac(seed, &place);
-    let (salt, id) = random.split_at(16);
+    let (salt, id) = salt_and_id(context.tenant, sequence, seed);
     let kept =
         |value: &Option<String>| value.clone().filter(|_| pending.has_origin).map(Personal::Kept);
     let audience = audience::of(context, pending)?;
@@ -168,7 +166,7 @@ fn link(
     }
     let own = audience.iter().find(|(_, visibility)| *visibility != Visibility::Guest);
     let mut event = Event {
-        id: EventId::new(context.now.0, u128::from_be_bytes(first_16_bytes(id))),
+        id: EventId::new(context.now.0, id),
         sequence,
         epoch: context.view().audit_epoch()?.number,
         name: pending.event_type.audit_name.into(),
@@ -185,10 +183,23 @@ fn link(
     };
     // A salt that protects nothing would be covered by no hash.
     if event.personal_values().next().is_some() {
-        event.salt = Some(first_16_bytes(salt));
+        event.salt = Some(salt);
     }
     event.hash = chain_hash(&head.hash, &event);
     Ok(event)
+}
+
+/// Derives the salt of an event and the random bits of its id.
+fn salt_and_id(tenant: TenantNumber, sequence: u64, seed: &[u8; 32]) -> ([u8; 16], u128) {
+    let place = [&tenant.0.to_be_bytes()[..], &sequence.to_be_bytes()].concat();
+    let random = encryption::mac(seed, &place);
+    let (salt, id) = random.split_at(16);
+    (first_16_bytes(salt), u128::from_be_bytes(first_16_bytes(id)))
+}
+
+/// True if the proposal with this seed has written the event.
+pub fn has_seed(tenant: TenantNumber, event: &Event, seed: &[u8; 32]) -> bool {
+    event.id == EventId::new(event.time.0, salt_and_id(tenant, event.sequence, seed).1)
 }
 
 /// True if a server is responsible for the copy of a field in an event. Users write their `metadata` themselves, and
