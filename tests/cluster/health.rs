@@ -2,8 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use janua_tests::cluster::Cluster;
+use janua_tests::cluster::{Cluster, is_ready};
 use janua_tests::command::Janua;
+use janua_tests::relay::LinkQuality;
+use janua_tests::slow_links::RelayedCluster;
 use janua_tests::users::PASSWORD;
 use janua_tests::{Node, wait};
 use reqwest::Method;
@@ -94,4 +96,55 @@ async fn each_failed_node_and_the_lost_quorum_are_reported() {
     tokio::join!(cluster.node(2).restart(), cluster.node(3).restart());
     status_when(first, "the cluster has recovered", |status| status["health"] == "healthy").await;
     alice.session.wait_until_accepted().await;
+}
+
+#[tokio::test]
+async fn a_returning_node_counts_when_it_has_caught_up_and_leads_after_its_probation() {
+    let mut nodes = RelayedCluster::start(3, LinkQuality::default()).await;
+    let RelayedCluster { relay, cluster, .. } = &mut nodes;
+    let number = cluster.leader_of_the_default_tenant().await;
+    let (lost, other) = (cluster.node(number), cluster.other_than(&[number]));
+    let listen = format!("http.listen={}", lost.api.address());
+    lost.kill_9();
+    for user in 0..100 {
+        let (email, metadata) =
+            (format!("large-{user}@example.com"), json!({ "text": "x".repeat(4000) }));
+        let user = json!({ "email": email, "password": PASSWORD, "metadata": metadata });
+        other.api.post("/auth/register", user).await.expect_ok(201);
+    }
+    relay.set_links_of(number, LinkQuality { bytes_per_second: Some(1e5), ..Default::default() });
+    let returned = Instant::now();
+    let while_behind = async {
+        let warning = format!("node-{number} is behind in shard");
+        let is_named = |status: &Value| status["warnings"].to_string().contains(&warning);
+        let status = status_when(other, "the node is named", is_named).await;
+        assert_eq!(
+            (&status["health"], &status["toleratedFailures"]),
+            (&json!("degraded"), &json!(0))
+        );
+        assert!(!is_ready(&lost.api).await);
+    };
+    let arguments = ["--set", &listen];
+    tokio::join!(lost.restart_with(&arguments), while_behind);
+    let status = status_when(other, "the node responds", |_| true).await;
+    assert_eq!(status["toleratedFailures"], 1, "{status}");
+    let mut replicas = status["shards"][1]["replicas"].as_array().into_iter().flatten();
+    assert!(replicas.all(|replica| replica["lagEntries"].as_u64() < Some(10)), "{status}");
+
+    status_when(other, "it leads", |status| status["nodes"][number - 1]["leads"] != json!([]))
+        .await;
+    assert!(returned.elapsed() >= Duration::from_secs(10));
+}
+
+#[tokio::test]
+async fn a_leader_with_a_slow_disk_gives_way() {
+    let cluster = Cluster::with_faults(None, 3).await;
+    let slow = cluster.leader_of_the_default_tenant().await;
+    let alice = cluster.node(slow).register("alice").await;
+    cluster.node(slow).faults().slow_disk(Duration::from_millis(120));
+    wait::until("it leads no shard", async || {
+        alice.log_in().await;
+        (cluster.status().await?.led_by(slow) == 0).then_some(())
+    })
+    .await;
 }

@@ -7,6 +7,8 @@ spec:
   replicas: 3
   # No pod becomes ready without a quorum, so none may wait for another.
   podManagementPolicy: Parallel
+  # The ingress must use a restarted pod before the next one stops.
+  minReadySeconds: 5
   selector:
     matchLabels: { app: janua }
   template:
@@ -74,6 +76,7 @@ spec:
           readinessProbe:
             httpGet: { path: /health/ready, port: admin }
             periodSeconds: 2
+            timeoutSeconds: 5
             failureThreshold: 1
           securityContext:
             allowPrivilegeEscalation: false

@@ -65,7 +65,7 @@ tests:
   - name: a replica is behind
     interval: 1m
     input_series:
-      - { series: 'janua_shard_lag_entries{job="janua", instance="a", shard="0"}', values: 3x4 20000x60 }
+      - { series: 'janua_replicas_behind{job="janua", instance="a"}', values: 0x4 2x60 }
       - { series: 'up{job="janua", instance="a"}', values: 1x70 }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -220,7 +220,7 @@ tests:
       - { series: 'janua_cluster_nodes_reachable{job="janua", instance="a"}', values: 3x82 1 3x10 }
       - { series: 'janua_cluster_shards_without_quorum{job="janua", instance="a"}', values: 0x82 16 0x10 }
       - { series: 'janua_shard_leader{job="janua", instance="a", shard="0"}', values: 1x82 0 1x10 }
-      - { series: 'janua_shard_lag_entries{job="janua", instance="a", shard="0"}', values: 5x95 }
+      - { series: 'janua_replicas_behind{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_raft_elections_total{job="janua", instance="a"}', values: 16x82 0 16x10 }
       - { series: 'janua_storage_poisoned_total{job="janua", instance="a"}', values: 0x95 }
       - { series: 'janua_storage_stopped_total{job="janua", instance="a"}', values: 0x95 }

@@ -51,11 +51,11 @@ groups:
           description: Run `janua cluster status`. Check the clocks and disks of the nodes.
 
       - alert: JanuaReplicaBehind
-        expr: max by (job, instance) (janua_shard_lag_entries) > 10000
+        expr: janua_replicas_behind > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: A replica is far behind its leader {{ $labels.instance }}
+          summary: Replicas on {{ $labels.instance }} are behind their leaders
           description: "`janua cluster status` names the replica. Check its disk and network."
 
       - alert: JanuaFrequentElections

@@ -60,6 +60,8 @@ fn update_shards(shards: &Shards) {
     let (log, state) = shards.bytes();
     gauge!("janua_disk_bytes", "part" => "log").set(log as f64);
     gauge!("janua_disk_bytes", "part" => "state").set(state as f64);
+    let behind = shards.iter().filter(|shard| shard.is_member() && !shard.has_caught_up());
+    gauge!("janua_replicas_behind").set(behind.count() as f64);
     for shard in shards.iter() {
         let id = shard.id().to_string();
         let members = shard.members();

@@ -151,8 +151,7 @@ impl Inner {
             return None;
         }
         let nodes = self.known.borrow().clone().unwrap_or_default();
-        let has_placement =
-            nodes.iter().any(|node| node.id == self.me() && node.state != NodeState::Joining);
+        let has_placement = self.shard_map.borrow().topology.members.contains_key(&self.me());
         let is_placed = |shard: &Shard| {
             Placement::new(&self.shard_map.borrow(), &nodes, shard.id()).holds(self.me())
         };

@@ -93,6 +93,7 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_peer_round_trip_seconds", "Round trip to another node; NaN while it is unreachable"),
     ("janua_ready", "1 if the node is ready for requests"),
     ("janua_mail_failing", "1 while the mail server accepts no mail, else 0"),
+    ("janua_replicas_behind", "Replicas on this node that have not caught up with a leader"),
     (
         "janua_shard_lag_entries",
         "Log entries that the slowest replica lacks, as known by the leader",

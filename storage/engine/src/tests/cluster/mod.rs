@@ -1,6 +1,7 @@
 //! Several nodes in one process, linked over loopback.
 
 mod idle;
+mod readiness;
 mod replica_removal;
 
 use std::collections::BTreeMap;
