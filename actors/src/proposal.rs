@@ -7,16 +7,20 @@ use std::sync::Arc;
 use janua_base::encryption::Key;
 use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::secret::Secret;
+use janua_services::fair::Party;
 use janua_state::authorization::Principal;
 use janua_state::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
 use janua_state::idempotency::{self, IdempotencyKey, Retention};
+use janua_state::priority::Priority;
 use janua_state::state_machine;
 use sha2::{Digest, Sha256};
 
+use crate::admission::Ticket;
 use crate::context::{ClientIdempotencyKey, Context};
 use crate::error::RequestError;
 use crate::recent_traces::DeliveryCause;
 use crate::runtime::LocalNode;
+use crate::shard::ShardHandle;
 use crate::tenant::{LimitKey, Permit, TenantRef};
 
 /// A command that is ready to be proposed.
@@ -26,6 +30,9 @@ pub struct PreparedCommand<R> {
     permit: Option<Permit>,
     forward_if_not_leader: bool,
     on_any_leader: bool,
+    sender: Option<UserId>,
+    priority: Option<Priority>,
+    waits_if_full: bool,
     /// The principal, if the context does not contain it.
     principal: Option<Principal>,
     reply: PhantomData<fn() -> R>,
@@ -41,6 +48,9 @@ impl<R: Reply> PreparedCommand<R> {
             permit: None,
             forward_if_not_leader: false,
             on_any_leader: false,
+            sender: None,
+            priority: None,
+            waits_if_full: false,
             principal: None,
             reply: PhantomData,
         })
@@ -54,6 +64,16 @@ impl<R: Reply> PreparedCommand<R> {
     /// Makes the command an action of the user in whose session the request started.
     pub fn in_session(self, user: UserId, session: SessionId) -> Self {
         Self { principal: Some(Principal::User { user, session }), ..self }
+    }
+
+    /// Counts the command for the user whose token the request has proven, and not for its network.
+    pub fn sent_by(self, user: UserId) -> Self {
+        Self { sender: Some(user), ..self }
+    }
+
+    /// Replaces the priority of a command whose content decides about it.
+    pub fn with_priority(self, priority: Priority) -> Self {
+        Self { priority: Some(priority), ..self }
     }
 
     /// Attaches a permit, which is released after the proposal.
@@ -134,6 +154,8 @@ impl TenantRef {
 
     /// Proposes a command that records a failed attempt, while the request is being prepared. Returns the
     /// rejection that the client receives.
+    ///
+    /// Invariant: a full queue delays the command and never rejects it. A client could otherwise guess without a count.
     pub(crate) async fn record_failure<C: Command>(
         &self,
         context: &Context,
@@ -144,7 +166,9 @@ impl TenantRef {
                 idempotency_keys: self.idempotency_keys(context).await?,
                 _permit: None,
             };
-            self.submit(context, &first, PreparedCommand::new(command)?).await
+            let prepared =
+                PreparedCommand { waits_if_full: true, ..PreparedCommand::new(command)? };
+            self.submit(context, &first, prepared).await
         };
         match submit.await {
             Ok(_) => RequestError::unavailable("a failed attempt was accepted"),
@@ -221,7 +245,11 @@ impl TenantRef {
         }
         let may_forward = forward_if_not_leader && !first.idempotency_keys.is_empty();
         let copy = may_forward.then(|| proposal.clone());
-        let outcome = match (self.0.shard.write(proposal).await, copy) {
+        let (priority, waits_if_full) = (prepared.priority, prepared.waits_if_full || may_forward);
+        let user = prepared.sender.map(|user| Party::of_user(self.0.number, user));
+        let party = user.unwrap_or_else(|| self.party(proposal.authorization.organization));
+        let ticket = Ticket { party, priority, waits_if_full };
+        let outcome = match (self.0.mailbox.write(proposal.into(), ticket).await, copy) {
             (
                 Err(RequestError::NotLeader(_) | RequestError::OutcomeUnknown { .. }),
                 Some(proposal),
@@ -258,7 +286,20 @@ impl LocalNode {
         command: &C,
     ) -> Result<C::Reply, RequestError> {
         let proposal = self.proposal(tenant, &Context::system(), EncodedCommand::new(command)?);
-        Ok(self.shards.of(tenant).write(proposal).await?.reply()?)
+        let ticket = self.ticket(&proposal);
+        Ok(self.write(self.shards.of(tenant), proposal, ticket).await?.reply()?)
+    }
+
+    /// Proposes a command of a background job that works for all tenants of a shard.
+    pub async fn propose_to_shard<C: Command>(
+        &self,
+        shard: &ShardHandle,
+        command: &C,
+    ) -> Result<C::Reply, RequestError> {
+        let command = EncodedCommand::new(command)?;
+        let proposal = self.proposal(TenantNumber::CLUSTER, &Context::system(), command);
+        let ticket = self.ticket(&proposal);
+        Ok(self.write(shard, proposal, ticket).await?.reply()?)
     }
 
     /// Proposes a command to the shard of a tenant, on any node. The command must be idempotent: it
@@ -274,7 +315,7 @@ impl LocalNode {
     }
 
     /// A command with the time and randomness that `apply` needs.
-    pub fn proposal(
+    pub(crate) fn proposal(
         &self,
         tenant: TenantNumber,
         context: &Context,

@@ -9,7 +9,7 @@ use std::time::Duration;
 use dashmap::DashMap;
 use futures::future::join_all;
 use janua_base::encryption::Key;
-use janua_base::ids::{SessionId, TenantId, TenantNumber, UserId};
+use janua_base::ids::{SessionId, ShardId, TenantId, TenantNumber, UserId};
 use janua_base::rate::Rate;
 use janua_engine::Shards;
 use janua_services::breaches::BreachClient;
@@ -25,6 +25,7 @@ use parking_lot::RwLock;
 use ractor::ActorRef;
 
 pub use self::options::Options;
+use crate::admission::AdmissionOptions;
 use crate::backup::{ActiveBackups, Schedule};
 use crate::cache_versions::CacheVersions;
 use crate::capability::administrators::ConsoleOptions;
@@ -44,7 +45,7 @@ use crate::session::{ActiveSession, SessionActors};
 use crate::settings::Settings;
 use crate::shard::ShardHandles;
 use crate::supervisor::{Supervisor, SupervisorMessage};
-use crate::tenant::{Scans, TenantInner, TenantRef};
+use crate::tenant::{Mailboxes, Scans, TenantInner, TenantRef};
 use crate::tokens::{SignaturePool, TokenCache};
 
 /// State that all actors of a node share.
@@ -84,6 +85,8 @@ pub struct LocalNode {
     pub event_notifier: EventNotifier,
     pub recent_traces: RecentTraces,
     pub(crate) open_streams: Arc<OpenStreams>,
+    pub(crate) admission: AdmissionOptions,
+    pub(crate) mailboxes: Mailboxes,
     pub(crate) session_actors: SessionActors,
     runtime: OnceLock<Weak<Inner>>,
     pub(crate) scans: Scans,
@@ -164,7 +167,7 @@ impl Runtime {
         let outbound = Arc::new(outbound);
         let upstream = UpstreamClient::new(options.providers, outbound.clone(), clock.clone());
         let cache_versions = Arc::new(CacheVersions::new());
-        let shards = ShardHandles::new(shards);
+        let shards = ShardHandles::new(shards, options.admission.backlog);
         let node = Arc::new(LocalNode {
             extensions: OnceLock::new(),
             read_batches: ReadBatches::new(shards.iter().len()),
@@ -200,6 +203,8 @@ impl Runtime {
             event_notifier: EventNotifier::default(),
             recent_traces: RecentTraces::default(),
             open_streams: OpenStreams::new(options.streams, options.streams_per_session),
+            admission: options.admission,
+            mailboxes: Mailboxes::default(),
             session_actors: SessionActors::new(options.session_actors, options.watched_sessions),
             runtime: OnceLock::new(),
             scans: Scans::new("scans"),
@@ -290,9 +295,9 @@ impl Runtime {
             },
         };
         Supervisor::record_use(&self.0.supervisor, &tenant.0);
-        if tenant.0.actor.read().is_none() && !scope::covers(tenant.shard().id()) {
+        if tenant.0.mailbox.actor_id().is_none() && !scope::covers(tenant.shard().id()) {
             // Requests that arrive while the actor starts wait for it as well.
-            Box::pin(Supervisor::watch(&self.0.supervisor, tenant.0.clone())).await?;
+            Box::pin(Supervisor::watch(&self.0.supervisor, tenant.0.mailbox.clone())).await?;
         }
         Ok(Some(tenant))
     }
@@ -306,11 +311,15 @@ impl Runtime {
     /// Removes an erased tenant from memory and stops its actor.
     pub(crate) fn forget_tenant(&self, number: TenantNumber) {
         self.0.numbers.retain(|_, known| *known != number);
-        if let Some((_, tenant)) = self.0.tenants.remove(&number)
-            && let Some(actor) = tenant.0.actor.read().as_ref()
-        {
-            actor.stop(None);
+        if let Some((_, tenant)) = self.0.tenants.remove(&number) {
+            tenant.0.mailbox.stop();
         }
+    }
+
+    /// Drops the cached state of the tenants of a shard.
+    pub(crate) fn clear_caches(&self, shard: ShardId) {
+        let tenants = self.0.tenants.iter().filter(|tenant| tenant.shard().id() == shard);
+        tenants.for_each(|tenant| tenant.0.clear_cache());
     }
 
     fn forget_number(&self, id: &TenantId, number: TenantNumber) {

@@ -2,6 +2,7 @@
 //! of a write is unknown, or the shard has failed.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_engine::backup::LocalPart;
@@ -11,12 +12,13 @@ use janua_state::command::{Outcome, Proposal};
 use janua_storage::replication;
 use tokio::sync::watch;
 
+use crate::admission::{Budget, Grant};
 use crate::error::{NotLeader, RequestError};
 use crate::replica_reads::scope;
 
 /// Handle of a shard. Clones refer to the same shard.
 #[derive(Clone)]
-pub struct ShardHandle(Arc<Shard>);
+pub struct ShardHandle(Arc<Shard>, Arc<Budget>);
 
 impl ShardHandle {
     /// The id of the shard.
@@ -105,14 +107,22 @@ impl ShardHandle {
         self.0.follow().map_err(|_| self.not_leader())
     }
 
-    /// Proposes a command. If the outcome is unknown, the error states that. A queued proposal continues
-    /// if the caller is cancelled.
-    pub async fn write(&self, proposal: Proposal) -> Result<Outcome, RequestError> {
-        if scope::covers(self.id()) || self.0.has_lost_quorum() {
+    /// The budget for the work in flight.
+    pub(crate) fn budget(&self) -> &Arc<Budget> {
+        &self.1
+    }
+
+    /// Proposes a command that its tenant's actor has admitted. Returns its outcome and the time of its `apply`. If the
+    /// outcome is unknown, the error states that.
+    pub(crate) async fn write(
+        &self,
+        proposal: &Proposal,
+        _: &Grant,
+    ) -> Result<(Outcome, Duration), RequestError> {
+        if self.0.has_lost_quorum() {
             return Err(self.not_leader());
         }
-        // Boxed to keep the futures of all requests small.
-        let written = Box::pin(replication::write(&self.0, proposal)).await;
+        let written = replication::write(&self.0, proposal).await;
         written.map_err(|unavailable| self.write_error(&unavailable))
     }
 
@@ -174,8 +184,14 @@ pub struct ShardHandles {
 }
 
 impl ShardHandles {
-    pub(crate) fn new(shards: Arc<Shards>) -> Self {
-        Self { handles: shards.iter().cloned().map(ShardHandle).collect(), shards }
+    pub(crate) fn new(shards: Arc<Shards>, backlog: Duration) -> Self {
+        let handles = shards.iter().map(|shard| {
+            let (all, own) = (Arc::downgrade(&shards), shard.clone());
+            let commit_time =
+                move || all.upgrade().map_or(Duration::ZERO, |all| all.commit_time(&own));
+            ShardHandle(shard.clone(), Budget::new(backlog, commit_time))
+        });
+        Self { handles: handles.collect(), shards }
     }
 
     /// The shard of a tenant.

@@ -2,6 +2,7 @@
 //! proposals, and decodes outcomes and effects.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use janua_base::codec;
 use janua_base::error::StorageError;
@@ -54,14 +55,16 @@ impl Timeline for ShardTimeline {
     }
 }
 
-/// Proposes a command and returns its outcome, with the guarantees of `Shard::write`.
-pub async fn write(shard: &Shard, proposal: Proposal) -> Result<Outcome, Unavailable> {
-    let reply = shard.write(encode(proposal)?).await?;
-    decode(&reply)
+/// Proposes a command, with the guarantees of `Shard::write`. Returns its outcome and the time of its `apply`.
+///
+/// Invariant: the commands of tenants reach this function only through the admission of their actors.
+pub async fn write(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Duration), Unavailable> {
+    let applied = shard.write(encode(proposal)?).await?;
+    Ok((decode(&applied.reply)?, applied.apply_time))
 }
 
-fn encode(proposal: Proposal) -> Result<Payload, Unavailable> {
-    let content = codec::encode(&proposal).map_err(unavailable)?.into();
+fn encode(proposal: &Proposal) -> Result<Payload, Unavailable> {
+    let content = codec::encode(proposal).map_err(unavailable)?.into();
     Ok(Payload { proposed: proposal.proposed, data_version: proposal.command.since, content })
 }
 

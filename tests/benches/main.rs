@@ -49,7 +49,7 @@ enum Row {
     Login,
     /// Logins at three times the capacity
     Overload,
-    /// Logins and deliveries of a tenant, while another one saturates every pool
+    /// Refreshes, logins and deliveries, while other tenants saturate the log or every pool
     Isolation,
     /// GET /users/me, against a bare hyper server answering the same JSON
     Me,

@@ -1,6 +1,7 @@
 //! Rules for every declared endpoint, and for the layout of the repository.
 
 mod access;
+mod admission;
 mod asvs;
 mod bodies;
 mod crates;

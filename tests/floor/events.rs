@@ -75,8 +75,8 @@ impl TestServer {
             secrets: None,
             command: EncodedCommand::new(&create).unwrap(),
         };
-        let written =
-            replication::write(self.shards.of(TenantNumber::DEFAULT), proposal).await.unwrap();
+        let (written, _) =
+            replication::write(self.shards.of(TenantNumber::DEFAULT), &proposal).await.unwrap();
         written.result.unwrap();
         id.to_string()
     }

@@ -2,6 +2,7 @@
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
+use janua_actors::proposal::PreparedCommand;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
@@ -60,7 +61,9 @@ impl Provider {
     ) -> Result<(), RequestError> {
         match self.find_revocation(client.id, token).await? {
             Some(Revocation::Family(key)) => {
-                self.tenant.propose(context, RevokeFamily { key }).await
+                let prepare =
+                    async { Ok(PreparedCommand::new(&RevokeFamily { key })?.sent_by(key.0)) };
+                self.tenant.propose_with(context, prepare).await.map(drop)
             }
             Some(Revocation::Token(id, expires)) => {
                 self.spend(context, id, expires).await.map(drop)

@@ -177,7 +177,8 @@ impl Provider {
             dpop_key: request.dpop_key.clone(),
             lifetimes: self.lifetimes().await?,
         };
-        let issuance = self.tenant.propose(context, refresh).await?.into_result()?;
+        let prepare = async { Ok(PreparedCommand::new(&refresh)?.sent_by(token.user)) };
+        let issuance = self.tenant.propose_with(context, prepare).await?.reply.into_result()?;
         let successor = token.successor(&issuance.salt.unwrap_or(salt));
         Ok((issuance, successor))
     }

@@ -74,7 +74,7 @@ impl TenantRef {
             if let Err(ApplyError::Rejected(Rejection::InvalidToken)) = found {
                 return Err(Rejection::InvalidToken.into());
             }
-            PreparedCommand::new(&LogOut { token: Some(token) })
+            Ok(PreparedCommand::new(&LogOut { token: Some(token) })?.sent_by(token.user))
         });
         logged_out.await.map(drop)
     }

@@ -63,7 +63,7 @@ impl LocalNode {
         let mut contacted = BTreeSet::new();
         loop {
             let written = match self.find_leader_before(deadline, shard, &mut contacted).await? {
-                Leader::Local => shard.write(proposal.clone()).await,
+                Leader::Local => self.write(shard, proposal.clone(), self.ticket(&proposal)).await,
                 Leader::Remote { node, .. } => {
                     self.write_remotely(node, shard, &proposal, deadline).await
                 }
@@ -164,7 +164,7 @@ impl LocalNode {
         proposal: &Proposal,
         deadline: Instant,
     ) -> Result<Outcome, RequestError> {
-        let question = codec::encode(&(shard.id(), proposal))?;
+        let question = codec::encode(&(shard.id(), proposal, self.ticket(proposal)))?;
         match self.call_peer(peer, Kind::Write, question, deadline).await {
             Ok(written) => match codec::decode(&written)? {
                 WriteReply::Done(outcome) => Ok(outcome),
@@ -184,9 +184,10 @@ fn busy() -> RequestError {
 
 /// Proposes a command for another node.
 pub(super) async fn write(node: &Arc<LocalNode>, question: &[u8]) -> Option<Vec<u8>> {
-    let (shard, proposal): (ShardId, Proposal) = codec::decode(question).ok()?;
-    let written = match node.shards.get(shard)?.write(proposal).await {
+    let (shard, proposal, ticket) = codec::decode(question).ok()?;
+    let written = match node.write(node.shards.get(shard)?, proposal, ticket).await {
         Ok(outcome) => WriteReply::Done(outcome),
+        Err(RequestError::Rejected(rejection, _)) => WriteReply::Done(Outcome::new(Err(rejection))),
         Err(RequestError::NotLeader(_)) => WriteReply::NotLeader,
         Err(error) => WriteReply::OutcomeUnknown(error.to_string()),
     };

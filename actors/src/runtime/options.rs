@@ -10,6 +10,7 @@ use janua_services::hashing::Cost;
 use janua_services::outbound::OutboundSettings;
 use janua_services::upstream::DeploymentProvider;
 
+use crate::admission::AdmissionOptions;
 use crate::backup::Schedule;
 use crate::capability::administrators::ConsoleOptions;
 use crate::extension::ExtensionFactory;
@@ -38,6 +39,8 @@ pub struct Options {
     pub streams: u32,
     /// Maximum number of open event streams of a session at one node.
     pub streams_per_session: u32,
+    /// Limits for the commands that wait for the log, and for those in flight.
+    pub admission: AdmissionOptions,
     /// Maximum number of session actors without watchers.
     pub session_actors: u32,
     /// Maximum number of session actors with watchers.
@@ -81,6 +84,7 @@ impl Default for Options {
             sessions_per_user: 200,
             streams: 9_000,
             streams_per_session: 10,
+            admission: AdmissionOptions::default(),
             session_actors: 10_000,
             watched_sessions: 100_000,
             token_cache_bytes: 8 * 1024 * 1024,

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use janua_base::ids::{SessionId, UserId};
+use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::sessions::EndReason;
 use janua_state::capability::users::Activity;
@@ -68,6 +69,8 @@ pub(super) struct State {
     /// The activity that is not written yet.
     activity: Option<Timestamp>,
     watchers: Vec<oneshot::Sender<EndReason>>,
+    /// The token of the last refresh.
+    last_token: Option<SecretHash>,
     last_response: Option<LastResponse>,
 }
 
@@ -92,6 +95,7 @@ impl Actor for SessionActor {
             timer: None,
             activity: None,
             watchers: Vec::new(),
+            last_token: None,
             last_response: None,
         };
         state.check_within(IDLE, &myself);
@@ -106,7 +110,9 @@ impl Actor for SessionActor {
     ) -> Result<(), ActorProcessingErr> {
         match message {
             SessionMessage::Refresh { reply, .. } if reply.is_closed() => {}
-            SessionMessage::Refresh { request, reply, .. } => {
+            SessionMessage::Refresh { mut request, reply, .. } => {
+                let token = request.presented.hashes.secret;
+                request.may_be_repeated |= state.last_token.replace(token) == Some(token);
                 state.last_used = Instant::now();
                 // Boxed, because the future of this function is part of every idle actor.
                 let tokens =

@@ -1,6 +1,6 @@
 //! Rotation of refresh tokens.
 
-use janua_base::refresh_token::RefreshToken;
+use janua_base::refresh_token::{PresentedToken, RefreshToken};
 use janua_base::secret::{Secret, SecretHash};
 use janua_state::capability::sessions::{Claims, Refresh};
 
@@ -8,6 +8,7 @@ use super::registry::Demand;
 use crate::capability::sessions::Tokens;
 use crate::context::Context;
 use crate::error::RequestError;
+use crate::proposal::PreparedCommand;
 use crate::tenant::TenantRef;
 use crate::tokens::key_of;
 
@@ -16,6 +17,9 @@ pub(super) struct RefreshRequest {
     /// The request without its idempotency keys: the session records the outcome.
     context: Context,
     token: RefreshToken,
+    pub presented: PresentedToken,
+    /// False if the token is known to be unused, which saves a read. `apply` recognizes any repetition.
+    pub may_be_repeated: bool,
     /// Digest of the `Idempotency-Key`.
     idempotency_key: Option<[u8; 32]>,
 }
@@ -35,10 +39,13 @@ impl TenantRef {
     pub async fn refresh(&self, context: &Context, token: &Secret) -> Result<Tokens, RequestError> {
         let token = self.refresh_token(token)?;
         // A forged token starts no actor.
-        self.view(&self.0.shard.read().await?).session_of_token(&token.presented())?;
+        let presented = token.presented();
+        let current = self.view(&self.0.shard.read().await?).session_of_token(&presented)?.token;
         let request = || RefreshRequest {
             context: context.for_step(),
             token: token.clone(),
+            presented,
+            may_be_repeated: current != presented.hashes,
             idempotency_key: context.idempotency.as_ref().map(|sent| SecretHash::of(&sent.key).0),
         };
         if let Some(actor) = self.session_actor(token.user, token.session, Demand::Refresh)
@@ -74,27 +81,33 @@ impl TenantRef {
 
     /// Returns the claims of the next access token, and the next refresh token. A repetition proposes nothing.
     async fn rotate(&self, request: &RefreshRequest) -> Result<(Claims, Secret), RequestError> {
-        let RefreshRequest { context, token, idempotency_key } = request;
+        let RefreshRequest { context, token, presented, may_be_repeated, idempotency_key } =
+            request;
         let (clock, settings) = (&self.0.node.clock, &self.settings().await?.tokens);
         let salt = clock.random();
         let refresh = Refresh {
-            presented: token.presented(),
+            presented: *presented,
             salt,
             successor: token.secrets.successor(&salt).hashes().secret,
             idempotency_key: *idempotency_key,
             access: self.access_grant(settings.access_ttl),
             sliding_ttl_ms: settings.sliding_session.then_some(settings.session_ttl * 1000),
         };
-        let repeated = {
+        let repeated = if *may_be_repeated {
             let records = self.0.shard.read().await?;
             let view = self.view(&records);
             let session = view.session_of_token(&refresh.presented)?;
             // `apply` decides about a rejection.
             refresh.repeat(&view, &session, context.ip, clock.now()).ok().flatten()
+        } else {
+            None
         };
         let refreshed = match repeated {
             Some(repeated) => repeated,
-            None => self.propose(context, refresh).await?,
+            None => {
+                let prepare = async { Ok(PreparedCommand::new(&refresh)?.sent_by(token.user)) };
+                self.propose_with(context, prepare).await?.reply
+            }
         };
         Ok((refreshed.claims, token.successor(&refreshed.salt).text()))
     }

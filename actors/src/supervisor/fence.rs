@@ -5,6 +5,8 @@
 //! Invariant: an actor uses its state only with a lease that was obtained afterwards. An actor that
 //! is stopped late has therefore returned nothing outdated.
 
+use std::sync::Weak;
+
 use janua_base::ids::ShardId;
 use ractor::ActorRef;
 
@@ -21,13 +23,11 @@ pub(super) fn fence_after_terms(shard: &ShardHandle, supervisor: ActorRef<Superv
 
 impl State {
     pub(super) fn fence(&mut self, shard: ShardId) {
-        self.watched.retain(|_, tenant| {
-            let stays = tenant.shard.id() != shard;
-            if !stays && let Some(actor) = tenant.forget() {
-                actor.stop(Some("fenced".into()));
-            }
-            stays
-        });
+        let mailboxes = self.watched.values().filter_map(Weak::upgrade);
+        mailboxes.filter(|mailbox| mailbox.shard.id() == shard).for_each(|mailbox| mailbox.stop());
+        if let Some(runtime) = self.node.runtime() {
+            runtime.clear_caches(shard);
+        }
         tracing::debug!(%shard, "the actors of a shard were stopped");
     }
 }
@@ -52,7 +52,7 @@ mod tests {
         let limit_key = || LimitKey::Registrations("user@example.com".into());
         let tenant = find().await.expect("the tenant");
         assert!(tenant.enter(limit_key(), 1).await.is_ok());
-        tenant.0.forget().expect("an actor").stop(None);
+        tenant.0.mailbox.stop();
         let refused = tenant.enter(limit_key(), 1).await.err();
         assert!(matches!(refused, Some(RequestError::NotLeader(_))), "{refused:?}");
         assert!(find().await.expect("the tenant").enter(limit_key(), 1).await.is_ok());

@@ -24,7 +24,7 @@ use crate::error::RequestError;
 use crate::extension::Extension;
 use crate::outbox::OutboxSender;
 use crate::runtime::LocalNode;
-use crate::tenant::{TenantActor, TenantInner, TenantRef};
+use crate::tenant::{Mailbox, TenantActor, TenantInner, TenantRef};
 
 /// Interval of the housekeeping, such as the removal of expired records.
 const HOUSEKEEPING: Duration = Duration::from_secs(1);
@@ -41,11 +41,11 @@ const MAX_DELAY: Duration = Duration::from_secs(5);
 /// Messages to the supervisor.
 pub(crate) enum SupervisorMessage {
     /// Starts this tenant's actor and supervises it.
-    Watch(Arc<TenantInner>, oneshot::Sender<()>),
+    Watch(Arc<Mailbox>, oneshot::Sender<()>),
     /// Includes this tenant in the next maintenance.
     Maintain(Weak<TenantInner>),
-    /// Restarts this tenant's actor.
-    Restart(Arc<TenantInner>),
+    /// Restarts this failed actor of a tenant.
+    Restart(Arc<Mailbox>, ActorId),
     /// Stops the actors of a shard that this node no longer leads, or leads in a new term.
     Fence(ShardId),
     /// Runs the housekeeping.
@@ -63,7 +63,7 @@ pub(crate) struct Supervisor;
 
 pub(crate) struct State {
     node: Arc<LocalNode>,
-    watched: HashMap<ActorId, Arc<TenantInner>>,
+    watched: HashMap<ActorId, Weak<Mailbox>>,
     /// Tenants that requests have used since the last maintenance.
     used: Vec<Weak<TenantInner>>,
     failures: HashMap<TenantNumber, (u32, Timestamp)>,
@@ -99,11 +99,11 @@ impl Supervisor {
     /// Starts a tenant's actor, unless it is running.
     pub async fn watch(
         supervisor: &ActorRef<SupervisorMessage>,
-        tenant: Arc<TenantInner>,
+        mailbox: Arc<Mailbox>,
     ) -> Result<(), RequestError> {
         let (sender, started) = oneshot::channel();
         let gone = || RequestError::unavailable("the supervisor has stopped");
-        supervisor.cast(SupervisorMessage::Watch(tenant, sender)).map_err(|_| gone())?;
+        supervisor.cast(SupervisorMessage::Watch(mailbox, sender)).map_err(|_| gone())?;
         started.await.map_err(|_| gone())
     }
 }
@@ -118,6 +118,7 @@ impl Actor for Supervisor {
         myself: ActorRef<SupervisorMessage>,
         (node, is_offline): (Arc<LocalNode>, bool),
     ) -> Result<State, ActorProcessingErr> {
+        node.mailboxes.supervisor.get_or_init(|| myself.clone());
         // Invariant: an offline node sends nothing. Its directory may be a copy of a cluster that still serves.
         let mut extensions = HashMap::new();
         if !is_offline {
@@ -147,14 +148,18 @@ impl Actor for Supervisor {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         match message {
-            SupervisorMessage::Watch(tenant, started) => {
-                if tenant.actor.read().is_none() {
-                    state.start(tenant, &myself).await?;
+            SupervisorMessage::Watch(mailbox, started) => {
+                if mailbox.actor_id().is_none() {
+                    state.start(mailbox, &myself).await?;
                 }
                 let _ = started.send(());
             }
             SupervisorMessage::Maintain(tenant) => state.used.push(tenant),
-            SupervisorMessage::Restart(tenant) => state.start(tenant, &myself).await?,
+            SupervisorMessage::Restart(mailbox, failed) => {
+                if mailbox.actor_id() == Some(failed) {
+                    state.start(mailbox, &myself).await?;
+                }
+            }
             SupervisorMessage::Fence(shard) => state.fence(shard),
             SupervisorMessage::RestartOutboxSender => {
                 start_outbox_sender(&state.node, &myself).await?;
@@ -176,6 +181,7 @@ impl Actor for Supervisor {
                 });
                 ractor::concurrency::spawn(backup::run_background_jobs(state.node.clone()));
                 if state.rounds.is_multiple_of(SLOW_ROUNDS) {
+                    state.node.mailboxes.remove_unused();
                     let tenants = std::mem::take(&mut state.used);
                     ractor::concurrency::spawn(maintain_tenants(state.node.clone(), tenants));
                 }
@@ -194,16 +200,22 @@ impl Actor for Supervisor {
         let (actor, error) = match event {
             SupervisionEvent::ActorFailed(actor, error) => (actor, error),
             SupervisionEvent::ActorTerminated(actor, ..) => {
-                state.watched.remove(&actor.get_id());
+                if let Some(mailbox) = state.watched.remove(&actor.get_id())
+                    && let Some(mailbox) = mailbox.upgrade()
+                    && mailbox.actor_id() == Some(actor.get_id())
+                {
+                    mailbox.stop();
+                }
                 return Ok(());
             }
             _ => return Ok(()),
         };
-        if let Some(tenant) = state.watched.remove(&actor.get_id()) {
+        if let Some(mailbox) = state.watched.remove(&actor.get_id()) {
+            let Some(mailbox) = mailbox.upgrade() else { return Ok(()) };
             metrics::counter!("janua_actor_failures_total", "actor" => "tenant").increment(1);
-            tracing::error!(tenant = %tenant.id, %error, "a tenant's actor failed");
-            let wait = state.wait_before_restart(tenant.number);
-            myself.send_after(wait, move || SupervisorMessage::Restart(tenant));
+            tracing::error!(tenant = %mailbox.tenant, %error, "a tenant's actor failed");
+            let (wait, failed) = (state.wait_before_restart(mailbox.tenant), actor.get_id());
+            myself.send_after(wait, move || SupervisorMessage::Restart(mailbox, failed));
         } else if let Some(extension) = state.extensions.remove(&actor.get_id()) {
             metrics::counter!("janua_actor_failures_total", "actor" => extension.name())
                 .increment(1);
@@ -260,12 +272,12 @@ async fn start_outbox_sender(
 impl State {
     async fn start(
         &mut self,
-        tenant: Arc<TenantInner>,
+        mailbox: Arc<Mailbox>,
         myself: &ActorRef<SupervisorMessage>,
     ) -> Result<(), ActorProcessingErr> {
-        let supervisor = myself.get_cell();
-        let (actor, _) = Actor::spawn_linked(None, TenantActor, tenant.clone(), supervisor).await?;
-        self.watched.insert(actor.get_id(), tenant);
+        let (arguments, supervisor) = ((self.node.clone(), mailbox.clone()), myself.get_cell());
+        let (actor, _) = Actor::spawn_linked(None, TenantActor, arguments, supervisor).await?;
+        self.watched.insert(actor.get_id(), Arc::downgrade(&mailbox));
         Ok(())
     }
 

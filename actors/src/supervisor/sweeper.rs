@@ -5,16 +5,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::users::Erasure;
-use janua_state::command::EncodedCommand;
 use janua_state::expiry::{self, RemoveExpired};
 use janua_state::idempotency::RecordedOutcome;
 use janua_state::record::{self, Record};
 
 use crate::capability::single_sign_on::ScheduledRefresh;
-use crate::context::Context;
 use crate::error::RequestError;
 use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
@@ -79,9 +76,7 @@ impl Sweeper {
             let refreshes = entries.iter().map(|(_, key)| ScheduledRefresh::of(&records, key, now));
             let refreshes = refreshes.collect::<Result<Vec<_>, _>>()?;
             let remove = RemoveExpired { entries };
-            let command = EncodedCommand::new(&remove)?;
-            let proposal = self.node.proposal(TenantNumber::CLUSTER, &Context::system(), command);
-            let removed: Vec<bool> = shard.write(proposal).await?.reply()?;
+            let removed = self.node.propose_to_shard(shard, &remove).await?;
             for refresh in refreshes.into_iter().take(removed.len()).flatten() {
                 ractor::concurrency::spawn(refresh.run(self.node.clone()));
             }

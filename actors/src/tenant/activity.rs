@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use janua_base::ids::{SessionId, UserId};
+use janua_base::ids::{SessionId, TenantNumber, UserId};
 use janua_base::timestamp::Timestamp;
 use janua_state::capability::users::{Activity, RecordActivity};
 
-use super::{TenantInner, TenantMessage, TenantRef};
+use super::{TenantMessage, TenantRef};
+use crate::runtime::LocalNode;
 
 /// Time between the first buffered activity and the write.
 pub(super) const DELAY: Duration = Duration::from_millis(500);
@@ -40,14 +41,19 @@ impl ActivityBuffer {
     ///
     /// Decision: activity is dropped if this node no longer leads the shard. The recorded time is coarse anyway, and
     /// the new leader records the next request of the session.
-    pub fn write(&mut self, tenant: &Arc<TenantInner>) -> impl Future<Output = ()> + use<> {
+    pub fn write(
+        &mut self,
+        node: Arc<LocalNode>,
+        tenant: TenantNumber,
+    ) -> impl Future<Output = ()> + use<> {
         let activity = std::mem::take(&mut self.0).into_iter();
         let activity = activity.map(|((user, session), seen)| Activity { user, session, seen });
-        let (activity, tenant) = (activity.collect::<Vec<_>>(), tenant.clone());
+        let activity: Vec<_> = activity.collect();
         async move {
-            for some in activity.chunks(AT_ONCE).take_while(|_| tenant.shard.is_leader()) {
+            for some in activity.chunks(AT_ONCE).take_while(|_| node.shards.of(tenant).is_leader())
+            {
                 let command = RecordActivity { activity: some.to_vec() };
-                if let Err(error) = tenant.node.propose(tenant.number, &command).await {
+                if let Err(error) = node.propose(tenant, &command).await {
                     tracing::debug!(%error, "the last activity of sessions was not recorded");
                 }
             }

@@ -1,20 +1,29 @@
-//! One tenant's actor. It limits the concurrency of requests that would conflict, supervises the actors of sessions, and
-//! writes their activity.
+//! One tenant's actor. It admits the tenant's commands to the log, limits the concurrency of requests that would conflict,
+//! supervises the actors of sessions, and writes their activity.
+//!
+//! Invariant: no handler waits. The actor therefore does not serialize its tenant, and its mailbox stays short.
 
 use std::sync::Arc;
 
+use janua_base::ids::TenantNumber;
 use janua_state::capability::users::Activity;
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use super::TenantInner;
+use super::Mailbox;
 use super::activity::{self, ActivityBuffer};
 use super::concurrency::{ConcurrencyLimits, LimitKey, PermitSender};
+use crate::admission::{Submission, WriteQueue};
 use crate::party::Sender;
+use crate::runtime::LocalNode;
 
 /// Messages to the tenant's actor.
 pub(crate) enum TenantMessage {
+    /// Adds a command to the queue.
+    Write(Submission),
+    /// Commands in flight have ended, or the tenant has its turn in the shard.
+    AdvanceWrites,
     /// Requests a permit for a key.
     RequestPermit {
         key: LimitKey,
@@ -39,7 +48,9 @@ impl ractor::Message for TenantMessage {}
 pub(crate) struct TenantActor;
 
 pub(crate) struct State {
-    tenant: Arc<TenantInner>,
+    node: Arc<LocalNode>,
+    tenant: TenantNumber,
+    writes: WriteQueue,
     limits: ConcurrencyLimits,
     activity: ActivityBuffer,
     /// The last write of activity.
@@ -57,16 +68,17 @@ impl State {
 impl Actor for TenantActor {
     type Msg = TenantMessage;
     type State = State;
-    type Arguments = Arc<TenantInner>;
+    type Arguments = (Arc<LocalNode>, Arc<Mailbox>);
 
     async fn pre_start(
         &self,
         myself: ActorRef<TenantMessage>,
-        tenant: Arc<TenantInner>,
+        (node, mailbox): Self::Arguments,
     ) -> Result<State, ActorProcessingErr> {
-        *tenant.actor.write() = Some(myself);
+        mailbox.replace(Some(myself.clone()));
+        let writes = WriteQueue::new(node.clone(), mailbox.shard.clone(), myself);
         let (limits, activity) = (ConcurrencyLimits::default(), ActivityBuffer::default());
-        Ok(State { tenant, limits, activity, writing: None })
+        Ok(State { node, tenant: mailbox.tenant, writes, limits, activity, writing: None })
     }
 
     async fn handle(
@@ -76,6 +88,8 @@ impl Actor for TenantActor {
         state: &mut State,
     ) -> Result<(), ActorProcessingErr> {
         match message {
+            TenantMessage::Write(submission) => state.writes.submit(submission),
+            TenantMessage::AdvanceWrites => state.writes.advance(),
             TenantMessage::RequestPermit { key, max, sender, permit } => {
                 state.limits.enter(key, max, sender, permit, &myself);
             }
@@ -89,7 +103,7 @@ impl Actor for TenantActor {
                 myself.send_after(activity::DELAY, || TenantMessage::WriteActivity(None));
             }
             TenantMessage::WriteActivity(done) => {
-                let written = state.activity.write(&state.tenant);
+                let written = state.activity.write(state.node.clone(), state.tenant);
                 let previous = state.writing.take();
                 state.writing = Some(ractor::concurrency::spawn(async move {
                     if let Some(previous) = previous {
@@ -114,7 +128,7 @@ impl Actor for TenantActor {
     ) -> Result<(), ActorProcessingErr> {
         if let SupervisionEvent::ActorFailed(_, error) = event {
             metrics::counter!("janua_actor_failures_total", "actor" => "session").increment(1);
-            tracing::error!(tenant = %state.tenant.id, %error, "a session's actor failed");
+            tracing::error!(tenant = %state.tenant, %error, "a session's actor failed");
         }
         Ok(())
     }

@@ -4,6 +4,7 @@ mod activity;
 mod actor;
 mod cached;
 mod concurrency;
+mod mailbox;
 mod reading;
 
 use std::sync::Arc;
@@ -17,12 +18,12 @@ use janua_state::command::Rejection;
 use janua_state::one_time_token::{OneTimeToken, TokenPayload};
 use janua_state::view::View;
 use parking_lot::RwLock;
-use ractor::ActorRef;
 
 pub(crate) use actor::{TenantActor, TenantMessage};
 pub use cached::CachedTenant;
 pub(crate) use cached::{TENANT_KEY, decrypt_tenant_key};
 pub(crate) use concurrency::{LimitKey, Permit};
+pub(crate) use mailbox::{Mailbox, Mailboxes};
 pub(crate) use reading::Scans;
 
 use crate::error::RequestError;
@@ -34,20 +35,20 @@ use crate::shard::ShardHandle;
 #[derive(Clone)]
 pub struct TenantRef(pub(crate) Arc<TenantInner>);
 
-/// State that the handle and the tenant's actor share.
+/// State that the clones of a handle share.
 pub(crate) struct TenantInner {
     pub id: TenantId,
     pub number: TenantNumber,
     pub node: Arc<LocalNode>,
     pub shard: ShardHandle,
-    pub actor: RwLock<Option<ActorRef<TenantMessage>>>,
+    pub mailbox: Arc<Mailbox>,
     /// True if a request has used the tenant since its last maintenance.
     pub is_used: AtomicBool,
     cached: RwLock<Option<Arc<CachedTenant>>>,
 }
 
 impl TenantRef {
-    /// Creates a handle for background work. It starts no actor of the tenant, and does not count as its use.
+    /// Creates a handle for background work. It does not count as a use of the tenant, and only a write starts its actor.
     pub fn detached(id: TenantId, number: TenantNumber, node: Arc<LocalNode>) -> Self {
         Self(TenantInner::new(id, number, node))
     }
@@ -125,8 +126,7 @@ impl TenantRef {
         message: impl FnOnce(tokio::sync::oneshot::Sender<T>) -> TenantMessage,
     ) -> Result<Option<T>, RequestError> {
         let (sender, answer) = tokio::sync::oneshot::channel();
-        let actor = self.0.actor.read().clone();
-        let actor = actor.ok_or_else(|| self.0.shard.not_leader())?;
+        let actor = self.0.mailbox.actor().ok_or_else(|| self.0.shard.not_leader())?;
         actor.cast(message(sender)).map_err(|_| self.0.shard.not_leader())?;
         Ok(answer.await.ok())
     }
@@ -135,21 +135,21 @@ impl TenantRef {
 impl TenantInner {
     pub fn new(id: TenantId, number: TenantNumber, node: Arc<LocalNode>) -> Arc<Self> {
         let shard = node.shards.of(number).clone();
+        let mailbox = node.mailboxes.of(&shard, number);
         Arc::new(Self {
             id,
             number,
             node,
             shard,
-            actor: RwLock::new(None),
+            mailbox,
             is_used: AtomicBool::new(false),
             cached: RwLock::new(None),
         })
     }
 
-    /// Clears the cached state. Removes the tenant's actor and returns it.
-    pub fn forget(&self) -> Option<ActorRef<TenantMessage>> {
+    /// Clears the cached state.
+    pub fn clear_cache(&self) {
         *self.cached.write() = None;
-        self.actor.write().take()
     }
 
     /// The tenant's records in this node's replica, which may be stale.

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::TenantNumber;
-use janua_state::command::EncodedCommand;
 use janua_webhooks_state::{
     Delivery, DeliveryReport, DeliveryState, LOGGED, ReportDeliveries, WebhookId,
 };
@@ -16,8 +15,6 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::Deliveries;
-use janua_actors::context::Context;
-use janua_actors::error::RequestError;
 use janua_actors::runtime::LocalNode;
 use janua_actors::shard::ShardHandle;
 
@@ -88,7 +85,8 @@ impl Reports {
         let mut rest = taken.as_slice();
         while !rest.is_empty() && shard.is_leader() {
             let some = &rest[..rest.len().min(AT_ONCE)];
-            let handled = match write(node, shard, some.to_vec()).await {
+            let command = ReportDeliveries { reports: some.to_vec() };
+            let handled = match node.propose_to_shard(shard, &command).await {
                 Ok(recorded) => recorded as usize,
                 Err(error) => {
                     tracing::debug!(shard = %shard.id(), %error, "the progress of webhooks was not recorded");
@@ -112,17 +110,6 @@ impl Reports {
         }
         self.added.notify_one();
     }
-}
-
-/// Proposes reports, and returns the number of those that were recorded.
-async fn write(
-    node: &LocalNode,
-    shard: &ShardHandle,
-    reports: Vec<DeliveryReport>,
-) -> Result<u32, RequestError> {
-    let command = EncodedCommand::new(&ReportDeliveries { reports })?;
-    let proposal = node.proposal(TenantNumber::CLUSTER, &Context::system(), command);
-    Ok(shard.write(proposal).await?.reply()?)
 }
 
 /// Adds a report to an earlier one of the same webhook.

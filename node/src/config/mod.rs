@@ -102,6 +102,11 @@ sections! {
         quorum_timeout: SpanOrZero,
         max_data_version: Option<Number<1, { version::NEWEST as u64 }>>,
     }
+    /// Admission of commands to the log.
+    admission: Admission {
+        backlog: SpanOrZero,
+        queue_bytes: Bytes,
+    }
     /// Storage and its encryption.
     storage: Storage {
         cache_bytes: CacheBytes,

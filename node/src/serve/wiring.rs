@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use janua_actors::admission::AdmissionOptions;
 use janua_actors::backup::Schedule;
 use janua_actors::capability::administrators::ConsoleOptions;
 use janua_actors::mail::{self, MailLimits};
@@ -124,6 +125,10 @@ pub fn actor_options(config: &Config) -> Result<Actors, Error> {
         sessions_per_user: saturate(config.sessions.per_user),
         streams: connections - connections / 10,
         streams_per_session: saturate(config.sessions.streams),
+        admission: AdmissionOptions {
+            backlog: config.admission.backlog.0,
+            queue_bytes: saturate(config.admission.queue_bytes),
+        },
         session_actors: saturate(config.sessions.actors),
         watched_sessions: saturate(config.sessions.watched),
         token_cache_bytes: usize::try_from(config.storage.cache_bytes.0 / 8).unwrap_or(usize::MAX),

@@ -4,6 +4,7 @@
 //!
 //! Invariant: log and snapshots are the source of truth; the tree can always be rebuilt from them.
 
+mod applied;
 pub mod backup;
 mod blocking;
 mod catch_up;
@@ -44,6 +45,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+pub use self::applied::AppliedEntry;
 pub use self::data_directory::{Claim, VERSION as DATA_VERSION, is_in_use, shards_of};
 pub use self::error::{Cause, OpenError, Unavailable};
 pub use self::health::Health;

@@ -29,7 +29,7 @@ use super::raft::machine::Core;
 use super::raft::{Raft, Types};
 use super::replica_removal::ReplicaRemoval;
 use super::tree::Tree;
-use super::{Observer, Payload, lease};
+use super::{AppliedEntry, Observer, Payload, lease};
 
 /// Interval at which a waiting proposal checks whether this node still leads.
 const LEADERSHIP_POLL: Duration = Duration::from_millis(250);
@@ -138,7 +138,7 @@ impl Shard {
     /// Decision: the answer arrives on a separate channel, and the end of the instance is
     /// monitored. openraft neither answers nor drops a request that reaches its queue while its
     /// core ends.
-    pub async fn write(&self, payload: Payload) -> Result<Vec<u8>, Unavailable> {
+    pub async fn write(&self, payload: Payload) -> Result<AppliedEntry, Unavailable> {
         self.data_versions.check_version(payload.data_version)?;
         let running = self.serving()?;
         running.check_time(payload.proposed)?;

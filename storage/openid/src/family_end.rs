@@ -9,6 +9,7 @@ use janua_base::ids::{SessionId, UserId};
 use janua_state::capability::sessions::{EndReason, Expire, Session};
 use janua_state::command::{ApplyError, Command};
 use janua_state::event::PendingEvent;
+use janua_state::priority::Priority;
 use janua_state::state_machine::ApplyContext;
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +24,7 @@ pub struct EndRejectedFamily {
 
 impl Command for EndRejectedFamily {
     const NAME: &'static str = "openid.end_rejected_family";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = bool;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<bool, ApplyError> {

@@ -89,7 +89,8 @@ impl Inner {
             let leader = leader.map(|(_, leader)| leader).filter(|leader| *leader != self.me());
             return Err(Unavailable::not_leader(leader));
         }
-        replication::write(shard, self.proposal(command)).await
+        let (outcome, _) = replication::write(shard, &self.proposal(command)).await?;
+        Ok(outcome)
     }
 
     /// A proposal for the records of the cluster.

@@ -19,6 +19,7 @@ use crate::event::Origin;
 use crate::idempotency::IdempotencyKey;
 use crate::outbox::Channel;
 use crate::permission::Permission;
+use crate::priority::Priority;
 use crate::state_machine::ApplyContext;
 
 /// One operation on the records of a tenant. Its capability registers it.
@@ -28,6 +29,9 @@ pub trait Command: Serialize + DeserializeOwned {
 
     /// The data version that introduced the command.
     const SINCE: u16 = OLDEST;
+
+    /// The priority of the command, if it is not the [derived](Priority::of) one.
+    const PRIORITY: Option<Priority> = None;
 
     /// True if a restricted session may propose the command outside its organization.
     const ALLOWS_RESTRICTED_SESSION: bool = false;

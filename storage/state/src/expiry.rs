@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::capability::{self, Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command};
+use crate::priority::Priority;
 use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 
@@ -106,6 +107,7 @@ pub fn due_entries(
 
 impl Command for RemoveExpired {
     const NAME: &'static str = "expiry.remove_expired";
+    const PRIORITY: Option<Priority> = Some(Priority::Bulk);
     /// True for each record that was removed. The last entries may be missing.
     type Reply = Vec<bool>;
 

@@ -16,6 +16,7 @@ pub mod one_time_token;
 pub mod outbox;
 pub mod pagination;
 pub mod permission;
+pub mod priority;
 pub mod record;
 pub mod state_machine;
 pub mod subject_index;

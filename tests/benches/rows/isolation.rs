@@ -13,7 +13,7 @@ use serde_json::json;
 use super::clients::Requests;
 use super::login::cores;
 use super::webhooks::with_local_webhooks;
-use super::{import, run_at, shipped};
+use super::{import, neighbours, run_at, shipped};
 use crate::Effort;
 use crate::load::{Pace, by_server, by_user, post, run};
 use crate::receivers::{Behaviour, Receiver};
@@ -38,6 +38,11 @@ struct Round {
 
 /// Measures the rows.
 pub async fn measure(effort: Effort, table: &mut Table) {
+    neighbours::measure(effort, table).await;
+    pools(Effort { rounds: effort.rounds.min(3), ..effort }, table).await;
+}
+
+async fn pools(effort: Effort, table: &mut Table) {
     let dns = DnsServer::start().await;
     let setup = with_local_webhooks(shipped()).with("limits.scim", "4000000000/hour");
     let node = setup.with("dns.server", dns.address).with("log.level", "error").start().await;

@@ -26,6 +26,7 @@ pub mod worst_state;
 
 mod clients;
 mod meter;
+mod neighbours;
 mod population;
 
 use std::ops::Range;

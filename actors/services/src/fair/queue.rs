@@ -4,7 +4,7 @@
 //! therefore take the last slots, however long its jobs run. Of an idle pool, one organization receives a fifth, those of
 //! one owner or one visitor a quarter, those of one tenant a third, and the tenant itself a third.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use janua_base::ids::{OrganizationId, TenantNumber, UserId};
 
@@ -39,8 +39,21 @@ struct Group<T> {
     /// Turn in which the group was created or last started a job.
     turn: u64,
     children: BTreeMap<Key, Group<T>>,
+    /// The children in the order of their turns, so that thousands of parties do not slow the selection.
+    order: BTreeSet<Rank>,
+    /// Size of the waiting jobs in this group and below it.
+    size: usize,
     /// Only leaves have waiting jobs.
-    waiting: VecDeque<(Party, T)>,
+    waiting: VecDeque<Entry<T>>,
+}
+
+/// Position of a group within its parent: by priority, then the group with the fewest slots, then in turn.
+type Rank = (Option<Priority>, usize, u64, Key);
+
+struct Entry<T> {
+    party: Party,
+    job: T,
+    size: usize,
 }
 
 impl<T> FairQueue<T> {
@@ -51,31 +64,67 @@ impl<T> FairQueue<T> {
 
     /// Returns the number of waiting jobs of all parties.
     pub(super) fn total_waiting(&self) -> usize {
-        self.root.count_waiting()
+        self.root.size
     }
 
-    /// Adds a job behind the other jobs of its party.
+    /// Adds a job of size one behind the other jobs of its party.
     pub fn push(&mut self, party: Party, job: T) {
+        self.push_sized(party, job, 1);
+    }
+
+    /// Adds a job with the size for which it counts in the limit of the queue.
+    pub fn push_sized(&mut self, party: Party, job: T, size: usize) {
         self.turn += 1;
         let mut group = &mut self.root;
+        group.size += size;
         for key in path(party) {
-            group = group.children.entry(key).or_insert_with(|| Group::new(self.turn));
+            let child = group.children.entry(key).or_insert_with(|| Group::new(self.turn));
+            group.order.insert(child.rank(key));
+            child.size += size;
+            group = child;
         }
-        group.waiting.push_back((party, job));
+        group.waiting.push_back(Entry { party, job, size });
     }
 
     /// Starts the next job, if any party may have another slot. `finish` returns the slot.
     pub fn start_next(&mut self) -> Option<(Party, T)> {
-        let party = self.root.next(self.slots)?;
+        self.take_next(1).map(|entry| (entry.party, entry.job))
+    }
+
+    /// Removes the next job, for a caller that limits the running jobs itself. It takes no slot.
+    pub fn pop(&mut self) -> Option<T> {
+        self.take_next(0).map(|entry| entry.job)
+    }
+
+    fn take_next(&mut self, slots: usize) -> Option<Entry<T>> {
+        let &Entry { party, size, .. } = self.root.next(self.slots)?;
         self.turn += 1;
-        let mut group = &mut self.root;
-        group.running += 1;
-        for key in path(party) {
-            group = group.children.get_mut(&key)?;
-            group.running += 1;
+        let mut taken = None;
+        self.root.update(&path(party), &mut |group| {
+            group.running += slots;
+            group.size -= size;
             group.turn = self.turn;
+            taken = group.waiting.pop_front();
+        });
+        taken
+    }
+
+    /// Removes the newest job of the largest party, if all waiting jobs together exceed this size.
+    pub fn shed(&mut self, max: usize) -> Option<T> {
+        if self.root.size <= max {
+            return None;
         }
-        group.waiting.pop_front()
+        let &Entry { party, size, .. } = self.root.largest_leaf().waiting.back()?;
+        self.remove_newest(party, size)
+    }
+
+    fn remove_newest(&mut self, party: Party, size: usize) -> Option<T> {
+        let mut removed = None;
+        self.root.update(&path(party), &mut |group| {
+            group.size -= size;
+            removed = group.waiting.pop_back();
+        });
+        removed.map(|entry| entry.job)
     }
 
     /// Returns the slot of a job.
@@ -96,61 +145,73 @@ impl<T> FairQueue<T> {
         let mut path = path(party);
         let visitor = path.pop_if(|key| matches!(key, Key::Visitor(_)));
         let group = path.iter().try_fold(&mut self.root, |group, key| group.children.get_mut(key));
-        let Some(group) = group.filter(|group| group.count_waiting() >= max) else { return true };
+        let Some(group) = group.filter(|group| group.size >= max) else { return true };
+        let before = group.size;
         group.retain(&is_needed);
-        if group.count_waiting() < max {
-            return true;
-        }
-        let own = visitor.and_then(|key| group.children.get(&key)).map_or(0, Group::count_waiting);
-        let queues = group.children.values_mut().map(|child| &mut child.waiting);
-        let longest = queues.max_by_key(|queue| queue.len()).filter(|queue| queue.len() > own + 1);
-        longest.and_then(VecDeque::pop_back).is_some()
+        let (freed, has_room) = (before - group.size, group.size < max);
+        let own = visitor.and_then(|key| group.children.get(&key)).map_or(0, |own| own.size);
+        let largest =
+            Some(group.largest_leaf()).filter(|leaf| visitor.is_some() && leaf.size > own + 1);
+        let newest = largest.and_then(|leaf| leaf.waiting.back()).map(|one| (one.party, one.size));
+        // The group is on the path, which subtracts the freed size once more.
+        group.size = before;
+        self.root.update(&path, &mut |group| group.size -= freed);
+        has_room || newest.and_then(|(party, size)| self.remove_newest(party, size)).is_some()
     }
 }
 
 impl<T> Group<T> {
     fn new(turn: u64) -> Self {
-        Self { running: 0, turn, children: BTreeMap::new(), waiting: VecDeque::new() }
+        let (children, order) = (BTreeMap::new(), BTreeSet::new());
+        Self { running: 0, turn, children, order, size: 0, waiting: VecDeque::new() }
     }
 
     fn is_empty(&self) -> bool {
         self.running == 0 && self.waiting.is_empty() && self.children.is_empty()
     }
 
-    fn count_waiting(&self) -> usize {
-        self.waiting.len() + self.children.values().map(Self::count_waiting).sum::<usize>()
+    fn rank(&self, key: Key) -> Rank {
+        (key.priority(), self.running, self.turn, key)
+    }
+
+    /// Follows the largest group at each level. Among equal ones, it is the one whose turn comes last.
+    fn largest_leaf(&self) -> &Self {
+        let largest = self.children.values().max_by_key(|child| (child.size, child.turn));
+        largest.map_or(self, Self::largest_leaf)
     }
 
     /// Removes the waiting jobs that are no longer needed.
     fn retain(&mut self, is_needed: &impl Fn(&T) -> bool) {
-        self.waiting.retain(|(_, job)| is_needed(job));
-        self.children.retain(|_, child| {
+        self.waiting.retain(|entry| is_needed(&entry.job));
+        self.size = self.waiting.iter().map(|entry| entry.size).sum();
+        self.children.retain(|key, child| {
             child.retain(is_needed);
+            self.size += child.size;
+            if child.is_empty() {
+                self.order.remove(&child.rank(*key));
+            }
             !child.is_empty()
         });
     }
 
-    /// Selects the party of the next job: by priority, then the group with the fewest slots, then in turn.
-    /// `room` is the number of slots that the groups above leave.
-    fn next(&self, room: usize) -> Option<Party> {
-        let room = room.checked_sub(self.running).filter(|room| *room > 0)?;
-        if let Some((party, _)) = self.waiting.front() {
-            return Some(*party);
-        }
-        let candidates = self.children.iter().filter_map(|(key, child)| {
-            Some(((key.priority(), child.running, child.turn), child.next(room)?))
-        });
-        candidates.min_by_key(|(rank, _)| *rank).map(|(_, party)| party)
+    /// Selects the next job. `room` is the number of slots that the groups above leave.
+    fn next(&self, room: usize) -> Option<&Entry<T>> {
+        let room = room.checked_sub(self.running).filter(|room| *room > 0 && self.size > 0)?;
+        let below = || self.order.iter().find_map(|(.., key)| self.children.get(key)?.next(room));
+        self.waiting.front().or_else(below)
     }
 
-    /// Changes this group and those on a path below it. Removes the groups without jobs.
+    /// Changes this group and then those on a path below it. Removes the groups without jobs.
     fn update(&mut self, path: &[Key], change: &mut impl FnMut(&mut Self)) {
         change(self);
         let Some((key, rest)) = path.split_first() else { return };
         let Some(child) = self.children.get_mut(key) else { return };
+        self.order.remove(&child.rank(*key));
         child.update(rest, change);
         if child.is_empty() {
             self.children.remove(key);
+        } else {
+            self.order.insert(child.rank(*key));
         }
     }
 }

@@ -21,6 +21,7 @@ use janua_state::authorization::Authorization;
 use janua_state::capability::organizations::Feature;
 use janua_state::capability::scim::{Change, ContinueGroup, DryRun, GroupId, ResourceIds, Write};
 use janua_state::command::Rejection;
+use janua_state::priority::Priority;
 use serde_json::Value;
 
 use super::error::is_bound;
@@ -200,6 +201,8 @@ impl ScimService {
         let ends_access = |one: &Operation| {
             matches!(one.action, Action::Delete) || (one.id.is_some() && one.action.deactivates())
         };
+        let is_revocation = matches!(&*operations, [one] if ends_access(one));
+        let priority = if is_revocation { Priority::Revocation } else { Priority::Bulk };
         if !operations.iter().all(ends_access) {
             self.tenant.features(context).await?.require(Feature::Scim)?;
         }
@@ -237,7 +240,8 @@ impl ScimService {
                     .await?
                 {
                     Computed::Changes(changes) => {
-                        Ok(PreparedCommand::new(&Write { changes })?.with_permit(permit))
+                        let write = PreparedCommand::new(&Write { changes })?;
+                        Ok(write.with_priority(priority).with_permit(permit))
                     }
                     Computed::Failed { index, error } => {
                         failed = Some(index);

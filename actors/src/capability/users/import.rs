@@ -12,6 +12,7 @@
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
+use std::time::Instant;
 
 use janua_base::email::EmailAddress;
 use janua_base::encryption::mac;
@@ -30,8 +31,11 @@ use crate::error::RequestError;
 use crate::proposal::{FirstAttempt, IdempotencyCheck, PreparedCommand};
 use crate::tenant::TenantRef;
 
-/// Number of users in one command.
+/// Maximum number of users in one command.
 pub const BATCH: usize = 100;
+
+/// Number of users in a command while the shard is busy.
+const MIN_STEP: usize = 25;
 
 /// User from another system. An absent value removes nothing.
 pub struct ImportedUser {
@@ -90,6 +94,8 @@ pub struct RunningImport {
     tenant: TenantRef,
     key: [u8; 32],
     mode: Mode,
+    /// Number of users in the next command.
+    step: usize,
     /// The issuers of the providers that have occurred.
     issuers: HashMap<String, String>,
 }
@@ -120,7 +126,7 @@ impl TenantRef {
 
     fn running_import(&self, key: Option<[u8; 32]>, mode: Mode) -> RunningImport {
         let key = key.unwrap_or_else(|| self.0.node.clock.random());
-        RunningImport { tenant: self.clone(), key, mode, issuers: HashMap::new() }
+        RunningImport { tenant: self.clone(), key, mode, step: MIN_STEP, issuers: HashMap::new() }
     }
 }
 
@@ -162,10 +168,17 @@ impl RunningImport {
         users: &[storage::ImportedUser],
     ) -> Result<Vec<ImportOutcome>, RequestError> {
         let (node, tenant) = (&self.tenant.0.node, self.tenant.number());
-        let import = Import { users: users.to_vec() };
         let Mode::DryRun(created) = &mut self.mode else {
-            return node.propose_anywhere(tenant, &context.for_step(), &import).await;
+            let import = Import { users: users.iter().take(self.step).cloned().collect() };
+            let started = Instant::now();
+            let outcomes = node.propose_anywhere(tenant, &context.for_step(), &import).await;
+            // Decision: a login waits for whole entries, so they are short while `apply` limits the rate. Long ones
+            // save commits if those limit it.
+            let is_busy = started.elapsed() > self.tenant.shard().budget().limit() * 2;
+            self.step = if is_busy { MIN_STEP.max(self.step / 2) } else { BATCH };
+            return outcomes;
         };
+        let import = Import { users: users.to_vec() };
         let (records, now) = (self.tenant.0.shard.read().await?, node.clock.now());
         let authorization = context.authorization.clone();
         let dry_run = move || Ok(import.dry_run(&records, tenant, now, &authorization));

@@ -110,7 +110,8 @@ const GAUGES: &[(&str, &str)] = &[
     ("process_resident_memory_bytes", "Resident memory"),
 ];
 
-const HISTOGRAMS: [(&str, &str); 3] = [
+const HISTOGRAMS: [(&str, &str); 4] = [
+    ("janua_admission_wait_seconds", "Wait of a command for its admission to the log, by priority"),
     ("janua_http_request_seconds", "Time from the head of a request to its answer"),
     ("janua_log_batch_writes", "Writes that shared one sync of the log"),
     ("janua_log_sync_seconds", "Duration of one write and sync of the log"),

@@ -18,6 +18,7 @@ use openraft::alias::SnapshotOf;
 use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 use parking_lot::{Mutex, RwLock};
+use tokio::time::Instant;
 
 use super::{Entry, LogId, Membership, SnapshotMeta, Types};
 use crate::Change;
@@ -30,7 +31,7 @@ use crate::read_index::ApplyProgress;
 use crate::snapshot::{SnapshotFile, Snapshots};
 use crate::tree::Tree;
 use crate::tree::store::Store;
-use crate::{Logic, Observer, blocking};
+use crate::{AppliedEntry, Logic, Observer, blocking};
 
 /// Maximum number of entries in one batch.
 const RUN: usize = 512;
@@ -159,13 +160,16 @@ impl Core {
         let mut transaction = Transaction::new(tree);
         let mut last = None;
         let mut membership = None;
+        let (started, mut in_logic) = (Instant::now(), Duration::ZERO);
         for ((entry, responder), index) in run.into_iter().zip(tree.next_index()..) {
             if entry.log_id.index() != index {
                 return Err(StorageError::Damaged("a log entry has an unexpected index".into()));
             }
             last = Some(entry.log_id);
             let reply = self.apply_entry(&mut transaction, entry, &mut membership)?;
-            replies.push((responder, reply));
+            let apply_time = started.elapsed().saturating_sub(in_logic);
+            in_logic += apply_time;
+            replies.push((responder, reply.map(|reply| AppliedEntry { reply, apply_time })));
         }
         let changes = transaction.finish();
         self.progress.start(tree.next_index() + replies.len() as u64);
@@ -174,7 +178,7 @@ impl Core {
             self.report(Change::Applied(&changes.effects));
         }
         self.progress.finish(tree.next_index());
-        answer(replies);
+        answer(replies, started.elapsed().div_duration_f64(in_logic.max(Duration::from_nanos(1))));
         Ok(())
     }
 
@@ -216,10 +220,14 @@ impl Core {
 }
 
 /// The waiting proposer of an entry, if there is one, and the reply to the entry.
-type PendingReply = (Option<ApplyResponder<Types>>, Option<Vec<u8>>);
+type PendingReply = (Option<ApplyResponder<Types>>, Option<AppliedEntry>);
 
-fn answer(replies: Vec<PendingReply>) {
-    for (responder, reply) in replies {
+/// Sends the replies. `factor` is the time of the whole run, divided by that of its logic.
+fn answer(replies: Vec<PendingReply>, factor: f64) {
+    for (responder, mut reply) in replies {
+        if let Some(entry) = &mut reply {
+            entry.apply_time = entry.apply_time.mul_f64(factor);
+        }
         if let Some(responder) = responder {
             responder.send(reply);
         }

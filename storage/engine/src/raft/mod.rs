@@ -9,14 +9,14 @@ use std::time::Duration;
 use openraft::alias::{EntryOf, LogIdOf, SnapshotMetaOf, StoredMembershipOf, VoteOf};
 use openraft::{Config, ConfigError, SnapshotPolicy};
 
-use crate::Payload;
 use crate::backup::archive::Position;
+use crate::{AppliedEntry, Payload};
 
 openraft::declare_raft_types!(
     /// Type configuration of openraft. `R` is the reply, or `None` for entries without a payload.
     pub Types:
         D = Payload,
-        R = Option<Vec<u8>>,
+        R = Option<AppliedEntry>,
         LeaderId = openraft::impls::leader_id_std::LeaderId<Self::Term, Self::NodeId>,
 );
 

@@ -18,6 +18,7 @@ use crate::event::{EventType, PendingEvent};
 use crate::event_type::{DetailType, Resource};
 use crate::pagination::{Page, PageRequest};
 use crate::permission::Permissions;
+use crate::priority::Priority;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -344,6 +345,7 @@ impl Command for Rotate {
 
 impl Command for Revoke {
     const NAME: &'static str = "api_keys.revoke";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -25,6 +25,7 @@ use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::details::FIELDS;
 use crate::event_type::{DetailType, Resource};
+use crate::priority::Priority;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -331,6 +332,7 @@ impl Command for RotateSigningKey {
 
 impl Command for RevokeSigningKeys {
     const NAME: &'static str = "tenants.revoke_signing_keys";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -10,6 +10,7 @@ use janua_base::ids::UserId;
 use janua_base::timestamp::Timestamp;
 
 use crate::one_time_token::TokenPayload;
+use crate::priority::Priority;
 use crate::record::{self, Bound, QuotaShare, Record};
 use crate::state_machine::ApplyContext;
 
@@ -19,6 +20,7 @@ pub struct CommandType {
     pub name: &'static str,
     /// The data version that introduced it.
     pub since: u16,
+    pub(crate) priority: Option<Priority>,
     /// True if a restricted session may propose it outside its organization.
     pub(crate) allows_restricted_session: bool,
     pub(crate) charge: Charge,
@@ -40,6 +42,7 @@ impl CommandType {
         Self {
             name: C::NAME,
             since: C::SINCE,
+            priority: C::PRIORITY,
             allows_restricted_session: C::ALLOWS_RESTRICTED_SESSION,
             charge: C::CHARGE,
             apply: apply::<C>,

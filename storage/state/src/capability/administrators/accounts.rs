@@ -12,6 +12,7 @@ use crate::capability::organizations::InvitationLimits;
 use crate::capability::users::{self, NewUser, User};
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::outbox::OutgoingMessage;
+use crate::priority::Priority;
 use crate::state_machine::ApplyContext;
 
 /// Creates an administrator and mails a link. An address that has an account only receives the grants.
@@ -121,6 +122,7 @@ impl Command for Update {
 
 impl Command for Remove {
     const NAME: &'static str = "administrators.remove";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

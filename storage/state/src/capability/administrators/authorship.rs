@@ -18,6 +18,7 @@ use crate::capability::scim::{self, ScimToken};
 use crate::capability::single_sign_on::SetupLink;
 use crate::capability::tenants::Tenant;
 use crate::command::{ApplyError, Command, Reply};
+use crate::priority::Priority;
 use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 
@@ -257,6 +258,7 @@ impl Reply for AuthorshipStep {
 
 impl Command for EndAuthorship {
     const NAME: &'static str = "administrators.end_authorship";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = AuthorshipStep;
 
     fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<AuthorshipStep, ApplyError> {

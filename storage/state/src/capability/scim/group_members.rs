@@ -12,6 +12,7 @@ use crate::capability::organizations::{Member, Organization};
 use crate::capability::roles::RoleId;
 use crate::capability::users::User;
 use crate::command::{ApplyError, Charge, Command, Rejection};
+use crate::priority::Priority;
 use crate::record::{self, Bound, QuotaShare, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -340,6 +341,7 @@ pub struct ContinueGroup {
 
 impl Command for ContinueGroup {
     const NAME: &'static str = "scim.continue_group";
+    const PRIORITY: Option<Priority> = Some(Priority::Bulk);
     const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 

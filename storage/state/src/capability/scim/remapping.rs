@@ -13,6 +13,7 @@ use super::{GroupId, ScimGroup, Scope};
 use crate::capability::organizations::{Member, Organization, RoleSources};
 use crate::capability::single_sign_on;
 use crate::command::{ApplyError, Charge, Command};
+use crate::priority::Priority;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
@@ -155,6 +156,7 @@ pub struct ContinueRemapping;
 
 impl Command for ContinueRemapping {
     const NAME: &'static str = "scim.continue_remapping";
+    const PRIORITY: Option<Priority> = Some(Priority::Bulk);
     const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{DirectoryState, Scope};
 use crate::capability::single_sign_on::SetupLink;
 use crate::command::{ApplyError, Charge, Command};
+use crate::priority::Priority;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
@@ -61,6 +62,7 @@ pub struct RecordRequest {
 
 impl Command for RecordRequest {
     const NAME: &'static str = "scim.record_request";
+    const PRIORITY: Option<Priority> = Some(Priority::Management);
     const CHARGE: Charge = Charge::Exempt;
     type Reply = ();
 

@@ -16,6 +16,7 @@ use crate::capability::organizations::Timeouts;
 use crate::capability::organizations::access::{self, Authentication};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Charge, Command, Rejection};
+use crate::priority::Priority;
 use crate::state_machine::ApplyContext;
 use crate::view::View;
 
@@ -243,6 +244,7 @@ impl RecordVisit {
 
 impl Command for RecordVisit {
     const NAME: &'static str = "sessions.record_visit";
+    const PRIORITY: Option<Priority> = Some(Priority::Interactive);
     const CHARGE: Charge = Charge::Exempt;
     const ALLOWS_RESTRICTED_SESSION: bool = true;
     type Reply = ();

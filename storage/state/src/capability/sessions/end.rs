@@ -16,6 +16,7 @@ use crate::capability::organizations::{Timeouts, access};
 use crate::capability::users::User;
 use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::event::PendingEvent;
+use crate::priority::Priority;
 use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
@@ -222,6 +223,7 @@ impl Command for RevokeOthers {
 
 impl Command for Expire {
     const NAME: &'static str = "sessions.expire";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{AccessGrant, Claims};
 use crate::capability::organizations;
 use crate::command::{ApplyError, Charge, Command};
+use crate::priority::Priority;
 use crate::state_machine::ApplyContext;
 
 /// Selects the organization of the request for the current session, and issues an access token for it. A hidden
@@ -17,6 +18,7 @@ pub struct SelectOrganization {
 
 impl Command for SelectOrganization {
     const NAME: &'static str = "sessions.select_organization";
+    const PRIORITY: Option<Priority> = Some(Priority::Interactive);
     const CHARGE: Charge = Charge::Exempt;
     type Reply = Claims;
 

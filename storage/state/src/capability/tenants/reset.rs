@@ -11,6 +11,7 @@ use crate::capability::{backups, cluster};
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::EventType;
 use crate::event_type::DetailType;
+use crate::priority::Priority;
 use crate::record;
 use crate::state_machine::ApplyContext;
 
@@ -123,6 +124,7 @@ impl Command for ResetTenantKeys {
 
 impl Command for Erase {
     const NAME: &'static str = "tenants.erase";
+    const PRIORITY: Option<Priority> = Some(Priority::Bulk);
     type Reply = u32;
 
     /// Invariant: records that grant access are erased first. Their kinds have the lowest numbers.

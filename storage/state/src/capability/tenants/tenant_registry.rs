@@ -16,6 +16,7 @@ use super::{BootstrapKey, CREATED, DELETED};
 use crate::capability::backups::RECOVERY_KEY_SET;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
+use crate::priority::Priority;
 use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -239,6 +240,7 @@ impl Command for Rename {
 
 impl Command for Unpublish {
     const NAME: &'static str = "tenants.unpublish";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = TenantNumber;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {

@@ -8,6 +8,7 @@ use super::User;
 use crate::capability::organizations::Timeouts;
 use crate::capability::sessions;
 use crate::command::{ApplyError, Command};
+use crate::priority::Priority;
 use crate::state_machine::ApplyContext;
 
 /// The last activity of a user.
@@ -28,6 +29,7 @@ pub struct RecordActivity {
 
 impl Command for RecordActivity {
     const NAME: &'static str = "users.record_activity";
+    const PRIORITY: Option<Priority> = Some(Priority::Interactive);
     type Reply = ();
 
     fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {

@@ -17,6 +17,7 @@ use crate::capability::sessions::{self, EndReason};
 use crate::capability::{email_verification, mfa, phones, upstream};
 use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::PendingEvent;
+use crate::priority::Priority;
 use crate::state_machine::ApplyContext;
 use crate::subject_index;
 use crate::view::View;
@@ -237,6 +238,7 @@ fn set(name: &'static str, field: &mut bool, value: Option<bool>, changed: &mut 
 
 impl Command for Manage {
     const NAME: &'static str = "users.manage";
+    const PRIORITY: Option<Priority> = Some(Priority::Revocation);
     type Reply = ManagedUser;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ManagedUser, ApplyError> {

@@ -29,6 +29,7 @@ use crate::capability::upstream::Identity;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::PendingEvent;
 use crate::impact::Impact;
+use crate::priority::Priority;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
@@ -152,6 +153,7 @@ impl Reply for Vec<ImportOutcome> {
 
 impl Command for Import {
     const NAME: &'static str = "users.import";
+    const PRIORITY: Option<Priority> = Some(Priority::Bulk);
     /// The outcomes of the first accounts, at least one. The others need another entry.
     type Reply = Vec<ImportOutcome>;
 

@@ -1,0 +1,205 @@
+//! Budget of a shard: the work in flight of all its tenants, counted as time of `apply`.
+//!
+//! A priority may use the part that the higher ones leave, and at least a quarter. Lower priorities therefore never keep a
+//! command from the log, and are never starved.
+//!
+//! The tenants with work of a priority divide its allowance into equal windows. A command that fits into the window of its
+//! tenant starts at once. Any other waits for its turn, and for room in the allowance.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use janua_state::priority::Priority;
+use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::oneshot;
+
+/// Time for which a measurement of the commit time is used.
+const MEASUREMENT_TTL: Duration = Duration::from_millis(100);
+
+/// Budget of one shard.
+pub(crate) struct Budget {
+    backlog: Duration,
+    commit_time: Box<dyn Fn() -> Duration + Send + Sync>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    limit: Duration,
+    measured: Option<Instant>,
+    loads: [Load; Priority::ALL.len()],
+}
+
+/// Work of one priority.
+#[derive(Default)]
+struct Load {
+    in_flight: Duration,
+    windows: u32,
+    /// The cost of the next command of each waiting tenant.
+    turns: VecDeque<(Duration, oneshot::Sender<Grant>)>,
+}
+
+/// Work in flight of one tenant and priority. It exists while the tenant has such work.
+pub(super) struct Window {
+    budget: Arc<Budget>,
+    priority: Priority,
+    pub in_flight: Duration,
+}
+
+/// The right to have one command in flight. Dropping it returns its cost to the budget.
+pub(crate) struct Grant {
+    budget: Arc<Budget>,
+    priority: Priority,
+    pub(super) cost: Duration,
+}
+
+impl Budget {
+    /// Creates the budget of a shard.
+    pub fn new(
+        backlog: Duration,
+        commit_time: impl Fn() -> Duration + Send + Sync + 'static,
+    ) -> Arc<Self> {
+        Arc::new(Self { backlog, commit_time: Box::new(commit_time), state: Mutex::default() })
+    }
+
+    /// The current size of the budget.
+    ///
+    /// Decision: it covers the commit time, so that `apply` has work while other entries are being replicated. An entry
+    /// also waits for half of the previous batch on average.
+    pub fn limit(&self) -> Duration {
+        self.backlog + (self.commit_time)() * 3 / 2
+    }
+
+    pub(super) fn open_window(self: &Arc<Self>, priority: Priority) -> Window {
+        self.state.lock().loads[priority as usize].windows += 1;
+        Window { budget: self.clone(), priority, in_flight: Duration::ZERO }
+    }
+
+    fn grant(self: &Arc<Self>, state: &mut State, priority: Priority, cost: Duration) -> Grant {
+        state.loads[priority as usize].in_flight += cost;
+        Grant { budget: self.clone(), priority, cost }
+    }
+
+    /// Gives the free part of the budget to the waiting tenants.
+    fn dispatch(self: &Arc<Self>, mut state: MutexGuard<'_, State>) {
+        let mut granted = Vec::new();
+        for priority in Priority::ALL {
+            let index = priority as usize;
+            while !state.loads[index].turns.is_empty()
+                && state.loads[index].in_flight <= state.allowance(priority)
+                && let Some((cost, tenant)) = state.loads[index].turns.pop_front()
+            {
+                if !tenant.is_closed() {
+                    granted.push((tenant, self.grant(&mut state, priority, cost)));
+                }
+            }
+        }
+        // A grant that cannot be sent is dropped, which needs the lock.
+        drop(state);
+        for (tenant, grant) in granted {
+            drop(tenant.send(grant));
+        }
+    }
+}
+
+impl State {
+    fn allowance(&self, priority: Priority) -> Duration {
+        let higher = self.loads[..priority as usize].iter().map(|load| load.in_flight).sum();
+        self.limit.saturating_sub(higher).max(self.limit / 4)
+    }
+}
+
+impl Window {
+    /// Returns a grant if a command need not wait.
+    pub fn try_acquire(&self, cost: Duration, now: Instant) -> Option<Grant> {
+        let mut state = self.budget.state.lock();
+        if state.measured.is_none_or(|at| now >= at + MEASUREMENT_TTL) {
+            let limit = MutexGuard::unlocked(&mut state, || self.budget.limit());
+            (state.limit, state.measured) = (limit, Some(now));
+        }
+        let (allowance, load) =
+            (state.allowance(self.priority), &state.loads[self.priority as usize]);
+        let may_start = (load.turns.is_empty() && load.in_flight <= allowance)
+            || self.in_flight + cost <= allowance / load.windows;
+        may_start.then(|| self.budget.grant(&mut state, self.priority, cost))
+    }
+
+    /// Requests a grant after those of the tenants that already wait.
+    pub fn request_turn(&self, cost: Duration) -> oneshot::Receiver<Grant> {
+        let (tenant, grant) = oneshot::channel();
+        let mut state = self.budget.state.lock();
+        state.loads[self.priority as usize].turns.push_back((cost, tenant));
+        self.budget.dispatch(state);
+        grant
+    }
+}
+
+impl Grant {
+    /// Counts at least this cost.
+    pub(super) fn raise_to(&mut self, cost: Duration) {
+        if cost > self.cost {
+            self.budget.state.lock().loads[self.priority as usize].in_flight += cost - self.cost;
+            self.cost = cost;
+        }
+    }
+}
+
+impl Drop for Window {
+    fn drop(&mut self) {
+        self.budget.state.lock().loads[self.priority as usize].windows -= 1;
+    }
+}
+
+impl Drop for Grant {
+    fn drop(&mut self) {
+        let mut state = self.budget.state.lock();
+        state.loads[self.priority as usize].in_flight -= self.cost;
+        self.budget.dispatch(state);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MS: Duration = Duration::from_millis(1);
+
+    /// Starts commands of one millisecond until one has to wait.
+    fn fill(window: &mut Window) -> Vec<Grant> {
+        let next = || window.try_acquire(MS, Instant::now()).inspect(|_| window.in_flight += MS);
+        std::iter::from_fn(next).collect()
+    }
+
+    #[test]
+    fn bulk_work_leaves_the_whole_budget_to_logins_and_keeps_a_quarter() {
+        let budget = Budget::new(MS * 20, || Duration::ZERO);
+        let bulk = fill(&mut budget.open_window(Priority::Bulk));
+        let logins = fill(&mut budget.open_window(Priority::Interactive));
+        assert_eq!((bulk.len(), logins.len()), (21, 21));
+        drop(bulk);
+        assert_eq!(fill(&mut budget.open_window(Priority::Bulk)).len(), 6);
+    }
+
+    #[test]
+    fn the_budget_grows_with_the_round_trip() {
+        let budget = Budget::new(MS * 20, || MS * 400);
+        assert_eq!(fill(&mut budget.open_window(Priority::Bulk)).len(), 621);
+    }
+
+    #[test]
+    fn large_commands_take_turns_and_leave_another_tenant_its_window() {
+        let budget = Budget::new(MS * 30, || Duration::ZERO);
+        let [first, second, mut light] = [(); 3].map(|()| budget.open_window(Priority::Bulk));
+        let running = first.try_acquire(MS * 100, Instant::now()).expect("an idle budget");
+        assert!(second.try_acquire(MS * 100, Instant::now()).is_none());
+        let [mut earlier, mut later] = [&second, &first].map(|one| one.request_turn(MS * 100));
+        let small = fill(&mut light);
+        assert_eq!(small.len(), 10);
+        drop(running);
+        let running = earlier.try_recv().expect("the next turn");
+        assert!(later.try_recv().is_err());
+        drop(running);
+        assert!(later.try_recv().is_ok());
+    }
+}

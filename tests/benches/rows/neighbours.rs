@@ -1,0 +1,157 @@
+//! Refreshes beside bulk work that saturates the log of their shard. These lines belong to the row `isolation`.
+
+use std::time::{Duration, Instant};
+
+use futures::future::join_all;
+use janua_tests::Node;
+use janua_tests::cluster::Cluster;
+use janua_tests::flood::Flood;
+use janua_tests::node::{Api, Setup, answer};
+use reqwest::{Method, RequestBuilder};
+use serde_json::json;
+
+use super::clients::{PASSWORD, Refresh};
+use super::{CONNECTIONS, cheap_logins, without_rate_limits};
+use crate::Effort;
+use crate::load::{Measured, Pace, Target, run_on};
+use crate::table::Table;
+
+/// Number of shards. With few of them, few tenants have to be created.
+const SHARDS: u64 = 3;
+
+/// Number of sessions that measure the latency in a tenant, and the interval between the refreshes of each.
+const PROBES: usize = 4;
+const APART: Duration = Duration::from_millis(100);
+
+/// Time in which the clients of a load send their first requests.
+const WARM_UP: Duration = Duration::from_secs(1);
+
+/// Bulk work: its description, the number of its concurrent requests, and a request with new users.
+struct Load(&'static str, usize, fn(&Api, &str, usize) -> RequestBuilder);
+
+const LOADS: [Load; 3] = [
+    Load("SCIM bulk requests of 100 users", 8, scim_bulk),
+    Load("imports of 2,000 users", 32, import),
+    Load("imports of 2,000 users", 256, import),
+];
+
+/// Measures each line once, at new nodes: no load meets the users or the backlog of another.
+pub async fn measure(effort: Effort, table: &mut Table) {
+    let loads = LOADS.iter().flat_map(|load| [Some((load, 1)), Some((load, 20))]);
+    for line in [None].into_iter().chain(loads) {
+        let mut run = async |nodes: &[Node]| match line {
+            Some((load, senders)) => beside(nodes, load, senders, effort.time, table).await,
+            None => alone(nodes, effort.time, table).await,
+        };
+        run(&[setup().with("cluster.shards", SHARDS).start().await]).await;
+        run(Cluster::with_setup(3, SHARDS, Box::new(setup)).await.nodes()).await;
+    }
+}
+
+fn setup() -> Setup {
+    without_rate_limits(cheap_logins()).with("log.level", "error")
+}
+
+fn describe(nodes: &[Node]) -> &'static str {
+    if nodes.len() == 1 { "one node" } else { "three nodes" }
+}
+
+async fn alone(nodes: &[Node], time: Duration, table: &mut Table) {
+    let clients = sessions(&nodes[0].api, &nodes[0].keys().secret, CONNECTIONS).await;
+    let measured = refresh(nodes, clients, time, Pace::Flat).await;
+    let work = format!("{}: refreshes alone, {CONNECTIONS} connections", describe(nodes));
+    let ours = format!("{}, {} failed", measured.summary(), measured.bad);
+    table.add(&work, ours, "–".into(), "–".into(), "0.95 of the rate without admission");
+}
+
+async fn beside(nodes: &[Node], load: &Load, senders: usize, time: Duration, table: &mut Table) {
+    let (&Load(name, requests, request), api) = (load, &nodes[0].api);
+    let (mut keys, distant) = tenants(&nodes[0], senders + 1).await;
+    let neighbour = keys.pop().expect("a tenant");
+    let probes = [&keys[0], &neighbour, &distant].map(|key| sessions(api, key, PROBES));
+    let probes = join_all(probes).await;
+    let apis: Vec<_> = nodes.iter().map(|node| node.api.clone()).collect();
+    let (requests, sending, started) = (requests.max(senders), keys.clone(), Instant::now());
+    let flood = Flood::start(requests, move |number| {
+        let request = request(&apis[number % apis.len()], &sending[number % senders], number);
+        request.timeout(Duration::from_secs(600))
+    });
+    tokio::time::sleep(WARM_UP).await;
+    let probes = probes.into_iter().map(|one| refresh(nodes, one, time, Pace::Every(APART)));
+    let measured = join_all(probes).await;
+    let users: u64 = join_all(keys.iter().map(|key| users(api, key))).await.into_iter().sum();
+    let rate = (users - PROBES as u64) as f64 / started.elapsed().as_secs_f64();
+    let [own, shard, other] = [0, 1, 2].map(|index| measured[index].quantile(0.95));
+    let failed: u64 = measured.iter().map(|one| one.bad).sum();
+    let from = if senders == 1 { "one tenant".into() } else { format!("{senders} tenants") };
+    let (limit, rejected) = (3.0 * other + 50.0, flood.rejected());
+    table.add(
+        &format!("{}: refresh beside {requests} {name} from {from}", describe(nodes)),
+        format!(
+            "p95 {own:.1} ms in the same tenant, {shard:.1} ms in the same shard, {failed} failed; \
+             bulk: {rate:.0} users/s, {rejected} rejected"
+        ),
+        format!("another shard: p95 {other:.1} ms"),
+        format!("{:.2} of the limit", own.max(shard) / limit),
+        &format!("3 times plus 50 ms: {limit:.1} ms; 0.8 of the rate without admission"),
+    );
+}
+
+async fn refresh(nodes: &[Node], clients: Vec<Refresh>, time: Duration, pace: Pace) -> Measured {
+    let addresses = nodes.iter().map(|node| node.api.address()).collect();
+    let target = Target { addresses, processes: nodes.iter().map(Node::process_id).collect() };
+    run_on(&target, clients, time, pace).await.0
+}
+
+/// Creates tenants. Returns the secret keys of `count` in one shard, and of one in another.
+async fn tenants(node: &Node, count: usize) -> (Vec<String>, String) {
+    let (mut keys, mut distant) = (Vec::new(), String::new());
+    for number in 0..count * SHARDS as usize {
+        let tenant = json!({ "name": "Neighbour", "slug": format!("neighbour-{number}") });
+        let request = node.api.request(Method::POST, "/admin/tenants");
+        let request = request.bearer_auth(node.keys().operator).json(&tenant);
+        let key = answer(request).await.expect_ok(201).text_of("secretKey");
+        // Consecutive tenants are in consecutive shards.
+        if number.is_multiple_of(SHARDS as usize) { keys.push(key) } else { distant = key }
+    }
+    (keys, distant)
+}
+
+async fn sessions(api: &Api, key: &str, count: usize) -> Vec<Refresh> {
+    let mut clients = Vec::new();
+    for number in 0..count {
+        let user = json!({ "email": format!("probe-{number}@example.com"), "password": PASSWORD });
+        let register = api.request(Method::POST, "/auth/register").header("X-API-Key", key);
+        let registered = answer(register.json(&user)).await.expect_ok(201);
+        clients.push(Refresh::with(vec![registered.text_of("session.refreshToken")]));
+    }
+    clients
+}
+
+/// The number of users of a tenant, with those of unfinished imports.
+async fn users(api: &Api, key: &str) -> u64 {
+    let request = api.request(Method::GET, "/tenant/stats?days=1").header("X-API-Key", key);
+    answer(request).await.expect_ok(200).data()["users"].as_u64().expect("a number")
+}
+
+fn import(api: &Api, key: &str, number: usize) -> RequestBuilder {
+    let line = |user| format!("{{\"email\":\"user-{number}-{user}@example.com\"}}\n");
+    let request = api.request(Method::POST, "/users/import").header("X-API-Key", key);
+    let body: String = (0..2000).map(line).collect();
+    request.header("Content-Type", "application/x-ndjson").body(body)
+}
+
+fn scim_bulk(api: &Api, key: &str, number: usize) -> RequestBuilder {
+    let operation = |user: usize| {
+        let data = json!({
+            "schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"],
+            "userName": format!("user-{number}-{user}@example.com"),
+        });
+        json!({ "method": "POST", "path": "/Users", "bulkId": user.to_string(), "data": data })
+    };
+    let bulk = json!({
+        "schemas": ["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],
+        "Operations": (0..100).map(operation).collect::<Vec<_>>(),
+    });
+    api.request(Method::POST, "/scim/v2/Bulk").bearer_auth(key).json(&bulk)
+}
