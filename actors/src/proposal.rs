@@ -330,6 +330,7 @@ impl LocalNode {
             mail_channel: self.mail.channel(),
             default_self_service: self.default_self_service(),
             account_changes: self.account_changes,
+            is_space_low: false,
             origin: context.origin(),
             authorization: context.authorization.clone(),
             idempotency_keys: Vec::new(),

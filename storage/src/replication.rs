@@ -10,12 +10,14 @@ use janua_base::ids::TenantNumber;
 use janua_base::records::Records;
 use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
-use janua_engine::{Change, Logic, Payload, ReadRecord, Shard, Timeline, Unavailable};
+use janua_engine::{Change, Logic, Payload, ReadRecord, Shard, SpaceLevel, Timeline, Unavailable};
 use janua_state::capability::cluster::{self, Node, ShardMap};
-use janua_state::command::{Outcome, Proposal};
+use janua_state::command::{Outcome, Proposal, Rejection};
 use janua_state::effect::Effect;
-use janua_state::record;
 use janua_state::state_machine::{self, ShardTime};
+use janua_state::view::View;
+use janua_state::{idempotency, record};
+use tokio::time::Instant;
 
 /// The state machine, as the logic of the engine.
 pub struct StateMachine;
@@ -59,6 +61,32 @@ impl Timeline for ShardTimeline {
 ///
 /// Invariant: the commands of tenants reach this function only through the admission of their actors.
 pub async fn write(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Duration), Unavailable> {
+    match shard.space_level(proposal.proposed) {
+        SpaceLevel::Sufficient => propose(shard, proposal).await,
+        level => Box::pin(write_into_reserve(shard, proposal, level)).await,
+    }
+}
+
+/// Proposes a command only if the disk has room for it. A dry run decides, so that rejected commands never fill the log.
+async fn write_into_reserve(
+    shard: &Shard,
+    proposal: &Proposal,
+    level: SpaceLevel,
+) -> Result<(Outcome, Duration), Unavailable> {
+    let proposal = Proposal { is_space_low: true, ..proposal.clone() };
+    let (records, started) = (shard.read().await?, Instant::now());
+    let has_room = level == SpaceLevel::Low
+        || (level == SpaceLevel::Critical && state_machine::is_urgent(&proposal));
+    if has_room && !state_machine::lacks_space(&records, &proposal).map_err(unavailable)? {
+        return propose(shard, &proposal).await;
+    }
+    let recorded =
+        idempotency::find(&View::new(&records, proposal.tenant), &proposal.idempotency_keys);
+    let rejected = Outcome::new(Err(Rejection::InsufficientStorage));
+    Ok((recorded.map_err(unavailable)?.unwrap_or(rejected), started.elapsed()))
+}
+
+async fn propose(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Duration), Unavailable> {
     let applied = shard.write(encode(proposal)?).await?;
     Ok((decode(&applied.reply)?, applied.apply_time))
 }

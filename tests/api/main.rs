@@ -34,6 +34,7 @@ mod shutdown;
 mod single_sign_on;
 mod statistics;
 mod strangers;
+mod tenant_quota;
 mod tenant_slugs;
 mod tenants;
 mod tls;

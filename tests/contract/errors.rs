@@ -35,6 +35,7 @@ async fn every_documented_error_occurs_with_its_status() {
         of_webhooks().await,
         of_resource_servers().await,
         of_overload().await,
+        of_storage().await,
     ];
     let met: BTreeSet<(u16, String)> = met.into_iter().flatten().collect();
     let documented: BTreeSet<_> = endpoints::all()
@@ -267,6 +268,11 @@ async fn open_callback(node: &Node, issuer: &Issuer, page: &str, claims: Value) 
     let (code, state) = (parameter(&back, "code"), parameter(&back, "state"));
     let body = json!({ "code": code, "state": state });
     node.api.post("/auth/oauth/acme/callback", body).await
+}
+
+async fn of_storage() -> Vec<(u16, String)> {
+    let node = Node::with("storage.reserve_bytes", 1_u64 << 50).start().await;
+    vec![met(node.api.registration("alice@example.com", PASSWORD).await)]
 }
 
 async fn of_overload() -> Vec<(u16, String)> {

@@ -1,13 +1,19 @@
-//! A full disk: unsaved writes are not acknowledged, and the node reports the reason.
+//! A full disk stops growth, and the node continues to serve.
 
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::{fs, io};
 
+use janua_tests::cluster::Cluster;
+use janua_tests::command::Backup;
+use janua_tests::node::answer;
 use janua_tests::requirements::{Requirement, require};
-use janua_tests::users::PASSWORD;
+use janua_tests::users::{PASSWORD, User};
 use janua_tests::write_records::{self, Writers};
-use janua_tests::{Node, wait};
+use janua_tests::{Node, Response, wait};
+use reqwest::Method;
+use serde_json::json;
 
 /// A separate file system, unmounted when dropped.
 struct SmallDisk(tempfile::TempDir);
@@ -29,16 +35,15 @@ impl SmallDisk {
         self.0.path()
     }
 
-    /// Fills the file system except for `left` bytes; returns the file.
-    fn fill_but(&self, left: u64) -> PathBuf {
-        let filler = self.path().join("filler");
-        let output = Command::new("df").args(["--output=avail", "-B1"]).arg(self.path()).output();
-        let text = String::from_utf8(output.expect("df runs").stdout).expect("text");
-        let free = text.lines().nth(1).and_then(|line| line.trim().parse::<u64>().ok());
-        let free = free.expect("a number");
-        let filling = vec![b'x'; usize::try_from(free.saturating_sub(left)).expect("a size")];
-        fs::write(&filler, filling).expect("it fits");
-        filler
+    /// Fills the file system to the last byte.
+    fn fill(&self) {
+        let filler = fs::File::options().append(true).create(true).open(self.path().join("filler"));
+        let filled = io::copy(&mut io::repeat(b'x'), &mut filler.expect("a file"));
+        assert!(filled.is_err_and(|error| error.kind() == io::ErrorKind::StorageFull));
+    }
+
+    fn remove_filler(&self) {
+        fs::remove_file(self.path().join("filler")).expect("a filler");
     }
 }
 
@@ -48,41 +53,122 @@ impl Drop for SmallDisk {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_disk_stops_acknowledgements_and_is_reported() {
-    let disk = SmallDisk::of(256);
+async fn as_operator(node: &Node, path: &str) -> Response {
+    answer(node.api.request(Method::GET, path).bearer_auth(node.keys().operator))
+        .await
+        .expect_ok(200)
+}
+
+/// Registers users until a registration has this status.
+async fn wait_for_registration(node: &Node, status: u16) {
+    static NEXT: AtomicUsize = AtomicUsize::new(0);
+    wait::until("the status of registrations changes", async || {
+        let email = format!("user-{}@example.com", NEXT.fetch_add(1, Ordering::Relaxed));
+        (node.api.registration(&email, PASSWORD).await.status == status).then_some(())
+    })
+    .await;
+}
+
+async fn expect_service(user: &User) {
+    user.guess("Wrong-river-11!").await.expect_error(401, "invalid_credentials");
+    let session = user.log_in().await.refresh_tokens().await;
+    session.expect_active().await;
+    session.log_out().await.expect_ok(200);
+}
+
+#[tokio::test]
+async fn a_disk_that_the_data_fills_stops_growth_and_nothing_else() {
+    let disk = SmallDisk::of(64);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
     let alice = node.register("alice").await;
-    let filler = disk.fill_but(512 * 1024);
-    let writers = Writers::start(&node.api, "writer", 8);
-    let unready = wait::until("the node is not ready", async || {
-        let ready = node.api.try_get("/health/ready").await.ok()?;
-        (ready.status == 503).then_some(ready)
-    });
-    let unready = unready.await;
-    let reasons = unready.body["reasons"].to_string();
-    assert!(reasons.contains("storage") || reasons.contains("disk"), "{reasons}");
-    assert!(!node.log.text().is_empty());
-
-    let refused = node.api.registration("late@example.com", PASSWORD).await;
-    refused.expect_error(503, "service_unavailable");
-    alice.session.me().await.expect_error(503, "service_unavailable");
-    assert_eq!(node.api.get("/health/live").await.status, 200);
-
+    for number in 0.. {
+        let user = json!({ "email": format!("{number}@example.com"), "metadata": { "a": "x".repeat(16_000) } });
+        let created = answer(node.server(Method::POST, "/users").json(&user)).await;
+        if created.status != 201 {
+            assert!(number > 50, "{number}");
+            created.expect_error(507, "insufficient_storage");
+            break;
+        }
+    }
+    expect_service(&alice).await;
+    node.configure(json!({ "auditRetentionDays": 30 })).await;
+    Backup::of(&node, node.directory()).await;
     node.kill_9();
-    let records = writers.records().await;
-    fs::remove_file(filler).unwrap();
     node.restart().await;
-    let answered: Vec<_> =
-        records.into_iter().filter(|record| record.registered.is_some()).collect();
-    write_records::verify(&node.api, &answered).await;
+    expect_service(&alice).await;
+    answer(node.server(Method::DELETE, &format!("/users/{}", alice.id))).await.expect_ok(200);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
+    let disk = SmallDisk::of(64);
+    let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
+    let alice = node.register("alice").await;
+    let status = as_operator(&node, "/admin/cluster").await;
+    assert_eq!(status.data()["nodes"][0]["diskPath"], json!(node.data_dir()));
+    assert_eq!(node.stop().await, Some(0));
+    disk.fill();
+    node.restart().await;
+    node.api
+        .registration("late@example.com", PASSWORD)
+        .await
+        .expect_error(507, "insufficient_storage");
+    assert_eq!(node.metric("janua_disk_full").await, Some(1.0));
+    expect_service(&alice).await;
+
+    // The file also takes the space of the ballast.
+    disk.fill();
+    wait::until("logins end", async || (alice.guess(PASSWORD).await.status == 507).then_some(()))
+        .await;
     alice.session.expect_active().await;
+    assert_eq!(node.api.get("/.well-known/jwks.json").await.status, 200);
+    disk.remove_filler();
+    wait_for_registration(&node, 201).await;
+
+    let writers = Writers::start(&node.api, "writer", 8);
+    expect_service(&alice).await;
+    disk.fill();
+    wait::until("the ballast is used", async || {
+        (!node.data_dir().join("ballast").exists()).then_some(())
+    })
+    .await;
+    disk.fill();
+    assert_eq!(node.stop().await, Some(0));
+    let mut answered = writers.records().await;
+    answered.retain(|record| record.registered.is_some());
+    disk.remove_filler();
+    node.restart().await;
+    write_records::verify(&node.api, &answered).await;
+}
+
+#[tokio::test]
+async fn the_full_disk_of_a_follower_stops_growth_while_it_runs() {
+    let disks = [64; 3].map(SmallDisk::of);
+    let (paths, next) =
+        (disks.each_ref().map(|disk| disk.path().join("data")), AtomicUsize::new(0));
+    let base = move || Node::prepare().with_data_in(&paths[next.fetch_add(1, Ordering::Relaxed)]);
+    let cluster = Cluster::with_setup(3, 4, Box::new(base)).await;
+    let leader = cluster.leader_of_the_default_tenant().await;
+    let (node, follower) = (cluster.node(leader), leader % 3 + 1);
+    let alice = node.register("alice").await;
+    disks[follower - 1].fill();
+    wait_for_registration(node, 507).await;
+    expect_service(&alice).await;
+    let status = cluster.status().await.expect("a status").0;
+    let warning =
+        format!("node-{follower}: the disk of {}", cluster.node(follower).data_dir().display());
+    assert!(
+        status["health"] == "degraded" && status["warnings"].to_string().contains(&warning),
+        "{status}"
+    );
+    assert_eq!(cluster.node(follower).stop().await, Some(0));
+    wait_for_registration(node, 201).await;
 }
 
 #[tokio::test]
 async fn a_start_on_a_full_disk_fails_with_one_line() {
     let disk = SmallDisk::of(16);
-    disk.fill_but(0);
+    disk.fill();
     let setup = Node::prepare().with_data_in(disk.path().join("data"));
     let mut process = setup.start_process();
     assert_eq!(process.wait_for_exit().await.code(), Some(1));

@@ -157,6 +157,7 @@ impl Runtime {
             signing_key: tokens::generate(algorithm, number, 1, &key, &*node.clock)?,
             api_keys,
             tenant,
+            storage_quota: None,
             replace: true,
         };
         node.propose(number, &create).await

@@ -239,9 +239,10 @@ pub fn add_passkey_error(page: &mut Page, error: Error) -> Result<StatusCode, Er
         return Err(error);
     }
     page.frame.form_errors = match error.code() {
-        Code::RateLimitExceeded | Code::AccountSuspended | Code::EmailNotVerified => {
-            FormErrors::explain(error, &page.frame)?
-        }
+        Code::QuotaExceeded
+        | Code::RateLimitExceeded
+        | Code::AccountSuspended
+        | Code::EmailNotVerified => FormErrors::explain(error, &page.frame)?,
         _ => FormErrors::general(page.frame.t.passkey_failed),
     };
     Ok(status)

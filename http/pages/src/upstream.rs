@@ -231,7 +231,7 @@ async fn linked(page: &mut Page, call: &Call) -> Result<Raw, Error> {
 
 /// Shows the page for a failed login through a provider, with the reason.
 fn failed(mut page: Page, error: &str) -> Result<Raw, Error> {
-    let limits = [Code::MemberLimitReached, Code::QuotaExceeded];
+    let limits = [Code::MemberLimitReached, Code::QuotaExceeded, Code::InsufficientStorage];
     if let Some(code) = limits.into_iter().find(|code| code.as_str() == error) {
         return Err(code.into());
     }

@@ -68,7 +68,10 @@ impl Endpoint {
         }
         if self.access.selects_organization() {
             codes.extend(IN_ORGANIZATION);
-            codes.extend(self.changes().then_some(Code::QuotaExceeded));
+        }
+        if self.changes() && self.access != Access::Service {
+            codes.push(Code::InsufficientStorage);
+            codes.extend((self.method != Method::DELETE).then_some(Code::QuotaExceeded));
         }
         codes.extend(self.needs_recent_login.then_some(Code::ReauthenticationRequired));
         codes.extend(&self.errors);

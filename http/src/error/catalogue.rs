@@ -145,12 +145,12 @@ catalogue! {
         .form(None,
             "The organization has its maximum number of members. Ask its administrator.",
             "La organización tiene su número máximo de miembros. Pregunta a quien la administra.");
-    /// The records of the organization would exceed its storage quota.
-    QuotaExceeded(QuotaExceeded) = row(S::CONFLICT, "quota_exceeded",
+    /// The records of the organization or tenant would exceed its storage quota.
+    QuotaExceeded(QuotaExceeded, TenantQuotaExceeded) = row(S::CONFLICT, "quota_exceeded",
         "The organization has used its storage quota; delete some of its data, or raise storageQuota")
         .form(None,
-            "The organization has used all its storage. Ask its administrator.",
-            "La organización ha agotado su almacenamiento. Pregunta a quien la administra.");
+            "The storage quota is used up. Ask your administrator.",
+            "La cuota de almacenamiento está agotada. Pregunta a tu administrador.");
     /// Another organization has the external id.
     ExternalIdTaken(ExternalIdTaken) = row(S::CONFLICT, "external_id_taken",
         "Another organization has this externalId; find it with GET /organizations?externalId=");
@@ -253,6 +253,12 @@ catalogue! {
         S::SERVICE_UNAVAILABLE, "service_unavailable",
         "Temporarily unavailable; try again")
         .sample(Sample::RetryAfter(1));
+    /// The disk of a node has only its reserve left.
+    InsufficientStorage(InsufficientStorage) = row(S::INSUFFICIENT_STORAGE, "insufficient_storage",
+        "The server has no disk space for this change; the operator finds the disk with janua cluster status")
+        .form(None,
+            "The server has no storage space for this at the moment. Try again later.",
+            "El servidor no tiene espacio para esto en este momento. Inténtalo más tarde.");
 }
 
 /// Returns the message of a rejection that shares its code with others, if it has its own.
@@ -275,6 +281,9 @@ pub(super) fn own_message(rejection: &Rejection) -> Option<Cow<'static, str>> {
             let limit =
                 format!("A change reads at most {read} MiB and returns at most {reply} MiB");
             return Some(format!("{limit}; send smaller requests").into());
+        }
+        Rejection::TenantQuotaExceeded => {
+            "The tenant has used its storage quota; delete data, lower auditRetentionDays, or have the operator raise storageQuota"
         }
         Rejection::TooMany => "The maximum number is reached; remove another one first",
         Rejection::PredefinedPermission => "Every tenant has this permission; it cannot be changed",

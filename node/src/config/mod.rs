@@ -109,6 +109,7 @@ sections! {
     }
     /// Storage and its encryption.
     storage: Storage {
+        reserve_bytes: Number<{ 8 << 20 }, { 1 << 50 }>,
         cache_bytes: CacheBytes,
         snapshot_log_bytes: Bytes,
         key_file: Option<PathBuf>,

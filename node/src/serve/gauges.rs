@@ -2,13 +2,11 @@
 
 use std::fs;
 
-use janua_engine::Shards;
+use janua_engine::{Shards, SpaceLevel};
 use janua_http::app::App;
 use janua_http::server::tls_expiry;
 use janua_http::settings::TlsFiles;
 use metrics::gauge;
-
-use super::monitoring::DiskSpace;
 
 /// Sets all gauges that are not maintained elsewhere.
 pub fn update(shards: Option<&Shards>, tls: Option<&TlsFiles>) {
@@ -28,11 +26,7 @@ pub fn update(shards: Option<&Shards>, tls: Option<&TlsFiles>) {
 }
 
 /// Sets the gauges of a node that has started.
-pub fn update_cluster(app: &App, disk: Option<DiskSpace>) {
-    if let Some(disk) = disk {
-        gauge!("janua_disk_free_bytes").set(disk.free as f64);
-        gauge!("janua_disk_capacity_bytes").set(disk.capacity as f64);
-    }
+pub fn update_cluster(app: &App) {
     if let Ok(membership) = app.membership() {
         let view = membership.local_view();
         let reachable = view.nodes.iter().filter(|node| node.is_reachable).count();
@@ -57,6 +51,13 @@ pub fn update_cluster(app: &App, disk: Option<DiskSpace>) {
 }
 
 fn update_shards(shards: &Shards) {
+    let space = shards.space();
+    if let Some(disk) = space.measure() {
+        gauge!("janua_disk_free_bytes").set(disk.free as f64);
+        gauge!("janua_disk_capacity_bytes").set(disk.capacity as f64);
+        gauge!("janua_disk_reserve_bytes").set(space.reserve() as f64);
+        gauge!("janua_disk_full").set(u8::from(space.level() != SpaceLevel::Sufficient));
+    }
     let (log, state) = shards.bytes();
     gauge!("janua_disk_bytes", "part" => "log").set(log as f64);
     gauge!("janua_disk_bytes", "part" => "state").set(state as f64);

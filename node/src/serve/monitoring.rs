@@ -1,7 +1,6 @@
 //! The sources of readiness, metrics and the node's part of the cluster status.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -16,7 +15,6 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::{gauges, sampling};
 use crate::builder::RenderMetrics;
-use crate::config::Config;
 
 /// A certificate that ends within this time causes a warning.
 const CERTIFICATE_WARNING: Duration = Duration::from_secs(14 * 24 * 3600);
@@ -26,7 +24,6 @@ const DISK_WARNING: u64 = 10;
 
 /// Sources that exist from the start of the node.
 pub struct Monitoring {
-    data_dir: PathBuf,
     tls: Option<TlsFiles>,
     clock: SharedClock,
     started: Timestamp,
@@ -37,13 +34,12 @@ pub struct Monitoring {
 
 impl Monitoring {
     pub fn new(
-        config: &Config,
         tls: Option<TlsFiles>,
         clock: &SharedClock,
         metrics: Option<RenderMetrics>,
     ) -> Arc<Self> {
-        let (data_dir, clock) = (config.node.data_dir.clone(), clock.clone());
-        Arc::new(Self { data_dir, tls, started: clock.now(), clock, metrics, app: OnceLock::new() })
+        let clock = clock.clone();
+        Arc::new(Self { tls, started: clock.now(), clock, metrics, app: OnceLock::new() })
     }
 
     /// Returns the services of the HTTP layer, which responds before the storage is open.
@@ -57,7 +53,7 @@ impl Monitoring {
             metrics: Box::new(move || {
                 gauges::update(measured.get().map(|shards| &**shards), sources.tls.as_ref());
                 if let Some(app) = sources.app() {
-                    gauges::update_cluster(&app, disk_space(&sources.data_dir));
+                    gauges::update_cluster(&app);
                 }
                 sources.metrics.as_ref().map(|render| render()).unwrap_or_default()
             }),
@@ -88,7 +84,7 @@ impl Monitoring {
     }
 
     fn facts(&self, shards: &Shards) -> NodeFacts {
-        let ((log, state), disk) = (shards.bytes(), disk_space(&self.data_dir));
+        let ((log, state), disk) = (shards.bytes(), shards.space().measure());
         let expires =
             self.tls.as_ref().and_then(tls_expiry).map(|seconds| Timestamp(seconds * 1000));
         let mut warnings = Vec::new();
@@ -108,21 +104,10 @@ impl Monitoring {
             disk_bytes: Some(log + state),
             disk_free_bytes: disk.map(|disk| disk.free),
             disk_capacity_bytes: disk.map(|disk| disk.capacity),
+            disk_reserve_bytes: Some(shards.space().reserve()),
+            disk_path: Some(shards.space().path().display().to_string()),
             certificate_expires: expires,
             warnings,
         }
     }
-}
-
-/// Space of a file system, in bytes.
-#[derive(Debug, Clone, Copy)]
-pub struct DiskSpace {
-    /// Space that a process without privileges can still use.
-    pub free: u64,
-    pub capacity: u64,
-}
-
-fn disk_space(directory: &Path) -> Option<DiskSpace> {
-    let disk = rustix::fs::statvfs(directory).ok()?;
-    Some(DiskSpace { free: disk.f_bavail * disk.f_frsize, capacity: disk.f_blocks * disk.f_frsize })
 }

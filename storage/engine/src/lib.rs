@@ -8,6 +8,7 @@ mod applied;
 pub mod backup;
 mod blocking;
 mod catch_up;
+mod closing;
 mod data_directory;
 pub mod error;
 mod fatal_state;
@@ -32,6 +33,7 @@ mod scrub;
 mod shard;
 mod shards;
 mod snapshot;
+mod space;
 mod supervise;
 mod suspend;
 mod threads;
@@ -54,6 +56,7 @@ pub use self::members::Members;
 pub use self::payload::Payload;
 pub use self::shard::{Leadership, Shard, View};
 pub use self::shards::Shards;
+pub use self::space::{Space, SpaceLevel};
 
 use janua_base::node_clock::NodeClock;
 use janua_base::version;
@@ -79,6 +82,8 @@ pub struct Options {
     /// Version that the cluster had agreed on in the last run. Connections with older nodes are
     /// rejected from the start.
     pub agreed: u16,
+    /// Free space that is kept in addition to that for snapshots. A third of it is allocated.
+    pub reserve_bytes: u64,
     /// Size of the cache of records in bytes.
     pub cache_bytes: u64,
     /// Minimum log size for a snapshot. A snapshot is taken when the log since the last one exceeds
@@ -103,6 +108,7 @@ impl Options {
             founds: true,
             supported: version::NEWEST,
             agreed: version::OLDEST,
+            reserve_bytes: 24 * MIB,
             cache_bytes: 64 * MIB,
             snapshot_log_bytes: 64 * MIB,
             log_file_bytes: 32 * MIB,

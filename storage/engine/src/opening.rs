@@ -16,6 +16,7 @@ use tokio::task::JoinHandle;
 use super::data_directory::{Claim, DataDirectory};
 use super::error::OpenError;
 use super::fatal_state::FatalState;
+use super::files::Disk;
 use super::leader_liveness::LeaderLiveness;
 use super::link::{Identity, IdentityError, Link};
 use super::log::store::ShardLog;
@@ -26,6 +27,7 @@ use super::replica_removal::ReplicaRemoval;
 use super::shard::{Confirmation, Leadership, Phase, Shard};
 use super::shards::Shards;
 use super::snapshot::Snapshots;
+use super::space::{Space, Waiting};
 use super::supervise::{self, Start};
 use super::threads::Threads;
 use super::tree::store::Store;
@@ -47,13 +49,17 @@ pub struct Opening {
 
 impl Opening {
     /// Locks the directory and opens its log, snapshots and state. Blocks.
-    pub fn begin(options: Options, mut components: Components) -> Result<Self, OpenError> {
+    pub fn begin(mut options: Options, mut components: Components) -> Result<Self, OpenError> {
         let dir = options.data_dir.clone();
         let claim = match components.claim.take() {
             Some(claim) => claim,
             None => Claim::take(&*components.disk, &dir)?,
         };
         let directory = claim.open(&components.disk, options.shards)?;
+        let space = Arc::new(Space::open(&components.disk, &options));
+        if let Some(disk) = space.measure() {
+            options.fit_into(disk);
+        }
         let unusable = |path: PathBuf| {
             move |error: std::io::Error| OpenError::DataDirectory {
                 path,
@@ -68,7 +74,9 @@ impl Opening {
             clean: directory.clean_log,
         };
         components.disk.create_dir(&log_options.dir).map_err(unusable(dir.join("log")))?;
-        let log = Arc::new(Log::open(log_options, &components.disk, &fatal_state)?);
+        let log_disk: Arc<dyn Disk> =
+            Arc::new(Waiting { inner: components.disk.clone(), space: space.clone() });
+        let log = Arc::new(Log::open(log_options, &log_disk, &fatal_state)?);
         let snapshots = Snapshots::open(&components.disk, dir.join("snapshots"));
         let snapshots = Arc::new(snapshots.map_err(unusable(dir.join("snapshots")))?);
         components.disk.sync_dir(&dir).map_err(unusable(dir.clone()))?;
@@ -76,7 +84,7 @@ impl Opening {
         let state = dir.join("state");
         let store = Store::open(&state, options.cache_bytes, options.shards)
             .map_err(unusable(state.clone()))?;
-        let (store, changed) = (Arc::new(store), Arc::new(Notify::new()));
+        let (store, changed) = (Arc::new(store.with_space(space)), Arc::new(Notify::new()));
         let data_versions = Arc::new(DataVersions::new(options.supported));
         data_versions.record_agreed(options.agreed);
         Ok(Self {

@@ -28,7 +28,7 @@ use super::shard::{Leadership, Shard};
 use super::supervise::Start;
 use super::threads::Threads;
 use super::tree::store::Store;
-use super::{ClusterListener, Components, Options, blocking, raft, rejection, scrub};
+use super::{ClusterListener, Components, Options, blocking, raft, rejection, scrub, space};
 
 /// Time limit for leadership transfers when a node stops, and the pause when no other node can
 /// lead.
@@ -145,6 +145,9 @@ impl Shards {
             .replace(AbortOnDropHandle::new(runtime.spawn(scheduler.run(changed))));
         let watch = rejection::watch_disk(self.log.clone(), self.link.clone());
         self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
+        self.space().allow_waiting(true);
+        let watch = space::monitor(self.store.space().clone(), self.shards.clone());
+        self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
         let (Some(link), Some(cluster)) = (&self.link, cluster) else { return Ok(()) };
         let watch = rejection::stop_when_rejected(link.rejection(), self.fatal_state.clone());
         self.watches.lock().push(AbortOnDropHandle::new(runtime.spawn(watch)));
@@ -243,40 +246,6 @@ impl Shards {
         (self.log.bytes(), self.store.bytes())
     }
 
-    /// Stops serving, writes everything to disk, and unlocks the directory.
-    pub async fn close(&self) {
-        self.close_directory(true).await;
-    }
-
-    /// Closes the directory. `whole` must be `true` only if opening has completed all its checks.
-    async fn close_directory(&self, whole: bool) {
-        let Some(runtime) = self.runtime.lock().take() else { return };
-        self.scheduler.lock().take();
-        self.watches.lock().clear();
-        if let Some(link) = &self.link {
-            link.close();
-        }
-        join_all(self.shards.iter().map(stop)).await;
-        let (store, log) = (self.store.clone(), self.log.clone());
-        let directory = self.directory.lock().take();
-        let closing = blocking::run(move || {
-            runtime.end(Duration::from_secs(1));
-            let state = store.close();
-            let clean = log.close() && whole;
-            match directory {
-                Some(directory) if clean => state.and_then(|()| directory.mark_clean()),
-                _ => Ok(()),
-            }
-        });
-        match closing.await {
-            Ok(Ok(())) => {}
-            Ok(Err(error)) => {
-                tracing::warn!(%error, "storage was not closed cleanly: the next start verifies the state")
-            }
-            Err(error) => tracing::error!(%error, "closing the storage failed"),
-        }
-    }
-
     fn scrub(&self, trees_too: bool) {
         let shards = self.shards.clone();
         if let Some(runtime) = self.runtime.lock().as_ref().and_then(Threads::own) {
@@ -355,36 +324,5 @@ async fn transfer_leadership(shard: &Shard, link: &Link) {
                 sleep(RETRY_PAUSE).await;
             }
         }
-    }
-}
-
-impl Drop for Shards {
-    fn drop(&mut self) {
-        for shard in &self.shards {
-            shard.begin_close();
-        }
-        self.runtime.lock().take();
-    }
-}
-
-/// Stops a shard: it starts no election, stops Raft and closes the tree.
-async fn stop(shard: &Arc<Shard>) {
-    shard.begin_close();
-    let running = shard.running.write().take();
-    // After a fatal error the log rejects this, and nothing needs to be written.
-    drop(shard.core.log.flush().await);
-    if let Some(running) = running {
-        drop(running.raft.shutdown().await);
-        running.end();
-    }
-    let core = shard.core.clone();
-    // A running snapshot was cancelled.
-    let waited = blocking::run(move || drop(core.snapshotting.lock())).await;
-    drop(waited);
-    let tree = shard.core.tree.write().take();
-    if let Some(tree) = tree {
-        // Data that sled did not receive is applied from the log again.
-        drop(tree.flush());
-        tree.retire("the shard is closed");
     }
 }

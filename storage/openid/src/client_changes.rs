@@ -10,6 +10,7 @@ use janua_state::capability::audit::Snapshot;
 use janua_state::capability::organizations::Organization;
 use janua_state::command::{ApplyError, Command, Rejection};
 use janua_state::event::{EventType, PendingEvent};
+use janua_state::growth::Growth;
 use janua_state::impact::Impact;
 use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
@@ -111,6 +112,8 @@ impl Command for CreateClient {
     type Reply = Client;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<Client, ApplyError> {
+        // An anonymous registration is no login.
+        context.growth = Growth::Always;
         if let Some(registration) = self.registration {
             registration.make_room(context)?;
         }
@@ -166,6 +169,7 @@ impl Command for RotateSecret {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.growth = Growth::Never;
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
         if client.settings.is_first_party {
             context.require(Impact::RouteLogins)?;

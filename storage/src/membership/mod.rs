@@ -4,6 +4,7 @@
 mod admission;
 pub mod check_in;
 pub mod control;
+mod disks;
 pub mod join;
 mod leader_choice;
 pub mod liveness;
@@ -119,6 +120,8 @@ struct Inner {
     stamp: TimeAndSeed,
     /// Signals possible changes of the nodes' records.
     records_changed: Notify,
+    /// Signals possible changes of the records of their disks.
+    disks_changed: watch::Sender<()>,
     /// Records of all nodes, including removed ones, once they are known.
     known: watch::Sender<Known>,
     /// Counter of requests to transfer leadership to the preferred nodes at once.
@@ -183,6 +186,7 @@ impl Membership {
             key,
             stamp,
             records_changed: Notify::new(),
+            disks_changed: watch::Sender::default(),
             known: watch::Sender::default(),
             rebalances: watch::Sender::default(),
             removed: Mutex::default(),

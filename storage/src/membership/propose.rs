@@ -103,6 +103,7 @@ impl Inner {
             mail_channel: Channel::Mail,
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
+            is_space_low: false,
             origin: Origin::default(),
             authorization: Principal::System.into(),
             idempotency_keys: Vec::new(),

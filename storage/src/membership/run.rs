@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::reconcile::reconcile;
 use super::version_agreement::agree;
-use super::{Inner, monitor, set_time};
+use super::{Inner, disks, monitor, set_time};
 use crate::replication;
 
 /// Time until the next check, while something is in progress and otherwise.
@@ -46,6 +46,7 @@ async fn run_tasks(inner: &Arc<Inner>) {
     tasks.spawn(remove_drained_nodes(inner.clone()));
     tasks.spawn(agree(inner.clone()));
     tasks.spawn(monitor::run(inner.clone()));
+    tasks.spawn(disks::run(inner.clone()));
     tasks.spawn(renew(inner.clone()));
     tasks.spawn(set_time::report(inner.clone()));
     for shard in inner.shards.iter() {
@@ -78,6 +79,7 @@ async fn follow_nodes(inner: Arc<Inner>) {
         let wait = match inner.all_nodes() {
             Ok(nodes) => {
                 inner.apply_settings();
+                inner.disks_changed.send_replace(());
                 inner.apply_nodes(&nodes, &mut known_addresses);
                 NOW_AND_THEN
             }

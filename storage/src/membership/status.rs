@@ -38,6 +38,10 @@ pub struct NodeFacts {
     pub disk_bytes: Option<u64>,
     /// Space that the file system of the data directory has left.
     pub disk_free_bytes: Option<u64>,
+    /// Free space below which the data must not grow.
+    pub disk_reserve_bytes: Option<u64>,
+    /// The data directory.
+    pub disk_path: Option<String>,
     /// Size of that file system.
     pub disk_capacity_bytes: Option<u64>,
     /// End of the certificate that clients receive.
@@ -53,6 +57,8 @@ pub struct NodeReport {
     /// Nodes and settings in the node's replica of shard 0.
     topology: Option<Topology>,
     facts: NodeFacts,
+    /// Description of the node's lack of disk space.
+    disk_problem: Option<String>,
     /// Reason why the node's storage has stopped, in whole or in part.
     stopped: Option<String>,
     /// Shards whose replicas have caught up.
@@ -191,6 +197,9 @@ impl Membership {
         let tolerated = tolerated.into_iter().min().flatten();
         let health = match tolerated {
             None => Health::Unavailable,
+            Some(_) if reports.values().any(|report| report.disk_problem.is_some()) => {
+                Health::Degraded
+            }
             Some(_) if nodes.iter().all(|one| works(one.node.id)) => Health::Healthy,
             Some(_) => Health::Degraded,
         };
@@ -241,6 +250,7 @@ impl Inner {
             caught_up: shards_that(Shard::has_caught_up),
             serves: shards_that(Shard::serves),
             shards: self.report(),
+            disk_problem: self.disk_problem(),
             topology: self.topology().ok(),
             facts: self.describe.get().map(|describe| describe()).unwrap_or_default(),
             stopped: has_stopped.then(|| self.shards.health().reasons.join("; ")),
@@ -310,6 +320,7 @@ fn warnings(nodes: &[Reachability], shards: &[ShardStatus], reports: &Reports) -
         let behind = list(shards, |shard| shard.is_behind(node.id));
         all.extend(behind.map(|list| format!("{} is behind in {list}", node.name)));
         all.extend(report.stopped.iter().map(|reason| format!("{}: {reason}", node.name)));
+        all.extend(report.disk_problem.iter().map(|problem| format!("{}: {problem}", node.name)));
         for warning in &report.facts.warnings {
             if !reports.values().all(|other| other.facts.warnings.contains(warning)) {
                 all.push(format!("{}: {warning}", node.name));

@@ -139,6 +139,8 @@ pub struct Proposal {
     pub default_self_service: Features,
     /// The setting `limits.account_changes` of the proposer.
     pub account_changes: Rate,
+    /// True if a voter of the shard has only its reserve of disk space. The leader sets it.
+    pub is_space_low: bool,
     /// Address and program of the client, for events.
     pub origin: Origin,
     /// The principal, and the permission that it needs.
@@ -234,6 +236,10 @@ pub enum Rejection {
     TooManyBytes,
     /// The records of the organization would exceed its storage quota.
     QuotaExceeded,
+    /// The records of the tenant would exceed its storage quota.
+    TenantQuotaExceeded,
+    /// The disk of a node has no room for the change.
+    InsufficientStorage,
     /// Another tenant or organization has this id or slug.
     SlugTaken,
     /// Fields are missing, malformed or out of range.

@@ -9,6 +9,7 @@ pub mod effect;
 pub mod event;
 pub mod event_type;
 pub mod expiry;
+pub mod growth;
 pub mod idempotency;
 pub mod impact;
 pub mod notice;

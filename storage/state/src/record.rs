@@ -41,6 +41,21 @@ pub enum Bound {
     Index,
 }
 
+impl Bound {
+    /// True if the records accumulate. Others expire, or follow from a lasting record.
+    pub const fn is_lasting(self) -> bool {
+        match self {
+            Self::Servers | Self::Count(_) | Self::Quota | Self::Rate(_) => true,
+            Self::Single
+            | Self::Setting(_)
+            | Self::Per(_)
+            | Self::Expiry(_)
+            | Self::Step
+            | Self::Index => false,
+        }
+    }
+}
+
 /// The part of an organization's storage quota that one record takes.
 #[derive(Debug, Clone, Copy)]
 pub struct QuotaShare {

@@ -117,6 +117,7 @@ fn export() -> String {
             mail_channel: Channel::Mail,
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
+            is_space_low: false,
             origin: Origin { ip_address: Some("192.0.2.1".into()), user_agent: Some(agent.into()) },
             authorization: Principal::Anonymous.into(),
             idempotency_keys: Vec::new(),

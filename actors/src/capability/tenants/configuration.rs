@@ -6,6 +6,7 @@ use std::sync::Arc;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_state::capability::tenants::{Algorithm, Configure, Rename, Tenant, TenantRegistryEntry};
 use janua_state::command::Rejection;
+use janua_state::growth::TenantStorage;
 use serde_json::{Map, Value};
 
 use super::{MAX_ATTEMPTS, encrypt_settings};
@@ -24,6 +25,7 @@ pub struct TenantInfo {
     pub settings: Arc<Settings>,
     /// The number of its users.
     pub users: u32,
+    pub storage: TenantStorage,
     pub shard: ShardId,
 }
 
@@ -51,6 +53,8 @@ pub struct TenantChanges {
     pub name: Option<String>,
     /// JSON Merge Patch (RFC 7396) of the settings.
     pub settings: Map<String, Value>,
+    /// The storage quota; `Some(None)` removes it.
+    pub storage_quota: Option<Option<u64>>,
     /// The entity tags of which the tenant must have one; `None` for any.
     pub expected: Option<Vec<String>>,
 }
@@ -61,8 +65,9 @@ impl TenantRef {
         let cached = self.cached().await?;
         let records = self.0.shard.read().await?;
         let users = self.0.view(&records).totals()?.users;
+        let storage = self.0.view(&records).get::<TenantStorage>(())?.unwrap_or_default();
         let (tenant, settings) = (cached.tenant.clone(), cached.settings.clone());
-        Ok(TenantInfo { tenant, settings, users, shard: self.0.shard.id() })
+        Ok(TenantInfo { tenant, settings, users, storage, shard: self.0.shard.id() })
     }
 
     /// The settings of the deployment, which apply where the tenant has none.
@@ -134,8 +139,20 @@ impl TenantRef {
             // Only the source of values may have changed: the tenant, or the deployment.
             paths = changed_paths("settings", &before, &after);
         }
+        let quota = self.0.view(&records).get::<TenantStorage>(())?.unwrap_or_default().quota;
+        let storage_quota = changes.storage_quota.unwrap_or(quota);
+        if storage_quota != quota {
+            paths.push(Configure::QUOTA_PATH.into());
+        }
         let (revision, settings) = (tenant.revision, after.to_string());
-        PreparedCommand::new(&Configure { revision, name, settings, paths, changes_values })
+        PreparedCommand::new(&Configure {
+            revision,
+            name,
+            settings,
+            storage_quota,
+            paths,
+            changes_values,
+        })
     }
 
     /// If this step fails, the client repeats the request, and with it the step.

@@ -9,6 +9,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::{TenantId, TenantNumber};
 use janua_state::capability::statistics::Totals;
 use janua_state::capability::tenants::{Tenant, TenantRegistryEntry};
+use janua_state::growth::TenantStorage;
 use janua_state::pagination::{Page, PageRequest};
 use janua_state::view::View;
 
@@ -75,14 +76,14 @@ impl Runtime {
         for entries in page.items.chunks(READ_AT_ONCE) {
             let reads: Vec<_> =
                 entries.iter().map(|entry| self.read_tenant(entry.number)).collect();
-            for (tenant, totals) in try_join_all(reads).await?.into_iter().flatten() {
+            for (tenant, totals, storage) in try_join_all(reads).await?.into_iter().flatten() {
                 let settings = match merged.get(&tenant.settings) {
                     Some(known) => known.clone(),
                     None => Arc::new(node.defaults.with(&tenant.settings)?),
                 };
                 merged.insert(tenant.settings.clone(), settings.clone());
                 let shard = node.shards.shard_of(tenant.number);
-                items.push(TenantInfo { tenant, settings, users: totals.users, shard });
+                items.push(TenantInfo { tenant, settings, users: totals.users, storage, shard });
             }
         }
         Ok(Page { items, total: page.total, next: page.next })
@@ -92,9 +93,10 @@ impl Runtime {
     async fn read_tenant(
         &self,
         number: TenantNumber,
-    ) -> Result<Option<(Tenant, Totals)>, RequestError> {
+    ) -> Result<Option<(Tenant, Totals, TenantStorage)>, RequestError> {
         let tenant = self.node().get_anywhere::<Tenant>(number, ()).await?;
         let totals = self.node().get_anywhere::<Totals>(number, ()).await?;
-        Ok(tenant.map(|tenant| (tenant, totals.unwrap_or_default())))
+        let storage = self.node().get_anywhere::<TenantStorage>(number, ()).await?;
+        Ok(tenant.map(|tenant| (tenant, totals.unwrap_or_default(), storage.unwrap_or_default())))
     }
 }

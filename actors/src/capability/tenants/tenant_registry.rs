@@ -50,6 +50,8 @@ pub struct NewTenant {
     pub slug: String,
     /// Merge patch for the deployment's settings.
     pub settings: Value,
+    /// Maximum size of its records, if there is one.
+    pub storage_quota: Option<u64>,
 }
 
 /// New tenant with its first API keys, which are returned only once.
@@ -194,6 +196,7 @@ impl Runtime {
             signing_key: tokens::generate(algorithm, number, 1, &key, &*node.clock)?,
             api_keys: keys.map(|(secret, kind)| api_key_record(node, secret, kind)).to_vec(),
             tenant: tenant.clone(),
+            storage_quota: new.storage_quota,
             replace: false,
         };
         match node.propose_anywhere(number, &context.for_step(), &create).await {

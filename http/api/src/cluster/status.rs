@@ -142,6 +142,12 @@ pub struct ClusterNode {
     /// Size of that file system.
     #[schema(example = 2000000000)]
     disk_capacity_bytes: Option<u64>,
+    /// Free space below which writes that grow the data are rejected.
+    #[schema(example = 104857600)]
+    disk_reserve_bytes: Option<u64>,
+    /// The data directory.
+    #[schema(example = "/var/lib/janua")]
+    disk_path: Option<String>,
     /// End of the certificate for clients; null without TLS.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
@@ -263,6 +269,8 @@ impl Cluster {
                 started_at: facts.started,
                 disk_bytes: facts.disk_bytes,
                 disk_free_bytes: facts.disk_free_bytes,
+                disk_reserve_bytes: facts.disk_reserve_bytes,
+                disk_path: facts.disk_path.clone(),
                 disk_capacity_bytes: facts.disk_capacity_bytes,
                 certificate_expires_at: facts.certificate_expires,
             }

@@ -26,8 +26,8 @@ pub fn response(error: Error) -> Response {
 /// The body of an error response.
 pub fn body(error: &Error) -> Value {
     let detail = match error.code() {
-        // SCIM has no type for this conflict. The code distinguishes it from an existing user.
-        code @ (Code::MemberLimitReached | Code::QuotaExceeded) => {
+        // SCIM has no type for these errors. The code distinguishes a conflict from an existing user.
+        code @ (Code::MemberLimitReached | Code::QuotaExceeded | Code::InsufficientStorage) => {
             format!("{}: {}", code.as_str(), error.in_one_line())
         }
         _ => error.in_one_line(),

@@ -64,7 +64,7 @@ pub(super) fn response(
     let code = error.code();
     let name = match (code, code.status().as_u16()) {
         (Code::Extension(_), _) => code.as_str(),
-        (_, 429 | 503) => "temporarily_unavailable",
+        (Code::QuotaExceeded, _) | (_, 429 | 503 | 507) => "temporarily_unavailable",
         (_, 500..) => "server_error",
         _ => ErrorCode::InvalidRequest.as_str(),
     };

@@ -34,11 +34,14 @@ pub fn run(command: &Serve) -> Result<(), Failure> {
         .build()
         .map_err(|error| failed(format!("threads cannot be started: {error}")))?;
     executor.spawn(telemetry::keep_up(metrics.clone()));
-    executor.block_on(serve(builder.metrics(move || metrics.render()), &config, output))
+    let served =
+        executor.block_on(serve(builder.metrics(move || metrics.render()), &config, output));
+    executor.shutdown_timeout(shutdown::THREADS_TIMEOUT);
+    served
 }
 
 async fn serve(builder: Builder, config: &Config, output: Output) -> Result<(), Failure> {
-    let (stop, sighups) = (shutdown::watch_signals()?, shutdown::watch_sighup()?);
+    let (stop, sighups) = (shutdown::watch_signals(config)?, shutdown::watch_sighup()?);
     systemd::notify("STATUS=opening the data directory, or waiting for a cluster; see the log");
     let node = tokio::select! {
         biased;

@@ -3,14 +3,22 @@
 
 use std::future::poll_fn;
 use std::task::Poll;
+use std::time::Duration;
 use std::{io, process, thread};
 
+use janua::config::Config;
 use tokio::runtime::Handle;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 
 use crate::failure::{Failure, failed};
 use crate::systemd;
+
+/// Time for threads to end after the node has stopped. One may wait for a failed disk for ever.
+pub const THREADS_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Time for the actors and the storage to stop. Ending the process after it loses no acknowledged write.
+const STORAGE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Becomes `true` when the node should stop.
 pub type Stop = watch::Receiver<bool>;
@@ -35,7 +43,8 @@ impl Signals {
 }
 
 /// Watches SIGTERM and SIGINT on the current runtime.
-pub fn watch_signals() -> Result<Stop, Failure> {
+pub fn watch_signals(config: &Config) -> Result<Stop, Failure> {
+    let deadline = config.http.shutdown_delay.0 + config.http.shutdown_timeout.0 + STORAGE_TIMEOUT;
     let mut signals = Signals::watch(&[SignalKind::terminate(), SignalKind::interrupt()])?;
     let (sender, stop) = watch::channel(false);
     Handle::current().spawn(async move {
@@ -43,6 +52,11 @@ pub fn watch_signals() -> Result<Stop, Failure> {
         tracing::info!("stopping: requests in flight are finished, a second signal ends at once");
         systemd::notify("STOPPING=1\nSTATUS=stopping");
         sender.send_replace(true);
+        thread::spawn(move || {
+            thread::sleep(deadline);
+            tracing::error!(?deadline, "the node has not stopped in time, and ends at once");
+            process::exit(1);
+        });
         signals.next().await;
         tracing::warn!("stopped at once by a second signal");
         process::exit(130);

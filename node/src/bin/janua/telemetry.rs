@@ -87,6 +87,8 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_deliveries_paused", "1 while webhooks and mail are paused after a restore, else 0"),
     ("janua_disk_bytes", "Size of the log and of the state on disk"),
     ("janua_disk_capacity_bytes", "Size of the file system of the data directory"),
+    ("janua_disk_full", "1 while the disk has only its reserve left, and the data must not grow"),
+    ("janua_disk_reserve_bytes", "Free space below which the data must not grow"),
     ("janua_disk_free_bytes", "Free space in the file system of the data directory"),
     ("janua_http_connections", "Connections of clients"),
     ("janua_http_requests_in_flight", "Requests that are being answered"),

@@ -19,6 +19,8 @@ const COLUMNS: &[Column] = &[
     ("SLUG", |tenant| text(&tenant["slug"])),
     ("ID", |tenant| text(&tenant["id"])),
     ("USERS", |tenant| text(&tenant["users"])),
+    ("BYTES", |tenant| text(&tenant["storageUsed"])),
+    ("QUOTA", |tenant| text(&tenant["storageQuota"])),
     ("SHARD", |tenant| text(&tenant["shard"])),
     ("CREATED", |tenant| text(&tenant["createdAt"])),
     ("NAME", |tenant| text(&tenant["name"])),
@@ -30,6 +32,7 @@ A value is JSON, or else text. `null` restores the default, and @FILE reads text
 
 Examples:
   janua tenant set acme --name 'Acme Corporation'
+  janua tenant set acme storageQuota=1073741824
   janua tenant set acme registration=invite tokens.accessTtl=600
   janua tenant set acme 'redirectUrls=[\"https://app.example.com/callback\"]'
   janua tenant set acme oauth.google.clientId=1234.apps oauth.google.clientSecret=@secret.txt";
@@ -45,6 +48,9 @@ pub enum TenantCommand {
         /// Display name [default: the slug]
         #[arg(long)]
         name: Option<String>,
+        /// Maximum size of the tenant's data [default: none]
+        #[arg(long, value_name = "BYTES")]
+        storage_quota: Option<u64>,
         #[command(flatten)]
         options: Options,
     },
@@ -69,7 +75,7 @@ pub enum TenantCommand {
         #[command(flatten)]
         options: Options,
     },
-    /// Change the name or settings of a tenant
+    /// Change the name, storage quota or settings of a tenant
     #[command(after_help = SET_EXAMPLES)]
     #[command(override_usage = "janua tenant set [OPTIONS] <TENANT> [KEY=VALUE]...")]
     #[command(group = ArgGroup::new("change").args(["changes", "name"]).required(true).multiple(true))]
@@ -102,7 +108,7 @@ pub struct Options {
 /// A new value for a field of a tenant.
 #[derive(Debug, Clone)]
 pub struct Change {
-    /// `name`, or the path of a setting, such as `settings.tokens.accessTtl`.
+    /// `name`, `storageQuota`, or the path of a setting, such as `settings.tokens.accessTtl`.
     key: String,
     value: Value,
 }
@@ -149,8 +155,8 @@ pub fn run(command: &TenantCommand) -> Result<(), Failure> {
     let node = options.remote.node()?;
     let (object, text) = block_on(async {
         Ok(match command {
-            TenantCommand::Create { slug, name, .. } => {
-                let body = json!({ "slug": slug, "name": name });
+            TenantCommand::Create { slug, name, storage_quota, .. } => {
+                let body = json!({ "slug": slug, "name": name, "storageQuota": storage_quota });
                 let created = node.data(node.request(Method::POST, PATH).json(&body)).await?;
                 let text = describe_created(&created);
                 (created, text)
@@ -218,7 +224,8 @@ impl Change {
         } else {
             serde_json::from_str(text).unwrap_or_else(|_| text.into())
         };
-        let is_complete = key == "name" || key.split('.').next() == Some("settings");
+        let is_complete =
+            ["name", "storageQuota"].contains(&key) || key.split('.').next() == Some("settings");
         Ok(Self { key: if is_complete { key.into() } else { format!("settings.{key}") }, value })
     }
 

@@ -29,6 +29,18 @@ pub trait Disk: Send + Sync + 'static {
     fn create_dir(&self, dir: &Path) -> io::Result<()>;
     /// Makes the names in a directory durable.
     fn sync_dir(&self, dir: &Path) -> io::Result<()>;
+    /// Returns the space of a directory's file system, if that has a size.
+    fn space(&self, _dir: &Path) -> Option<DiskSpace> {
+        None
+    }
+}
+
+/// Space of a file system, in bytes.
+#[derive(Debug, Clone, Copy)]
+pub struct DiskSpace {
+    /// Space that a process without privileges can still use.
+    pub free: u64,
+    pub capacity: u64,
 }
 
 /// Open file.

@@ -6,7 +6,7 @@ use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::{Disk, DiskFile};
+use super::{Disk, DiskFile, DiskSpace};
 
 /// Disk of the operating system. Only the owner can read its files.
 #[derive(Debug, Clone, Copy, Default)]
@@ -41,6 +41,14 @@ impl Disk for RealDisk {
 
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         File::open(dir)?.sync_all()
+    }
+
+    fn space(&self, dir: &Path) -> Option<DiskSpace> {
+        let disk = rustix::fs::statvfs(dir).ok().filter(|disk| disk.f_blocks > 0)?;
+        Some(DiskSpace {
+            free: disk.f_bavail * disk.f_frsize,
+            capacity: disk.f_blocks * disk.f_frsize,
+        })
     }
 }
 

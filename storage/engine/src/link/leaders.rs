@@ -15,7 +15,17 @@ use crate::shard::Shard;
 impl Link {
     /// Checks whether the clock and the disk of this node allow it to lead groups of several nodes.
     pub fn may_lead(&self) -> bool {
-        self.clock.is_confirmed() && !self.clock.is_deviating() && !self.is_stalled()
+        self.clock.is_confirmed()
+            && !self.clock.is_deviating()
+            && !self.is_stalled()
+            && !self.is_out_of_space.load(Ordering::Relaxed)
+    }
+
+    /// Sets whether this node leaves the leadership to nodes with more disk space.
+    pub fn set_out_of_space(&self, is_out: bool) {
+        if self.is_out_of_space.swap(is_out, Ordering::Relaxed) != is_out {
+            self.changed();
+        }
     }
 
     /// Checks whether the log of this node waits for its disk.

@@ -107,6 +107,8 @@ pub struct Link {
     is_leaving: AtomicBool,
     /// The log of this node waits for its disk.
     is_stalled: AtomicBool,
+    /// The disk of this node is full, and other nodes can lead.
+    is_out_of_space: AtomicBool,
     conditions: Mutex<condition::Conditions>,
     seen: Arc<SeenProcesses>,
     /// Nodes that were removed from the cluster.
@@ -156,6 +158,7 @@ impl Link {
             leaving: RwLock::default(),
             is_leaving: AtomicBool::new(false),
             is_stalled: AtomicBool::new(false),
+            is_out_of_space: AtomicBool::new(false),
             conditions: Mutex::default(),
             seen: Arc::default(),
             removed: watch::Sender::default(),

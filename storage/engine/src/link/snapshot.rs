@@ -156,6 +156,8 @@ async fn take(
     received: &Received,
 ) -> Result<SnapshotResponse<Types>, String> {
     let text = |error: io::Error| error.to_string();
+    // The tree takes up to twice the size of the file.
+    shard.core.store.space().require_room(head.bytes.saturating_mul(3)).map_err(text)?;
     let mut at = 0;
     while at < head.bytes {
         let chunk =

@@ -31,7 +31,7 @@ use crate::read_index::ApplyProgress;
 use crate::snapshot::{SnapshotFile, Snapshots};
 use crate::tree::Tree;
 use crate::tree::store::Store;
-use crate::{AppliedEntry, Logic, Observer, blocking};
+use crate::{AppliedEntry, Logic, Observer, blocking, space};
 
 /// Maximum number of entries in one batch.
 const RUN: usize = 512;
@@ -132,6 +132,9 @@ impl Core {
                 self.snapshot_bytes.store(snapshot.bytes(), Ordering::Relaxed);
                 self.log.snapshot_taken(grown);
                 metrics::counter!("janua_storage_snapshots_total").increment(1);
+            }
+            Err(error) if self.store.space().is_cause_of(error) => {
+                self.snapshots.remove_unfinished(self.shard)
             }
             // A disk that fails here also fails for the log; the data of a failed sync is
             // undefined.
@@ -347,6 +350,7 @@ impl RaftStateMachine<Types> for Machine {
         core.exchange_from(&own, &tree).map_err(io::Error::other)?;
         *self.tree.write() = tree;
         core.store.drop_tree(&own);
+        core.snapshot_bytes.store(snapshot.bytes(), Ordering::Relaxed);
         core.report(Change::Replaced);
         core.progress.finish(self.tree().next_index());
         Ok(())
@@ -368,10 +372,8 @@ impl RaftSnapshotBuilder<Types> for Machine {
     /// Builds a snapshot. If a snapshot was installed meanwhile, it replaces the one being written.
     /// It is equivalent, and a failure would end the instance.
     async fn build_snapshot(&mut self) -> Result<SnapshotOf<Types, SnapshotFile>, io::Error> {
-        let (core, tree) = (self.core.clone(), self.tree());
-        let written = tree.clone();
-        let taken = blocking::run(move || core.take_snapshot(&written)).await;
-        let error = match taken? {
+        let tree = self.tree();
+        let error = match space::take_snapshot(&self.core, &tree).await {
             Ok((meta, snapshot)) => {
                 return Ok(SnapshotOf::<Types, SnapshotFile> { meta, snapshot });
             }

@@ -145,6 +145,20 @@ impl Snapshots {
         self.dir.join(format!("shard-{shard}.snapshot"))
     }
 
+    fn unfinished(&self, shard: ShardId) -> PathBuf {
+        self.path(shard).with_extension("tmp")
+    }
+
+    /// Returns the size of the snapshot that is being written.
+    pub fn unfinished_bytes(&self, shard: ShardId) -> u64 {
+        self.disk.open(&self.unfinished(shard)).and_then(|file| file.size()).unwrap_or(0)
+    }
+
+    /// Removes the file of a failed snapshot, if there is one.
+    pub fn remove_unfinished(&self, shard: ShardId) {
+        drop(self.disk.remove(&self.unfinished(shard)));
+    }
+
     /// Returns the snapshot of a shard, if there is one.
     pub fn current(&self, shard: ShardId) -> io::Result<Option<SnapshotFile>> {
         let path = self.path(shard);
@@ -167,7 +181,7 @@ impl Snapshots {
         closing: &AtomicBool,
         wanted: impl Fn() -> bool,
     ) -> Result<(SnapshotMeta, SnapshotFile), StorageError> {
-        let temporary = self.path(shard).with_extension("tmp");
+        let temporary = self.unfinished(shard);
         let file = self.disk.create(&temporary)?;
         file.truncate(0)?;
         let writer = RefCell::new(Writer::new(&*file));

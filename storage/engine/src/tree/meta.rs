@@ -24,6 +24,8 @@ pub struct Meta {
     pub membership: Membership,
     /// Sum over all records.
     pub digest: Digest,
+    /// Size of all records in a snapshot.
+    pub bytes: u64,
 }
 
 impl Meta {
@@ -32,11 +34,17 @@ impl Meta {
     }
 }
 
+/// Returns the size of a record in a snapshot; 0 if it is absent.
+pub fn record_bytes(key: &[u8], value: Option<&[u8]>) -> u64 {
+    value.map_or(0, |value| (2 * size_of::<u32>() + key.len() + value.len()) as u64)
+}
+
 #[derive(Serialize, Deserialize)]
 struct StoredMeta {
     last_applied: Option<LogId>,
     membership: Membership,
     digest: u128,
+    bytes: u64,
     /// Numbers of the blocks of the journal.
     journal: Range<u64>,
 }
@@ -47,6 +55,7 @@ pub fn write_meta(meta: &Meta, journal: Range<u64>) -> Result<IVec, StorageError
         last_applied: meta.last_applied,
         membership: meta.membership.clone(),
         digest: meta.digest.0,
+        bytes: meta.bytes,
         journal,
     })?;
     let (_, stored) = block::encode(&[(META, content)]);
@@ -58,6 +67,6 @@ pub fn read_meta(shard: ShardId, stored: IVec) -> Result<(Meta, Range<u64>), Sto
     let damaged = || StorageError::Damaged(format!("head of the tree of shard {shard}"));
     let block = Block::open(META.into(), stored).ok_or_else(damaged)?;
     let content = block.get(META).ok_or_else(damaged)?;
-    let StoredMeta { last_applied, membership, digest, journal } = codec::decode(content)?;
-    Ok((Meta { last_applied, membership, digest: Digest(digest) }, journal))
+    let StoredMeta { last_applied, membership, digest, bytes, journal } = codec::decode(content)?;
+    Ok((Meta { last_applied, membership, digest: Digest(digest), bytes }, journal))
 }

@@ -39,7 +39,7 @@ use self::cleaner::Cleaner;
 use self::digest::Digest;
 use self::journal::{Deferred, Destinations, JOURNAL, Journal};
 pub use self::meta::Meta;
-use self::meta::{META, read_meta, write_meta};
+use self::meta::{META, read_meta, record_bytes, write_meta};
 use self::online_verification::OnlineVerification;
 use self::pending::Pending;
 use self::store::guarded;
@@ -49,6 +49,7 @@ use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 
 use super::raft::{LogId, Membership, SnapshotMeta};
+use super::space::Space;
 
 /// Key and value.
 pub type Record = (Vec<u8>, Vec<u8>);
@@ -80,6 +81,8 @@ pub struct Tree {
     progress: Mutex<Progress>,
     /// Copy from `progress`, for readers that must not wait for a commit.
     next_index: AtomicU64,
+    bytes: AtomicU64,
+    space: Arc<Space>,
     damage: OnceLock<String>,
     damaged: Notify,
 }
@@ -102,7 +105,8 @@ impl Tree {
             }
         };
         let next_index = AtomicU64::new(meta.next_index());
-        let (pending, damage, damaged) = Default::default();
+        let bytes = AtomicU64::new(meta.bytes);
+        let (pending, space, damage, damaged) = Default::default();
         let (cache, kinds) = (TreeCache::new(cache), TreeCache::new(cache));
         let (journal, deferred) = Journal::open(&records, blocks, journal_bytes, &cache)?;
         let progress = Mutex::new(Progress { meta, journal, ..Progress::default() });
@@ -116,6 +120,8 @@ impl Tree {
             deferred: RwLock::new(deferred),
             progress,
             next_index,
+            bytes,
+            space,
             damage,
             damaged,
         })
@@ -174,6 +180,16 @@ impl Tree {
         self.next_index.load(Ordering::Acquire)
     }
 
+    /// Returns the size of all records in a snapshot.
+    pub fn bytes(&self) -> u64 {
+        self.bytes.load(Ordering::Relaxed)
+    }
+
+    /// True if the disk has room for the pending writes. Until then they stay in memory.
+    pub fn has_room(&self) -> bool {
+        self.space.has_room(self.pending.disk_bytes())
+    }
+
     /// Adds the writes of a run of entries and its position. Enough earlier writes go to sled first.
     pub fn commit(
         &self,
@@ -183,10 +199,10 @@ impl Tree {
     ) -> Result<(), StorageError> {
         let mut progress = self.progress.lock();
         self.check_usable()?;
-        if self.pending.is_full() {
+        if self.pending.is_full() && self.has_room() {
             self.write_down(&mut progress)?;
         }
-        let mut digest = progress.meta.digest;
+        let (mut digest, mut bytes) = (progress.meta.digest, progress.meta.bytes);
         let mut verified = progress
             .verification
             .as_ref()
@@ -208,6 +224,8 @@ impl Tree {
                     block.as_ref().and_then(|block| block.get(key))
                 }
             };
+            bytes = (bytes + record_bytes(key, value.as_deref()))
+                .saturating_sub(record_bytes(key, before));
             let before_hash = before.map(|value| digest::hash(key, value));
             before_hash.into_iter().for_each(|hash| digest.remove(hash));
             if let Some(walk) = &mut progress.walk {
@@ -222,7 +240,8 @@ impl Tree {
         }
         self.pending.add(run);
         let meta = &mut progress.meta;
-        meta.digest = digest;
+        (meta.digest, meta.bytes) = (digest, bytes);
+        self.bytes.store(bytes, Ordering::Relaxed);
         meta.last_applied = last_applied.or(meta.last_applied);
         self.next_index.store(meta.next_index(), Ordering::Release);
         if let Some(membership) = membership {
@@ -232,7 +251,7 @@ impl Tree {
         if let Some(verification) = &mut progress.verification {
             verification.sum = verified;
         }
-        if self.pending.is_overfull(progress.blocks.bytes()) {
+        if self.pending.is_overfull(progress.blocks.bytes()) && self.has_room() {
             self.write_down(&mut progress)?;
         }
         Ok(())
@@ -286,13 +305,15 @@ impl Tree {
                 return Err(StorageError::Damaged("snapshot: its records are out of order".into()));
             }
             previous.clone_from(last);
+            let bytes = records.iter().map(|(key, value)| record_bytes(key, Some(value))).sum();
+            self.bytes.fetch_add(bytes, Ordering::Relaxed);
             // A batch would block the readers of all shards.
             for (key, stored) in block::pack(&records) {
                 self.guard(|| self.records.insert(key, stored))?;
             }
         }
         let (last_applied, membership) = (meta.last_log_id, meta.last_membership.clone());
-        let meta = Meta { last_applied, membership, digest };
+        let meta = Meta { last_applied, membership, digest, bytes: self.bytes() };
         let stored = write_meta(&meta, 0..0)?;
         self.guard(|| self.records.insert(META, stored))?;
         self.next_index.store(meta.next_index(), Ordering::Release);

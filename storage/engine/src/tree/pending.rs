@@ -65,6 +65,11 @@ impl Pending {
         self.bytes.load(Ordering::Relaxed) + block_bytes >= TOO_MANY_BYTES
     }
 
+    /// Returns an upper estimate of the bytes that sled writes for the batch.
+    pub fn disk_bytes(&self) -> u64 {
+        2 * self.bytes.load(Ordering::Relaxed) as u64
+    }
+
     /// Returns all writes.
     pub fn writes(&self) -> RwLockReadGuard<'_, BTreeMap<IVec, Option<IVec>>> {
         self.writes.read()

@@ -19,6 +19,7 @@ use super::cleaner::Cleaner;
 use super::watchdog::{self, Limits};
 use crate::files::private_dir;
 use crate::log::writer::panic_text;
+use crate::space::Space;
 
 /// Size of sled's cache of pages in bytes. Records that are read again are in `RecordCache`, which needs less memory
 /// for each of them.
@@ -33,6 +34,7 @@ const MAX_JOURNAL: u64 = 64 * 1024 * 1024;
 /// sled database of a node.
 pub struct Store {
     dir: PathBuf,
+    space: Arc<Space>,
     cache: Arc<RecordCache>,
     cleaner: Arc<Cleaner>,
     journal_bytes: usize,
@@ -63,12 +65,24 @@ impl Store {
         let journal_bytes = (cache_bytes / 4 / u64::from(shards.max(1))).min(MAX_JOURNAL) as usize;
         Ok(Self {
             dir: dir.into(),
+            space: Arc::default(),
             cache,
             cleaner,
             journal_bytes,
             db,
             next_generation: AtomicU64::new(0),
         })
+    }
+
+    /// Limits the trees that are opened from now on to the space of a disk.
+    pub fn with_space(mut self, space: Arc<Space>) -> Self {
+        self.space = space;
+        self
+    }
+
+    /// Returns the space of the disk.
+    pub fn space(&self) -> &Arc<Space> {
+        &self.space
     }
 
     /// Opens the newest readable tree of a shard, or a new one. Other trees of the shard are
@@ -145,7 +159,7 @@ impl Store {
     fn open_tree(&self, shard: ShardId, generation: u64) -> Result<Arc<Tree>, StorageError> {
         let records = self.with(|db| db.open_tree(name(shard, generation)))?;
         Tree::open(shard, records, &self.cache, self.cleaner.clone(), self.journal_bytes)
-            .map(Arc::new)
+            .map(|tree| Arc::new(Tree { space: self.space.clone(), ..tree }))
     }
 
     fn drop_all(&self, shard: ShardId, generations: &[u64]) {

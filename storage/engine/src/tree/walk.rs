@@ -45,6 +45,7 @@ impl Tree {
             if progress.walk.is_some() {
                 return Err(StorageError::Io("a walk is under way".into()));
             }
+            self.space.require_room(self.pending.disk_bytes() + self.bytes())?;
             // The log is purged up to here after the snapshot, so sled must have the data.
             self.write_down(&mut progress)?;
             progress.walk = Some(Walk { cursor: META.to_vec(), before: BTreeMap::new() });
@@ -68,6 +69,7 @@ impl Tree {
             for (key, value) in &chunk {
                 sum.add(digest::hash(key, value));
             }
+            self.space.require_room(0)?;
             visit(&chunk)?;
         }
         Ok(sum)

@@ -16,6 +16,7 @@ use crate::capability::tenants::Tenant;
 use crate::command::{ApplyError, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::{DetailType, Resource};
+use crate::growth::Growth;
 use crate::pagination::{Page, PageRequest};
 use crate::permission::Permissions;
 use crate::priority::Priority;
@@ -80,7 +81,6 @@ pub struct ApiKey {
     /// Permissions of a secret key.
     pub scopes: Permissions,
     pub hash: SecretHash,
-    /// Time of its creation.
     pub created: Timestamp,
     /// Expiry of the secret.
     pub expires: Option<Timestamp>,
@@ -324,6 +324,7 @@ impl Command for Rotate {
 
     /// Only one replaced secret remains valid.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ApiKey, ApplyError> {
+        context.growth = Growth::Never;
         let mut key = ApiKey::managed(context, self.id)?;
         key.require_limits(context)?;
         if let Some(replaced) = key.replaced(context)? {

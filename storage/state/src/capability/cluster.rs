@@ -5,6 +5,7 @@
 //! new number, because it has lost its votes.
 
 mod deliveries;
+mod disks;
 mod events;
 mod placement;
 mod settings;
@@ -12,6 +13,7 @@ mod settings;
 use serde::{Deserialize, Serialize};
 
 pub use deliveries::{DeliveryPause, PauseDeliveries, ResumeDeliveries};
+pub use disks::{LowDisk, ReportDisk};
 pub use events::{Maintenance, RecordMaintenance};
 use events::{NODE_DRAINING, NODE_JOINED, NODE_REMOVED};
 pub(crate) use events::{OPERATOR_TOKEN_RESET, event};
@@ -38,6 +40,7 @@ pub const CAPABILITY: Capability = Capability {
     commands: &[
         CommandType::of::<Join>(),
         CommandType::of::<Announce>(),
+        CommandType::of::<ReportDisk>(),
         CommandType::of::<Drain>(),
         CommandType::of::<Remove>(),
         CommandType::of::<AgreeOnVersion>(),
@@ -51,6 +54,7 @@ pub const CAPABILITY: Capability = Capability {
     records: &[
         RecordType::of::<ShardTime>(),
         RecordType::of::<Node>(),
+        RecordType::of::<LowDisk>(),
         RecordType::of::<AgreedVersion>(),
         RecordType::of::<PlacementSettings>(),
         RecordType::of::<ShardMap>(),

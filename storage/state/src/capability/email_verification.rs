@@ -20,6 +20,7 @@ use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::EventType;
 use crate::event_type::Resource;
 use crate::event_type::details::{EMAIL, PROVIDER};
+use crate::growth::Growth;
 use crate::one_time_token::{OneTimeToken, TokenPayload};
 use crate::outbox::{self, MailRequested, OutgoingMessage, TokenMail, Urgency};
 use crate::state_machine::ApplyContext;
@@ -146,6 +147,8 @@ impl Command for Register {
     type Reply = RegisteredUser;
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<RegisteredUser, ApplyError> {
+        // A rejection must not reveal whether the email address has an account.
+        context.growth = Growth::Always;
         let Self { registration, verification, notice, limit } = self;
         let (user, email) = (registration.user.id, registration.user.email.clone());
         let has_account = context.contains::<EmailOwner>(&email)?;

@@ -36,7 +36,7 @@ pub use types::{CommandType, EncodedReply, RecordType, TokenType};
 
 use crate::event::EventType;
 use crate::permission::{CatalogueEntry, Permission};
-use crate::{budget, expiry, idempotency, one_time_token, outbox, subject_index};
+use crate::{budget, expiry, growth, idempotency, one_time_token, outbox, subject_index};
 
 /// The capabilities of the core.
 ///
@@ -50,6 +50,7 @@ static CORE: &[&Capability] = &[
     &cluster::CAPABILITY,
     &email_verification::CAPABILITY,
     &expiry::CAPABILITY,
+    &growth::CAPABILITY,
     &idempotency::CAPABILITY,
     &limits::CAPABILITY,
     &magic_links::CAPABILITY,

@@ -25,6 +25,7 @@ use crate::command::{ApplyError, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::details::FIELDS;
 use crate::event_type::{DetailType, Resource};
+use crate::growth::{self, Growth};
 use crate::priority::Priority;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -200,6 +201,8 @@ pub struct Create {
     pub signing_key: SigningKey,
     /// First API keys of the tenant.
     pub api_keys: Vec<ApiKey>,
+    /// Maximum size of the tenant's records, if there is one.
+    pub storage_quota: Option<u64>,
     /// True if the command replaces the remains of an unfinished creation.
     pub replace: bool,
 }
@@ -275,6 +278,8 @@ impl Command for Create {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        // `Reserve` has admitted the tenant.
+        context.growth = Growth::Never;
         if !self.replace && context.contains::<Tenant>(())? {
             return Err(Rejection::AlreadyExists.into());
         }
@@ -283,6 +288,7 @@ impl Command for Create {
             key.create(context)?;
         }
         self.tenant.save(context)?;
+        growth::set_quota(context, self.storage_quota)?;
         // In the log of the console, the event stands for other tenants.
         if context.tenant != TenantNumber::CLUSTER {
             context.record(self.tenant.event(CREATED));
@@ -316,6 +322,7 @@ impl Command for RotateSigningKey {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.growth = Growth::Never;
         let mut tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
         if self.key.number != tenant.signing_key + 1 {
             return Err(Rejection::Stale.into());
@@ -336,6 +343,7 @@ impl Command for RevokeSigningKeys {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
+        context.growth = Growth::Never;
         let tenant = Tenant::replace_keys(context, &self.key)?;
         context.record(tenant.event(SIGNING_KEYS_REVOKED));
         Ok(())

@@ -22,6 +22,7 @@ use crate::command::{ApplyError, Charge, Rejection};
 use crate::effect::{Effect, Topic};
 use crate::event::{EventType, PendingEvent};
 use crate::expiry;
+use crate::growth::Growth;
 use crate::outbox::{Channel, MessageAddress};
 use crate::record::{self, Record};
 use crate::view::View;
@@ -36,6 +37,10 @@ pub struct ApplyContext<'c, 't> {
     pub principal: Principal,
     /// The budget in which the command counts. `apply` sets it if it depends on the content of the command.
     pub charge: Charge,
+    /// The way in which a full disk and the quota of the tenant apply to the command.
+    pub growth: Growth,
+    /// True if a voter of the shard has only its reserve of disk space.
+    pub(crate) is_space_low: bool,
     /// The setting `limits.account_changes`.
     pub(crate) account_changes: Rate,
     /// IP address of the client.
@@ -72,6 +77,8 @@ impl<'c, 't> ApplyContext<'c, 't> {
             now,
             principal,
             charge: Charge::Shared,
+            growth: Growth::Measured,
+            is_space_low: false,
             account_changes: Rate::OFF,
             address: None,
             mail_channel: Channel::Mail,

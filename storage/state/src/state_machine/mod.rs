@@ -23,6 +23,7 @@ use crate::capability::organizations::quota;
 use crate::capability::{self, audit};
 use crate::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::event::Origin;
+use crate::growth::SizeChanges;
 use crate::idempotency::{self, CommandResult, Retention};
 use crate::record::Record;
 
@@ -42,6 +43,7 @@ pub fn apply(
         authorization,
         mut idempotency_keys,
         account_changes,
+        is_space_low,
         secrets,
         command,
         ..
@@ -50,16 +52,22 @@ pub fn apply(
     context.mail_channel = mail_channel;
     context.default_self_service = default_self_service;
     context.seed = seed;
+    context.is_space_low = is_space_low;
     context.account_changes = account_changes;
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
     }
     let result = run(&mut context, &authorization, &origin, &command);
     context.lift_read_limit();
+    let mut sizes = SizeChanges::default();
     let result = match result {
-        Ok(reply) => CommandResult::Reply(reply),
+        Ok((reply, measured)) => {
+            sizes = measured;
+            CommandResult::Reply(reply)
+        }
         Err(ApplyError::FailedAttempt(rejection)) => {
             quota::count(&mut context)?;
+            sizes = SizeChanges::of(&context)?;
             CommandResult::FailedAttempt(rejection)
         }
         Err(ApplyError::Storage(StorageError::ReadLimit)) => {
@@ -79,7 +87,10 @@ pub fn apply(
     let events = context.take_events();
     let is_accepted = matches!(result, CommandResult::Reply(_));
     let is_change = is_accepted && (context.charge != Charge::Exempt || !events.is_empty());
-    audit::append(&mut context, &origin, &seed, events)?;
+    if !events.is_empty() {
+        sizes.add_events(&mut context, |context| audit::append(context, &origin, &seed, events))?;
+    }
+    sizes.save(&mut context)?;
     context.tenant = tenant;
     let has_client_key = idempotency_keys.iter().any(|key| key.retention == Retention::Client);
     if has_client_key && !is_change && !budget::take_outcome(&mut context, result.size())? {
@@ -109,12 +120,25 @@ pub fn outcome_without_effect(
     Ok(Some(outcome))
 }
 
+/// True if `apply` would reject a proposal for lack of disk space. It then needs no log entry.
+pub fn lacks_space(records: &dyn Records, proposal: &Proposal) -> Result<bool, StorageError> {
+    let outcome = apply(&mut Transaction::new(records), proposal.clone())?;
+    Ok(outcome.result == Err(Rejection::InsufficientStorage))
+}
+
+/// True if a proposal may use the last space of the log: it ends access, or comes from a server.
+pub fn is_urgent(proposal: &Proposal) -> bool {
+    let command = capability::registry().command(&proposal.command.name);
+    proposal.authorization.principal.is_server()
+        || command.is_ok_and(|known| known.charge == Charge::Exempt)
+}
+
 fn run(
     context: &mut ApplyContext<'_, '_>,
     authorization: &Authorization,
     origin: &Origin,
     command: &EncodedCommand,
-) -> Result<capability::EncodedReply, ApplyError> {
+) -> Result<(capability::EncodedReply, SizeChanges), ApplyError> {
     context.address = origin.ip_address.as_deref().and_then(|address| address.parse().ok());
     authorization.verify(context)?;
     let command_type = capability::registry().command(&command.name)?;
@@ -131,10 +155,12 @@ fn run(
     context.update_users()?;
     let exceeded = quota::count(context)?;
     context.require_entry_size(&reply.content)?;
+    let sizes = SizeChanges::of(context)?;
+    sizes.require(context, command.content.len())?;
     quota::require(context, &exceeded)?;
     // Last, so that a failed attempt is counted also beyond the budget.
     budget::require(context, &command.name)?;
-    Ok(reply)
+    Ok((reply, sizes))
 }
 
 /// The time at which a proposal is applied.

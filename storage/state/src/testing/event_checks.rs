@@ -28,6 +28,7 @@ const BOOKKEEPING: &[(u8, &str)] = &[
     (122, "tokens and messages that a later step removes"),
     (130, "number of messages of an organization"),
     (152, "used SAML assertion"),
+    (176, "use of the tenant's storage"),
 ];
 
 /// Commands that need no event.

@@ -69,6 +69,7 @@ pub struct World {
     pub origin: Origin,
     pub default_self_service: Features,
     pub account_changes: Rate,
+    pub is_space_low: bool,
     pub idempotency_keys: Vec<IdempotencyKey>,
     /// The kinds of records of an extension whose changes need no event.
     pub bookkeeping: &'static [u8],
@@ -90,6 +91,7 @@ impl World {
             origin: Origin::default(),
             default_self_service: Features::all(),
             account_changes: Rate::OFF,
+            is_space_low: false,
             idempotency_keys: Vec::new(),
             bookkeeping: &[],
             successors: BTreeMap::new(),
@@ -132,6 +134,7 @@ impl World {
             mail_channel: Channel::Mail,
             default_self_service: self.default_self_service,
             account_changes: self.account_changes,
+            is_space_low: self.is_space_low,
             origin: self.origin.clone(),
             authorization,
             idempotency_keys: self.idempotency_keys.clone(),

@@ -11,6 +11,8 @@ use crate::event_type::DetailType;
 use crate::state_machine::ApplyContext;
 
 pub(super) const ALL: &[EventType] = &[
+    STORAGE_INSUFFICIENT,
+    STORAGE_RECOVERED,
     NODE_JOINED,
     NODE_DRAINING,
     NODE_REMOVED,
@@ -23,9 +25,19 @@ pub(super) const ALL: &[EventType] = &[
     OPERATOR_TOKEN_RESET,
 ];
 
-const NODE: &[DetailType] = &[
-    DetailType::number("nodeId", "Id of the node", 3),
-    DetailType::text("name", "Name of the node", "node-3"),
+const NODE_ID: DetailType = DetailType::number("nodeId", "Id of the node", 3);
+const NODE_NAME: DetailType = DetailType::text("name", "Name of the node", "node-3");
+const NODE: &[DetailType] = &[NODE_ID, NODE_NAME];
+const DISK: &[DetailType] = &[
+    NODE_ID,
+    NODE_NAME,
+    DetailType::text("diskPath", "Its data directory", "/var/lib/janua"),
+    DetailType::number("diskFreeBytes", "Free space of that disk", 25_000_000),
+    DetailType::number(
+        "diskReserveBytes",
+        "Free space below which the data must not grow",
+        26_000_000,
+    ),
 ];
 const CLUSTER_ID: DetailType =
     DetailType::text("clusterId", "Id of the cluster", "5b3f0f6e0d1c4a7f9a3b2c1d0e9f8a7b");
@@ -38,6 +50,10 @@ const fn of_cluster(name: &'static str, description: &'static str) -> EventType 
     EventType::new(name, description).about("clusterId").with(&[CLUSTER_ID])
 }
 
+pub(super) const STORAGE_INSUFFICIENT: EventType =
+    of_node("cluster.insufficient_storage", "Disk of a node has only its reserve left").with(DISK);
+pub(super) const STORAGE_RECOVERED: EventType =
+    of_node("cluster.storage_recovered", "Disk of a node has space again").with(DISK);
 pub(super) const NODE_JOINED: EventType = of_node("cluster.node_joined", "Node joined the cluster");
 pub(super) const NODE_DRAINING: EventType =
     of_node("cluster.node_draining", "Removal of a node started");

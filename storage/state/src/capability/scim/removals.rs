@@ -1,4 +1,4 @@
-//! Requests of a directory that only take access away. Neither the quota nor the budget rejects them.
+//! Requests of a directory that only take access away. No quota, budget or full disk rejects them.
 
 use janua_base::error::StorageError;
 use janua_base::ids::OrganizationId;
@@ -7,6 +7,7 @@ use super::users::ScimAccount;
 use super::{Change, GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope, UserData};
 use crate::budget;
 use crate::command::Charge;
+use crate::growth::{self, Growth};
 use crate::state_machine::ApplyContext;
 
 /// Estimated ratio of the stored size of a resource, with its indexes, to the size of its attributes.
@@ -32,11 +33,13 @@ pub(super) fn exempt(
     if changes.len() == 1 {
         context.lift_read_limit();
     }
-    let Some(id) = scope.organization().filter(|_| !context.principal.is_server()) else {
-        return Ok(());
-    };
-    context.charge = Charge::Exempt;
-    if has_room(context, id, bytes)? {
+    context.growth = Growth::Never;
+    let mut fits = growth::rejection(context, bytes as u64)?.is_none();
+    if let Some(id) = scope.organization().filter(|_| !context.principal.is_server()) {
+        context.charge = Charge::Exempt;
+        fits &= has_room(context, id, bytes)?;
+    }
+    if fits {
         return Ok(());
     }
     for change in changes {

@@ -3,7 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::Tenant;
+use crate::authorization::Principal;
+use crate::capability::administrators::Role;
 use crate::command::{ApplyError, Command, Rejection};
+use crate::growth;
 use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
 
@@ -39,10 +42,17 @@ pub struct Configure {
     pub name: String,
     /// The complete new settings.
     pub settings: String,
+    /// Maximum size of the tenant's records, if there is one.
+    pub storage_quota: Option<u64>,
     /// The changed paths, such as `settings.redirectUrls`. Without any, nothing is written.
     pub paths: Vec<String>,
     /// False if only the source of the values changes: the tenant, or the deployment.
     pub changes_values: bool,
+}
+
+impl Configure {
+    /// The path of the storage quota. Only an operator changes it.
+    pub const QUOTA_PATH: &str = "storageQuota";
 }
 
 impl Command for Configure {
@@ -61,6 +71,15 @@ impl Command for Configure {
             for setting in self.paths.iter().filter_map(|path| path.strip_prefix("settings.")) {
                 context.require(impact_of(setting))?;
             }
+        }
+        if self.paths.iter().any(|path| path == Self::QUOTA_PATH) {
+            if !matches!(
+                context.principal,
+                Principal::Operator | Principal::Administrator { role: Role::Operator, .. }
+            ) {
+                return Err(Rejection::InsufficientPermissions.into());
+            }
+            growth::set_quota(context, self.storage_quota)?;
         }
         let (name, settings, revision) = (self.name, self.settings, self.revision + 1);
         let tenant = Tenant { name, settings, revision, ..tenant };

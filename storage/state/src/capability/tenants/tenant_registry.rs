@@ -16,6 +16,7 @@ use super::{BootstrapKey, CREATED, DELETED};
 use crate::capability::backups::RECOVERY_KEY_SET;
 use crate::command::{ApplyError, Command, Rejection};
 use crate::event::PendingEvent;
+use crate::growth::Growth;
 use crate::priority::Priority;
 use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
@@ -168,6 +169,7 @@ impl Command for Reserve {
     /// Invariant: id and slug are reserved from here until their tenant is removed, so that no two
     /// tenants have the same.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<TenantNumber, ApplyError> {
+        context.growth = Growth::Always;
         require_tenant_registry(context)?;
         let is_taken = [self.id.as_str(), self.slug.as_str()]
             .contains(&TenantId::console().as_str())

@@ -13,6 +13,7 @@ mod erasure;
 mod events;
 mod factors;
 mod fixtures;
+mod growth;
 mod hidden_accounts;
 mod hooks;
 mod hostile;

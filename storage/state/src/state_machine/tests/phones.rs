@@ -72,6 +72,7 @@ impl World {
             mail_channel: Channel::Mail,
             default_self_service: Default::default(),
             account_changes: Rate::OFF,
+            is_space_low: false,
             origin: Origin::default(),
             authorization: request.principal.into(),
             idempotency_keys: Vec::new(),

@@ -89,11 +89,22 @@ fn changes_of_tenants_have_events() {
         key: encrypted(b"key"),
         signing_key: 1,
     };
-    let create =
-        tenants::Create { tenant, signing_key: key(1), api_keys: Vec::new(), replace: false };
+    let create = tenants::Create {
+        tenant,
+        signing_key: key(1),
+        api_keys: Vec::new(),
+        storage_quota: None,
+        replace: false,
+    };
     let (name, paths) = ("Acme Ltd".into(), vec!["name".into()]);
-    let configure =
-        Configure { revision: 1, name, settings: "{}".into(), paths, changes_values: true };
+    let configure = Configure {
+        revision: 1,
+        name,
+        settings: "{}".into(),
+        storage_quota: None,
+        paths,
+        changes_values: true,
+    };
     let mut world = World::new();
     world.must_all([
         request(Principal::System, &create),

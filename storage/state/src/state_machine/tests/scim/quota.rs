@@ -83,3 +83,15 @@ fn a_full_organization_blocks_no_login_refresh_or_profile_of_its_members() {
     world.propose_as(Principal::Anonymous, refresh).expect("a refresh");
     world.verify_ownership(1);
 }
+
+#[test]
+fn a_deactivation_works_on_a_full_disk_and_stores_no_other_value() {
+    let mut world = World::with_directory();
+    world.provision_user(2);
+    world.is_space_low = true;
+    let before = world.used();
+    assert_eq!(world.replace_resource(2, sized(2, 60_000)), Err(Rejection::InsufficientStorage));
+    let data = UserData { is_active: Some(false), ..sized(2, 60_000) };
+    assert_eq!(world.replace_resource(2, data), Ok(()));
+    assert!(world.used() < before + 500);
+}

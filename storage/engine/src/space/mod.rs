@@ -1,0 +1,234 @@
+//! Free space of the data directory, and its reserve.
+//!
+//! Invariant: sled and snapshots are written only while the disk has room for them, because sled does not survive a
+//! failed write. Only the log uses the last bytes, and then waits for space.
+
+mod ballast;
+mod monitor;
+mod waiting;
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+
+use janua_base::error::StorageError;
+use janua_base::timestamp::Timestamp;
+use parking_lot::Mutex;
+use rustix::io::Errno;
+use tokio::sync::{Notify, watch};
+
+use self::ballast::Ballast;
+pub(crate) use self::monitor::monitor;
+pub(crate) use self::waiting::{Waiting, take_snapshot};
+use crate::files::{Disk, DiskSpace};
+use crate::{MIB, Options, Shard, Shards};
+
+/// Free bytes that sled and snapshots leave to the log.
+const CRITICAL_BYTES: u64 = 2 * MIB;
+/// Free bytes that proposals leave to votes, markers and the next start.
+const FULL_BYTES: u64 = MIB;
+/// Maximum size of the ballast, which is a third of the minimum reserve.
+const MAX_BALLAST: u64 = 1024 * MIB;
+/// Maximum age of the measurement that a proposal uses, in milliseconds.
+const MAX_AGE_MS: u64 = 20;
+
+/// State of a disk, from good to bad.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SpaceLevel {
+    #[default]
+    Sufficient,
+    /// Only the reserve is left. The data must not grow.
+    Low,
+    /// The reserve is used up. The log has room for a few urgent entries.
+    Critical,
+    /// No entry may be proposed.
+    Full,
+}
+
+/// Space of a node's data directory. By default it is unlimited.
+#[derive(Default)]
+pub struct Space {
+    /// `None` for a disk that reports no size.
+    disk: Option<Arc<dyn Disk>>,
+    dir: PathBuf,
+    /// The part of the reserve that does not depend on the data.
+    min_reserve: u64,
+    reserve: AtomicU64,
+    ballast: Mutex<Ballast>,
+    level: watch::Sender<SpaceLevel>,
+    /// Copy of `level != Sufficient`, for proposals.
+    is_low: AtomicBool,
+    /// Time of the last proposal that has measured the space.
+    measured_ms: AtomicU64,
+    /// For each shard, the number of other voters whose space is low.
+    low_voters: Vec<AtomicU32>,
+    /// True from the end of the start to the beginning of the stop.
+    allows_waiting: AtomicBool,
+    /// Signals writes near the reserve.
+    shrunk: Notify,
+}
+
+impl Space {
+    /// Creates the space of a locked directory, with the ballast of the last run.
+    pub(crate) fn open(disk: &Arc<dyn Disk>, options: &Options) -> Self {
+        let (dir, min_reserve) = (options.data_dir.clone(), options.reserve_bytes);
+        Self {
+            disk: disk.space(&dir).map(|_| disk.clone()),
+            ballast: Mutex::new(Ballast::new(&dir, MAX_BALLAST.min(min_reserve / 3))),
+            reserve: min_reserve.into(),
+            low_voters: (0..options.shards).map(|_| AtomicU32::new(0)).collect(),
+            min_reserve,
+            dir,
+            ..Self::default()
+        }
+    }
+
+    /// Returns the data directory.
+    pub fn path(&self) -> &Path {
+        &self.dir
+    }
+
+    /// Returns the free bytes below which the data must not grow.
+    pub fn reserve(&self) -> u64 {
+        self.reserve.load(Ordering::Relaxed)
+    }
+
+    /// Returns the level of the last measurement.
+    pub fn level(&self) -> SpaceLevel {
+        *self.level.borrow()
+    }
+
+    /// Subscribes to the level.
+    pub fn changes(&self) -> watch::Receiver<SpaceLevel> {
+        self.level.subscribe()
+    }
+
+    /// Updates the level, and returns the space. The ballast counts as free.
+    pub fn measure(&self) -> Option<DiskSpace> {
+        self.measure_for(0)
+    }
+
+    /// Releases the ballast if a write of this size needs it, and updates the level.
+    fn measure_for(&self, bytes: u64) -> Option<DiskSpace> {
+        let (disk, mut ballast) = (self.disk.as_ref()?, self.ballast.lock());
+        let mut space = disk.space(&self.dir)?;
+        let (is_short, reserve) =
+            (space.free < bytes.saturating_add(2 * CRITICAL_BYTES), self.reserve());
+        space.free += ballast.bytes();
+        let level = self.level().after(space.free, reserve);
+        if is_short && space.free >= bytes {
+            ballast.release();
+        } else if level == SpaceLevel::Sufficient {
+            ballast.allocate();
+        }
+        self.is_low.store(level != SpaceLevel::Sufficient, Ordering::Relaxed);
+        self.level.send_if_modified(|before| std::mem::replace(before, level) != level);
+        Some(space)
+    }
+
+    /// True if sled or a snapshot may write this number of bytes.
+    pub(crate) fn has_room(&self, bytes: u64) -> bool {
+        let Some(DiskSpace { free, .. }) = self.measure_for(bytes) else { return true };
+        if self.is_near_reserve(free) {
+            self.shrunk.notify_one();
+        }
+        free >= bytes.saturating_add(CRITICAL_BYTES)
+    }
+
+    /// Fails like a full disk, unless [`Self::has_room`].
+    pub(crate) fn require_room(&self, bytes: u64) -> io::Result<()> {
+        if self.has_room(bytes) { Ok(()) } else { Err(Errno::NOSPC.into()) }
+    }
+
+    /// True if a file was not written for lack of space, so that a later attempt may succeed.
+    pub(crate) fn is_cause_of(&self, error: &StorageError) -> bool {
+        let lack = StorageError::from(io::Error::from(Errno::NOSPC));
+        self.disk.is_some() && error.to_string() == lack.to_string()
+    }
+
+    /// Sets whether the log waits for space. Otherwise its write fails.
+    pub(crate) fn allow_waiting(&self, allows: bool) {
+        self.allows_waiting.store(allows && self.disk.is_some(), Ordering::Relaxed);
+    }
+
+    fn is_near_reserve(&self, free: u64) -> bool {
+        free / 2 < self.reserve()
+    }
+}
+
+impl SpaceLevel {
+    /// Returns the next level. A shortage ends only a fifth above the reserve, so that each purge of the log does not
+    /// end it.
+    fn after(self, free: u64, reserve: u64) -> Self {
+        let margin = if self == Self::Sufficient { 0 } else { reserve / 5 };
+        match free {
+            0..FULL_BYTES => Self::Full,
+            FULL_BYTES..CRITICAL_BYTES => Self::Critical,
+            _ if free < reserve.saturating_add(margin) => Self::Low,
+            _ => Self::Sufficient,
+        }
+    }
+}
+
+impl Options {
+    /// Limits the log to a small part of a small disk.
+    pub(crate) fn fit_into(&mut self, disk: DiskSpace) {
+        let part = (disk.capacity / 64).max(MIB);
+        self.log_file_bytes = self.log_file_bytes.min(part / 2);
+        self.log_purge_bytes = self.log_purge_bytes.min(part);
+        self.snapshot_log_bytes = self.snapshot_log_bytes.min(part);
+    }
+}
+
+impl Shards {
+    /// Returns the space of the data directory.
+    pub fn space(&self) -> &Space {
+        self.store.space()
+    }
+}
+
+impl Shard {
+    /// Returns the level for a proposal of this time: that of this node, or `Low` if another voter lacks space.
+    pub fn space_level(&self, proposed: Timestamp) -> SpaceLevel {
+        let space = self.core.store.space();
+        if space.measured_ms.load(Ordering::Relaxed).abs_diff(proposed.0) > MAX_AGE_MS {
+            space.measure();
+            space.measured_ms.store(proposed.0, Ordering::Relaxed);
+        }
+        if space.is_low.load(Ordering::Relaxed) {
+            space.level()
+        } else if self.low_voters().is_some_and(|count| count.load(Ordering::Relaxed) > 0) {
+            SpaceLevel::Low
+        } else {
+            SpaceLevel::Sufficient
+        }
+    }
+
+    /// Sets the number of other voters that lack space.
+    pub fn set_low_voters(&self, voters: u32) {
+        if let Some(count) = self.low_voters() {
+            count.store(voters, Ordering::Relaxed);
+        }
+    }
+
+    fn low_voters(&self) -> Option<&AtomicU32> {
+        self.core.store.space().low_voters.get(usize::from(self.id().0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::SpaceLevel::{Critical, Full, Low, Sufficient};
+    use super::*;
+
+    #[test]
+    fn a_shortage_starts_at_the_reserve_and_ends_above_it() {
+        let mut level = Sufficient;
+        let levels = [50, 49, 1, 0, 59, 60].map(|free| {
+            level = level.after(free * MIB, 50 * MIB);
+            level
+        });
+        assert_eq!(levels, [Sufficient, Low, Critical, Full, Low, Sufficient]);
+    }
+}

@@ -1,0 +1,73 @@
+//! Task that adjusts the reserve to the data, and shortens the log when space gets short.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+
+use super::Space;
+use crate::{MIB, Shard};
+
+/// Time between two measurements, of an idle node and of one that writes near its reserve.
+const MAX_INTERVAL: Duration = Duration::from_secs(1);
+const MIN_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Runs until it is aborted.
+pub async fn monitor(space: Arc<Space>, shards: Vec<Arc<Shard>>) {
+    while space.disk.is_some() {
+        // The file of a running snapshot already takes its part of the reserve.
+        let written = shards.iter().filter(|shard| shard.core.snapshotting.is_locked());
+        let written: u64 =
+            written.map(|shard| shard.core.snapshots.unfinished_bytes(shard.id())).sum();
+        let sizes = shards.iter().map(|shard| (record_bytes(shard), shard.core.snapshot_bytes()));
+        let reserve = space.min_reserve.saturating_add(reserve_for(sizes).saturating_sub(written));
+        space.reserve.store(reserve, Ordering::Relaxed);
+        if space.measure().is_some_and(|disk| space.is_near_reserve(disk.free)) {
+            shorten_log(&shards);
+        }
+        if timeout(MAX_INTERVAL, space.shrunk.notified()).await.is_ok() {
+            sleep(MIN_INTERVAL).await;
+        }
+    }
+}
+
+fn record_bytes(shard: &Shard) -> u64 {
+    shard.core.tree().map_or(0, |tree| tree.bytes())
+}
+
+/// Returns the reserve for shards with these sizes of their records and their last snapshots.
+///
+/// Each snapshot grows to the size of its records, and the largest one exists twice while it is replaced. Half the size of
+/// the records is for the log up to that snapshot, and for the writes that continue.
+fn reserve_for(shards: impl Iterator<Item = (u64, u64)>) -> u64 {
+    let (mut growth, mut largest) = (0, 0);
+    for (records, snapshot) in shards {
+        growth += records.saturating_sub(snapshot) + records / 2;
+        largest = records.max(largest);
+    }
+    growth + largest
+}
+
+/// Requests an early snapshot of the shard with the longest log.
+fn shorten_log(shards: &[Arc<Shard>]) {
+    if shards.iter().any(|shard| shard.core.snapshotting.is_locked()) {
+        return;
+    }
+    let long =
+        shards.iter().filter(|shard| shard.core.log.grown() > MIB.max(record_bytes(shard) / 4));
+    if let Some(shard) = long.max_by_key(|shard| shard.core.log.grown()) {
+        shard.snapshot();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reserve_includes_the_next_snapshots() {
+        assert_eq!(reserve_for([(0, 0); 16].into_iter()), 0);
+        assert_eq!(reserve_for([(100, 70), (10, 40)].into_iter()), 30 + 100 + 55);
+    }
+}

@@ -1,0 +1,68 @@
+//! The writes that a full disk and the quota of a tenant reject, and the use of that quota.
+
+use super::mails::register;
+use super::*;
+use crate::capability::{registry, users};
+use crate::growth::{self, TenantStorage};
+
+impl World {
+    fn set_tenant_quota(&mut self, quota: Option<u64>) {
+        self.change(|context| Ok(growth::set_quota(context, quota)?));
+    }
+
+    /// The use of the tenant, which must equal the size of its lasting records.
+    fn tenant_use(&self) -> u64 {
+        let counted = self.records.iter().filter(|(key, _)| {
+            let (tenant, kind) = record::type_of(key).expect("a key");
+            tenant == TENANT && registry().record(kind).is_ok_and(|one| one.bound.is_lasting())
+        });
+        let size: usize = counted.map(|(key, value)| key.len() + value.len()).sum();
+        assert_eq!(self.get::<TenantStorage>(()).expect("a record").used, size as u64);
+        size as u64
+    }
+
+    fn set_name_length(&mut self, length: usize) -> Result<(), Rejection> {
+        let changes =
+            users::Changes { first_name: Some(Some("n".repeat(length))), ..Default::default() };
+        self.propose_as(acting(1), users::Update { changes }).map(drop)
+    }
+}
+
+#[test]
+fn both_limits_reject_only_growth() {
+    for rejection in [Rejection::InsufficientStorage, Rejection::TenantQuotaExceeded] {
+        let mut world = World::new();
+        world.register(1).expect("a user");
+        world.set_name_length(20).expect("a name");
+        world.is_space_low = rejection == Rejection::InsufficientStorage;
+        world.set_tenant_quota(Some(0).filter(|_| !world.is_space_low));
+        let before = world.records.clone();
+        assert_eq!(world.set_name_length(21), Err(rejection.clone()));
+        // The first email address has an account, which stays hidden.
+        for number in [1, 2] {
+            let registered = world.propose_as(Principal::Anonymous, register(number, None, 1));
+            assert_eq!(registered.err(), Some(rejection.clone()));
+        }
+        assert!(world.records == before && !rejection.is_kept());
+        world.set_name_length(19).expect("a shorter name");
+        let refresh = world.refresh_command(1, 50);
+        world.propose_as(Principal::Anonymous, refresh).expect("a refresh");
+    }
+}
+
+#[test]
+fn events_count_for_the_tenant_until_retention_removes_them() {
+    let mut world = World::new();
+    world.set_tenant_quota(None);
+    world.register(1).expect("a user");
+    let registered = world.tenant_use();
+    world.refresh(1, 50).expect("a refresh");
+    assert_eq!(world.tenant_use(), registered);
+    started(world.log_in(1, 2, 100));
+    assert!(world.guess_wrong(1).is_err());
+    assert!(world.tenant_use() > registered);
+    world.change(|context| Ok(audit::configure_retention(context, r#"{"auditRetentionDays":1}"#)?));
+    world.pass(Duration::from_secs(2 * 24 * 3600));
+    world.remove_expired();
+    assert!(world.tenant_use() < registered);
+}
