@@ -19,19 +19,18 @@ import {
   t,
   useStore,
 } from '../lib/index.js';
-import { Avatar, Notice, time } from './display.js';
-import { Icon } from './icon.js';
-import { ExternalLink } from './layout.js';
+import { Avatar, Icon, Notice, time } from './display.js';
 import {
+  ExternalLink,
   filterMatches,
   showFinder,
   showToast,
   useOrganizationMatches,
   useTenantMatches,
   useUserMatches,
-} from './overlays.js';
+} from './layout.js';
 
-/** @import { PageGroup } from '../pages/index.js' */
+/** @import { PageGroup } from '../main.js' */
 
 const LOGO = new URL('../icon.svg', import.meta.url).href;
 

@@ -17,8 +17,7 @@ import {
   tags,
   time,
 } from '../../components/index.js';
-import { action, html, link, request, t, useQuery } from '../../lib/index.js';
-import { saveSection } from '../settings/section.js';
+import { action, html, link, request, saveSection, t, useQuery } from '../../lib/index.js';
 
 /** @typedef {Choice & { icon: IconName, settings: Partial<BodyOf<'POST /clients'>> }} Preset */
 

@@ -3,8 +3,7 @@
 import { useState } from 'preact/hooks';
 
 import { actionCard, Card, FormCard, Page } from '../../components/index.js';
-import { action, html, language, linkWith, t, useDebounced } from '../../lib/index.js';
-import { saveSection } from './section.js';
+import { action, html, language, linkWith, saveSection, t, useDebounced } from '../../lib/index.js';
 
 /** @type {FieldOf<'PATCH /tenant'>[]} */
 const FIELDS = [
