@@ -36,7 +36,8 @@ impl Builder {
         self.inputs([Input::File(path.into())])
     }
 
-    /// Adds the environment variables `JANUA_SECTION__KEY`. Without this call, they have no effect.
+    /// Adds the environment variables `JANUA_SECTION__KEY`, and the `AWS_` variables of a bucket. Without this call,
+    /// they have no effect.
     pub fn environment(self) -> Self {
         self.inputs([Input::environment()])
     }
