@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 
 import type * as sdk from '../../sdk/typescript/src/api.js';
 import type { ApiError } from './assets/lib/api.js';
-import type { ICONS } from './assets/components/display.js';
+import type { ICONS } from './assets/components/icon.js';
 
 export * from '../../sdk/typescript/src/generated/types.gen.js';
 export as namespace Api;
@@ -79,7 +79,7 @@ declare global {
     name: Name;
     label: string;
     /** A key of `FIELD_TYPES`. The default is `text`. */
-    type?: keyof typeof import('./assets/lib/actions.js').FIELD_TYPES;
+    type?: keyof typeof import('./assets/lib/values.js').FIELD_TYPES;
     hint?: Markup;
     placeholder?: string;
     choices?: Choice[];

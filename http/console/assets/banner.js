@@ -1,6 +1,6 @@
 /** Entry point for the sign-in pages, which have no Preact: shows a banner while the cluster has no quorum. */
 
-import { checkHealth, describeOutage, outage, RECOVERY_GUIDE, watchHealth } from './lib/api.js';
+import { checkHealth, describeOutage, outage, RECOVERY_GUIDE, watchHealth } from './lib/health.js';
 import { t } from './lib/i18n.js';
 
 const banner = Object.assign(document.createElement('div'), { className: 'problem', role: 'alert' });

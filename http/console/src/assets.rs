@@ -98,6 +98,8 @@ impl Bundle {
 fn read_files() -> BTreeMap<String, Bytes> {
     let own = Directory::iter().filter_map(|path| {
         let content = Directory::get(&path)?.data.into_owned();
+        let is_own_script = path.ends_with(".js") && !path.starts_with("vendor/");
+        let content = if is_own_script { without_jsdoc(&content) } else { content };
         Some((path.into_owned(), content.into()))
     });
     let shared = [
@@ -105,6 +107,20 @@ fn read_files() -> BTreeMap<String, Bytes> {
         ("pages.js", janua_pages::assets::SCRIPT_MODULE),
     ];
     own.chain(shared.map(|(path, text)| (path.to_owned(), Bytes::from(text)))).collect()
+}
+
+/// Empties the lines that contain only JSDoc. Browsers do not need the types, and line numbers stay the same.
+fn without_jsdoc(script: &[u8]) -> Vec<u8> {
+    let mut is_in_comment = false;
+    let lines = script.split(|byte| *byte == b'\n').map(|line| {
+        let text = line.trim_ascii();
+        let end = text.windows(2).position(|pair| pair == b"*/");
+        let has_code = end.is_some_and(|end| end + 2 < text.len());
+        let is_comment = is_in_comment || (text.starts_with(b"/**") && !has_code);
+        is_in_comment = is_comment && end.is_none();
+        if is_comment { end.map_or(&[][..], |end| &text[end + 2..]) } else { line }
+    });
+    lines.collect::<Vec<_>>().join(&b'\n')
 }
 
 fn hash(files: &BTreeMap<String, Bytes>) -> String {
@@ -173,4 +189,30 @@ async fn asset(call: Call, _: Empty) -> Result<Raw, Error> {
     let forever = HeaderValue::from_static("public, max-age=31536000, immutable");
     response.headers_mut().insert(CACHE_CONTROL, forever);
     Ok(Raw(response))
+}
+
+#[cfg(test)]
+mod tests {
+    use http::HeaderMap;
+    use http::header::ACCEPT_ENCODING;
+    use hyper::body::Body;
+
+    use super::*;
+
+    #[test]
+    fn only_lines_of_jsdoc_are_emptied() {
+        let script = "/** a */\n  /**\n * b\n */\n/** @type {C} */ (c);\n * d;\n";
+        assert_eq!(without_jsdoc(script.as_bytes()), b"\n\n\n\n/** @type {C} */ (c);\n * d;\n");
+    }
+
+    /// The largest download has both languages. No browser loads the licences.
+    #[test]
+    fn the_console_is_at_most_150_kb_compressed() {
+        let bundle = Bundle::new(read_files());
+        let gzip = HeaderMap::from_iter([(ACCEPT_ENCODING, HeaderValue::from_static("gzip"))]);
+        let loaded = bundle.files.iter().filter(|(path, _)| !media_type(path).starts_with("text/plain"));
+        let files = loaded.map(|(_, file)| file).chain([&bundle.index]);
+        let bytes: Option<u64> = files.map(|file| file.respond(&gzip).body().size_hint().exact()).sum();
+        assert!(bytes.is_some_and(|bytes| bytes <= 150_000), "{bytes:?}");
+    }
 }

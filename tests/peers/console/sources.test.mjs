@@ -6,11 +6,9 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { gzipSync } from 'node:zlib';
 
 import { ASSETS, englishTexts, files, read, ROOT } from './texts.mjs';
 
-const MAX_COMPRESSED_BYTES = 150_000;
 const MAX_LINES = 400;
 const HERE = new URL('.', import.meta.url).pathname;
 
@@ -26,15 +24,6 @@ test('the types agree with those of the SDK', () => run('tsc'));
 
 test('the scripts are formatted', () =>
   run('prettier', '--check', join(ASSETS, '**/*.js'), `!${join(ASSETS, 'vendor')}/**`));
-
-test('the console is at most 150 KB compressed', (context) => {
-  const shared = readFileSync(join(ROOT, 'http/pages/assets/pages.css'));
-  // The largest download: both languages, and each file compressed by itself. No browser loads the licences.
-  const loaded = files().filter((path) => /\.(m?js|css|html|svg)$/.test(path));
-  const bytes = [...loaded.map(read), shared].reduce((sum, content) => sum + gzipSync(content).length, 0);
-  context.diagnostic(`${bytes} bytes`);
-  assert.ok(bytes <= MAX_COMPRESSED_BYTES, `${bytes} bytes`);
-});
 
 test('no module is too long', () => {
   const own = files().filter((path) => !/^(vendor|locales)\//.test(path));

@@ -3,9 +3,10 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { actionId, findDraft, html, navigate, obstacleOf, outage, session, Store, t, useStore } from '../lib/index.js';
-import { Icon } from './display.js';
 import { Form } from './form.js';
-import { Card, closeDialog, Dialog, showDialog, showToast } from './layout.js';
+import { Icon } from './icon.js';
+import { Card } from './layout.js';
+import { closeDialog, Dialog, showDialog, showToast } from './overlays.js';
 
 /** @typedef {'primary' | 'plain' | 'plain small' | 'ghost small'} ButtonKind */
 

@@ -25,8 +25,11 @@ import {
   toInput,
   useStore,
 } from '../lib/index.js';
-import { CopyButton, Icon } from './display.js';
-import { Card, Failure, showToast } from './layout.js';
+import { CopyButton } from './display.js';
+import { Icon } from './icon.js';
+import { Card } from './layout.js';
+import { showToast } from './overlays.js';
+import { Failure } from './states.js';
 
 /**
  * Keeps the input of a form and submits it.

@@ -19,18 +19,19 @@ import {
   t,
   useStore,
 } from '../lib/index.js';
-import { Avatar, Icon, Notice, time } from './display.js';
+import { Avatar, Notice, time } from './display.js';
+import { Icon } from './icon.js';
+import { ExternalLink } from './layout.js';
 import {
-  ExternalLink,
   filterMatches,
   showFinder,
   showToast,
   useOrganizationMatches,
   useTenantMatches,
   useUserMatches,
-} from './layout.js';
+} from './overlays.js';
 
-/** @import { PageGroup } from '../main.js' */
+/** @import { PageGroup } from '../pages/index.js' */
 
 const LOGO = new URL('../icon.svg', import.meta.url).href;
 

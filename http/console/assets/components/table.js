@@ -1,10 +1,9 @@
-/** Tables, also those of sessions and passkeys. The values of their filters are parameters of the address. */
+/** Tables, and their filters. The values of filters are parameters of the address. */
 
 import { Fragment } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import {
-  deviceName,
   html,
   linkWith,
   navigate,
@@ -17,9 +16,10 @@ import {
   useDebounced,
   useStore,
 } from '../lib/index.js';
-import { actionButton, rowActions } from './action.js';
-import { CodeBlock, Icon, none, status, subject, time } from './display.js';
-import { Empty, Pending } from './layout.js';
+import { actionButton } from './action.js';
+import { CodeBlock } from './display.js';
+import { Icon } from './icon.js';
+import { Empty, Pending } from './states.js';
 
 export const PAGE_SIZE = 25;
 
@@ -186,44 +186,4 @@ export function DateFilter({ name, label }) {
   const value = useStore(route).params[name] ?? '';
   const select = (/** @type {InputEvent} */ event) => setFilters({ [name]: event.currentTarget.value });
   return html`<label class="inline">${label}<input type="date" value=${value} onChange=${select} /></label>`;
-}
-
-/**
- * @param {(session: Api.Session) => Action} end
- * @returns {Column<Api.Session>[]}
- */
-export function sessionColumns(end) {
-  return [
-    {
-      label: t('Device'),
-      cell: ({ userAgent, location, isCurrent }) =>
-        subject({
-          icon: userAgent?.includes('Mobile') ? 'phone' : 'monitor',
-          name: deviceName(userAgent),
-          detail: isCurrent
-            ? status('good', t('This device'))
-            : [location?.city, location?.country].filter(Boolean).join(', '),
-        }),
-    },
-    { label: t('IP address'), cell: (session) => session.ipAddress ?? none() },
-    { label: t('Started'), cell: (session) => time(session.createdAt) },
-    { label: t('Last activity'), cell: (session) => time(session.lastActiveAt) },
-    { label: t('Actions'), isActions: true, cell: (session) => !session.isCurrent && rowActions(end(session)) },
-  ];
-}
-
-/**
- * @param {(passkey: Api.Passkey) => Action} remove
- * @returns {Column<Api.Passkey>[]}
- */
-export function passkeyColumns(remove) {
-  return [
-    {
-      label: t('Passkey'),
-      cell: ({ name, backedUp }) => subject({ icon: 'key', name, detail: backedUp ? t('Synced') : t('On one device') }),
-    },
-    { label: t('Created'), cell: (passkey) => time(passkey.createdAt) },
-    { label: t('Last use'), cell: (passkey) => time(passkey.lastUsedAt) },
-    { label: t('Actions'), isActions: true, cell: (passkey) => rowActions(remove(passkey)) },
-  ];
 }

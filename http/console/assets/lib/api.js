@@ -1,8 +1,7 @@
-/** Requests to the REST API with the administrator's cookie, and the detection of a lost quorum. */
+/** Requests to the REST API, with the administrator's cookie. */
 
-import { formatList, t } from './i18n.js';
+import { t } from './i18n.js';
 import { route } from './router.js';
-import { Store } from './store.js';
 
 const BASE = new URL('..', location.href).href.slice(0, -1);
 const CLUSTER_PATH = /^\/(admin|health)\//;
@@ -113,52 +112,4 @@ export function toCurl({ method, path, headers, body }) {
     ...Object.entries(headers).map(([name, value]) => `-H ${quote(`${name}: ${value}`)}`),
     ...(body === undefined ? [] : [`--data-binary ${quote(body)}`]),
   ].join(' \\\n  ');
-}
-
-export const RECOVERY_GUIDE =
-  'https://github.com/madfam-io/janua/blob/main/docs/operations.md#recovery-from-a-lost-quorum';
-
-const HEALTH_INTERVAL_MS = 2000;
-const HEALTH_TIMEOUT_MS = 5000;
-
-/**
- * `unreachable` has the names of the missing nodes. It is absent if this node does not respond either.
- * @typedef {{ unreachable?: string[] }} Outage
- */
-
-export const outage = new Store(/** @type {Outage | undefined} */ (undefined));
-
-export async function checkHealth() {
-  let found = await findOutage();
-  // One lost request must not disable the console.
-  if (found && !found.unreachable) found = await findOutage();
-  if (JSON.stringify(found) !== JSON.stringify(outage.value)) outage.set(found);
-}
-
-/** @returns {Promise<Outage | undefined>} */
-async function findOutage() {
-  try {
-    const options = { isPoll: true, signal: AbortSignal.timeout(HEALTH_TIMEOUT_MS) };
-    const { nodes, shardsWithoutQuorum } = await send(request('GET /health/cluster', {}), options);
-    if (shardsWithoutQuorum.length === 0) return undefined;
-    return { unreachable: nodes.filter((node) => !node.reachable).map((node) => node.name) };
-  } catch (error) {
-    // A proxy that hides the endpoint must not disable the console.
-    const { status } = /** @type {ApiError} */ (error);
-    return status >= 400 && status < 500 ? undefined : {};
-  }
-}
-
-export function watchHealth() {
-  setTimeout(async () => {
-    if (!document.hidden) await checkHealth();
-    watchHealth();
-  }, HEALTH_INTERVAL_MS);
-}
-
-/** @param {Outage} outage */
-export function describeOutage({ unreachable }) {
-  if (!unreachable) return t('The server does not respond.');
-  if (unreachable.length === 0) return t('The cluster has no quorum.');
-  return t('The cluster has no quorum. Unreachable: {nodes}.', { nodes: formatList(unreachable) });
 }

@@ -2,9 +2,14 @@
 
 export * from './actions.js';
 export * from './api.js';
+export * from './drafts.js';
+export * from './format.js';
+export * from './health.js';
 export * from './html.js';
 export * from './i18n.js';
 export * from './preferences.js';
+export * from './query.js';
 export * from './router.js';
 export * from './session.js';
 export * from './store.js';
+export * from './values.js';

@@ -1,6 +1,8 @@
 /** The signed-in administrator, the roles, and the way to the sign-in page. The server enforces all roles itself. */
 
-import { checkHealth, outage, request, send } from './api.js';
+import { request, send } from './api.js';
+import { saveDrafts } from './drafts.js';
+import { checkHealth, outage } from './health.js';
 import { t } from './i18n.js';
 import { route } from './router.js';
 
@@ -65,47 +67,4 @@ export async function signOut() {
   });
   sessionStorage.clear();
   location.assign('sign-in');
-}
-
-/** The storage of this tab keeps the input of forms across a new login, without passwords and secrets. */
-const DRAFTS_KEY = 'janua.drafts';
-
-/**
- * `edits` has the input by the name of its field. `attempt` identifies the last request for its retry.
- * @typedef {{ edits: Record<string, unknown>, attempt?: { key: string, input: string } }} Draft
- */
-
-/** @type {Map<string, () => Draft>} */
-const openForms = new Map();
-
-/** @type {{ owner?: string, drafts?: Record<string, Draft> }} */
-const stored = JSON.parse(sessionStorage.getItem(DRAFTS_KEY) ?? '{}');
-
-/**
- * Registers a form while it is shown, and ends its stored draft. Returns the function that removes the form.
- * @param {string} form
- * @param {() => Draft} read
- */
-export function registerForm(form, read) {
-  openForms.set(form, read);
-  if (stored.drafts?.[form]) {
-    delete stored.drafts[form];
-    sessionStorage.setItem(DRAFTS_KEY, JSON.stringify(stored));
-  }
-  return () => void openForms.delete(form);
-}
-
-/** @param {string | undefined} owner id of the administrator */
-function saveDrafts(owner) {
-  if (!owner) return;
-  const drafts = Object.fromEntries([...openForms].map(([form, read]) => [form, read()]));
-  sessionStorage.setItem(DRAFTS_KEY, JSON.stringify({ owner, drafts }));
-}
-
-/**
- * @param {string} form
- * @param {string | undefined} owner
- */
-export function findDraft(form, owner) {
-  return stored.owner === owner ? stored.drafts?.[form] : undefined;
 }

@@ -17,7 +17,8 @@ import {
   tags,
   time,
 } from '../../components/index.js';
-import { action, html, link, request, saveSection, t, useQuery } from '../../lib/index.js';
+import { action, html, link, request, t, useQuery } from '../../lib/index.js';
+import { saveSection } from '../settings/section.js';
 
 /** @typedef {Choice & { icon: IconName, settings: Partial<BodyOf<'POST /clients'>> }} Preset */
 

@@ -18,7 +18,7 @@ import {
 import { action, allows, html, link, plural, request, route, setFilters, t, today, useQuery } from '../../lib/index.js';
 import { CONSOLE_EVENTS, eventTable, FIXED_ACTORS, shortName, TENANT_EVENTS } from './events.js';
 
-/** @import { FinderProps, MatchGroup } from '../../components/layout.js' */
+/** @import { FinderProps, MatchGroup } from '../../components/overlays.js' */
 
 const PAGE_SIZE = 50;
 const LIVE_MS = 2000;

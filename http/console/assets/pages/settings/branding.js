@@ -3,7 +3,8 @@
 import { useState } from 'preact/hooks';
 
 import { actionCard, Card, FormCard, Page } from '../../components/index.js';
-import { action, html, language, linkWith, saveSection, t, useDebounced } from '../../lib/index.js';
+import { action, html, language, linkWith, t, useDebounced } from '../../lib/index.js';
+import { saveSection } from './section.js';
 
 /** @type {FieldOf<'PATCH /tenant'>[]} */
 const FIELDS = [

@@ -15,11 +15,12 @@ import {
   subject,
   tabs,
 } from '../../components/index.js';
-import { action, fill, html, link, providerName, saveSection, t } from '../../lib/index.js';
+import { action, fill, html, link, providerName, t } from '../../lib/index.js';
 import { FEATURES } from '../organizations/organizations.js';
 import { signInUrl } from '../overview/overview.js';
+import { saveSection } from './section.js';
 
-/** @import { Section } from '../../lib/index.js' */
+/** @import { Section } from './section.js' */
 
 /** @type {Section} */
 const REGISTRATION = {

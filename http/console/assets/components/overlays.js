@@ -1,0 +1,213 @@
+/** What appears above a page: the modal dialog and the toast. Both survive a reload of the list behind them. */
+
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+
+import {
+  fullName,
+  html,
+  link,
+  navigate,
+  request,
+  Store,
+  t,
+  tenantLink,
+  useDebounced,
+  useQuery,
+  useStore,
+} from '../lib/index.js';
+import { Icon } from './icon.js';
+import { Pending } from './states.js';
+
+const dialog = new Store(/** @type {Markup} */ (undefined));
+
+addEventListener('hashchange', closeDialog);
+
+/** @param {Markup} content markup with a `Dialog` */
+export function showDialog(content) {
+  if (!dialog.value) dialog.set(content);
+}
+
+export function closeDialog() {
+  dialog.set(undefined);
+}
+
+export function DialogHost() {
+  return useStore(dialog);
+}
+
+/** @param {{ title: string, description?: Markup, onClose?: () => void, kind?: string, children: Markup }} props */
+export function Dialog({ title, description, onClose = closeDialog, kind = '', children }) {
+  const element = useRef(/** @type {HTMLDialogElement | null} */ (null));
+  useLayoutEffect(() => {
+    const opener = document.activeElement;
+    const shown = element.current;
+    shown?.showModal();
+    return () => {
+      shown?.close();
+      if (opener instanceof HTMLElement) opener.focus();
+    };
+  }, []);
+
+  // The close button stands last, so that the first field receives the focus.
+  return html`
+    <dialog ref=${element} class="card ${kind}" aria-labelledby="dialog-title" onCancel=${dismiss}>
+      <header>
+        <div class="grow">
+          <h2 id="dialog-title">${title}</h2>
+          ${description && html`<p class="lead">${description}</p>`}
+        </div>
+      </header>
+      ${children}
+      <button type="button" class="ghost square close" aria-label=${t('Close')} onClick=${onClose}>
+        <${Icon} name="close" />
+      </button>
+    </dialog>`;
+
+  /** @param {Event} event */
+  function dismiss(event) {
+    // A file input reports its own cancellation with the same event.
+    if (event.target === element.current) onClose();
+  }
+}
+
+const SHOWN_MS = 5000;
+
+const toast = new Store(/** @type {{ text: string, icon: IconName } | undefined} */ (undefined));
+
+/**
+ * @param {string} text
+ * @param {IconName} [icon]
+ */
+export function showToast(text, icon = 'check') {
+  toast.set({ text, icon });
+}
+
+export function ToastHost() {
+  const shown = useStore(toast);
+  useEffect(() => {
+    const timer = setTimeout(() => toast.set(undefined), SHOWN_MS);
+    return () => clearTimeout(timer);
+  }, [shown]);
+  return html`
+    <div role="status">${shown && html`<p class="toast"><${Icon} name=${shown.icon} />${shown.text}</p>`}</div>`;
+}
+
+/** Matches in each group of the finder: the dialog that searches while the administrator types. */
+const LIMIT = 6;
+
+/**
+ * @typedef {{ id: string, name: string, detail?: string, href?: string }} Match
+ * @typedef {{ label: string, icon: IconName, matches?: Match[], query?: Query<unknown> }} MatchGroup
+ * @typedef {{ title: string, useGroups: (text: string) => MatchGroup[], onPick?: (match: Match) => void }} FinderProps
+ */
+
+/**
+ * Opens the dialog. Without `onPick`, a match opens its page.
+ * @param {FinderProps} props
+ */
+export function showFinder(props) {
+  showDialog(html`<${Finder} ...${props} />`);
+}
+
+/**
+ * @param {string | undefined} text nothing is loaded without one
+ * @returns {MatchGroup}
+ */
+export function useUserMatches(text) {
+  const search = { prefix: text, limit: LIMIT };
+  const query = useQuery(text === undefined ? undefined : request('GET /users', { query: search }));
+  const matches = query.data?.users.map((user) => {
+    const name = fullName(user);
+    return { id: user.id, name: name || user.email, detail: name && user.email, href: link(`users/${user.id}`) };
+  });
+  return { label: t('Users'), icon: 'user', query, matches };
+}
+
+/** @type {typeof useUserMatches} */
+export function useOrganizationMatches(text) {
+  const search = { search: text, limit: LIMIT };
+  const query = useQuery(text === undefined ? undefined : request('GET /organizations', { query: search }));
+  const matches = query.data?.organizations.map(({ id, name, slug }) => {
+    return { id, name, detail: slug, href: link(`organizations/${id}`) };
+  });
+  return { label: t('Organizations'), icon: 'building', query, matches };
+}
+
+/** @type {typeof useUserMatches} */
+export function useTenantMatches(text) {
+  const search = { search: text, limit: LIMIT };
+  const query = useQuery(text === undefined ? undefined : request('GET /admin/tenants', { query: search }));
+  const matches = query.data?.tenants.map(({ id, name, slug }) => ({ id, name, detail: slug, href: tenantLink(id) }));
+  return { label: t('Tenants'), icon: 'layers', query, matches };
+}
+
+/**
+ * @param {Match[] | undefined} matches
+ * @param {string} text
+ */
+export function filterMatches(matches, text) {
+  return matches?.filter(({ name, detail }) => `${name} ${detail ?? ''}`.toLowerCase().includes(text.toLowerCase()));
+}
+
+/** @param {FinderProps} props */
+function Finder({ title, useGroups, onPick = ({ href = '' }) => navigate(href) }) {
+  const [typed, setTyped] = useState('');
+  const text = useDebounced(typed);
+  const groups = useGroups(text.trim());
+  const element = useRef(/** @type {HTMLElement | null} */ (null));
+  const waiting = groups.find(({ query }) => query?.request && !query.data)?.query;
+
+  /** @param {KeyboardEvent} event */
+  function onKeyDown(event) {
+    const stops = [...(element.current?.querySelectorAll('input, button') ?? [])].filter(
+      (stop) => stop instanceof HTMLElement,
+    );
+    const position = stops.findIndex((stop) => stop === event.target);
+    if (event.key === 'ArrowDown') stops[position + 1]?.focus();
+    else if (event.key === 'ArrowUp') stops[position - 1]?.focus();
+    else if (event.key === 'Enter' && position === 0) text === typed && stops[1]?.click();
+    else return;
+    event.preventDefault();
+  }
+
+  /** @param {Match} match */
+  function pick(match) {
+    closeDialog();
+    onPick(match);
+  }
+
+  const type = (/** @type {{ currentTarget: HTMLInputElement }} */ event) => setTyped(event.currentTarget.value);
+  const found = groups.filter(({ matches }) => matches?.length);
+  return html`
+    <${Dialog} title=${title} kind="finder">
+      <div ref=${element} onKeyDown=${onKeyDown}>
+        <div class="search">
+          <${Icon} name="search" />
+          <input aria-label=${title} placeholder=${title} autocomplete="off" value=${typed} onInput=${type} />
+        </div>
+        <div class="matches">
+          ${found.map((group) => matchGroup(group, pick))}
+          ${
+            waiting
+              ? html`<${Pending} query=${waiting} />`
+              : found.length === 0 && html`<p class="empty" role="status">${t('Nothing matches your search.')}</p>`
+          }
+        </div>
+      </div>
+    <//>`;
+}
+
+/**
+ * @param {MatchGroup} group
+ * @param {(match: Match) => void} pick
+ */
+function matchGroup({ label, icon, matches }, pick) {
+  return html`
+    <h3>${label}</h3>
+    ${matches?.map(
+      (match) => html`
+        <button key=${match.id} class="ghost" onClick=${() => pick(match)}>
+          <${Icon} name=${icon} /><span>${match.name}</span><span class="hint">${match.detail}</span>
+        </button>`,
+    )}`;
+}

@@ -1,0 +1,77 @@
+/** All pages, in the order of the navigation. */
+
+import { t } from '../lib/index.js';
+import { Administrators } from './administrators/list.js';
+import { ApiKeys } from './api-keys.js';
+import { Application } from './applications/application.js';
+import { Applications } from './applications/list.js';
+import { AuditLog } from './audit/log.js';
+import { Backups } from './backups.js';
+import { Cluster } from './cluster.js';
+import { Mail } from './mail.js';
+import { Organization, Organizations } from './organizations/organizations.js';
+import { Overview } from './overview/overview.js';
+import { Branding } from './settings/branding.js';
+import { SignIn } from './settings/sign-in.js';
+import { Tenants } from './tenants.js';
+import { Users } from './users/list.js';
+import { User } from './users/user.js';
+import { Webhook, Webhooks } from './webhooks.js';
+
+/**
+ * @typedef {object} PageEntry
+ * @property {string} name segment of the address
+ * @property {string} label
+ * @property {IconName} icon
+ * @property {AdminRole} role
+ * @property {(props: PageProps) => Markup} component
+ * @property {(props: PageProps) => Markup} [detail] the page for an address with an id
+ *
+ * @typedef {{ label?: string, pages: PageEntry[] }} PageGroup
+ */
+
+/** @type {PageGroup[]} */
+export const NAVIGATION = [
+  {
+    pages: [
+      { name: 'overview', label: t('Overview'), icon: 'home', role: 'viewer', component: Overview },
+      { name: 'users', label: t('Users'), icon: 'users', role: 'viewer', component: Users, detail: User },
+      {
+        name: 'organizations',
+        label: t('Organizations'),
+        icon: 'building',
+        role: 'viewer',
+        component: Organizations,
+        detail: Organization,
+      },
+      { name: 'audit', label: t('Audit log'), icon: 'list', role: 'viewer', component: AuditLog },
+    ],
+  },
+  {
+    label: t('Configure'),
+    pages: [
+      {
+        name: 'applications',
+        label: t('Applications'),
+        icon: 'apps',
+        role: 'viewer',
+        component: Applications,
+        detail: Application,
+      },
+      { name: 'sign-in', label: t('Sign-in'), icon: 'signIn', role: 'viewer', component: SignIn },
+      { name: 'branding', label: t('Branding'), icon: 'brush', role: 'viewer', component: Branding },
+      { name: 'api-keys', label: t('API keys'), icon: 'key', role: 'viewer', component: ApiKeys },
+      { name: 'webhooks', label: t('Webhooks'), icon: 'send', role: 'viewer', component: Webhooks, detail: Webhook },
+      { name: 'administrators', label: t('Administrators'), icon: 'shield', role: 'viewer', component: Administrators },
+    ],
+  },
+  {
+    label: t('Operate'),
+    pages: [
+      { name: 'tenants', label: t('Tenants'), icon: 'layers', role: 'operator', component: Tenants },
+      { name: 'cluster', label: t('Cluster'), icon: 'server', role: 'operator', component: Cluster },
+      { name: 'backups', label: t('Backups'), icon: 'archive', role: 'operator', component: Backups },
+      { name: 'mail', label: t('Mail'), icon: 'mail', role: 'operator', component: Mail },
+    ],
+  },
+];
