@@ -210,9 +210,11 @@ mod tests {
     fn the_console_is_at_most_150_kb_compressed() {
         let bundle = Bundle::new(read_files());
         let gzip = HeaderMap::from_iter([(ACCEPT_ENCODING, HeaderValue::from_static("gzip"))]);
-        let loaded = bundle.files.iter().filter(|(path, _)| !media_type(path).starts_with("text/plain"));
+        let loaded =
+            bundle.files.iter().filter(|(path, _)| !media_type(path).starts_with("text/plain"));
         let files = loaded.map(|(_, file)| file).chain([&bundle.index]);
-        let bytes: Option<u64> = files.map(|file| file.respond(&gzip).body().size_hint().exact()).sum();
+        let bytes: Option<u64> =
+            files.map(|file| file.respond(&gzip).body().size_hint().exact()).sum();
         assert!(bytes.is_some_and(|bytes| bytes <= 150_000), "{bytes:?}");
     }
 }
