@@ -24,12 +24,13 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app: janua }
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: topology.kubernetes.io/zone
-                labelSelector:
-                  matchLabels: { app: janua }
+      # A volume stays in its first zone, so the spread is required. Each machine needs this label.
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: { app: janua }
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -49,6 +50,9 @@ spec:
           env:
             - name: JANUA_NODE__NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            # Kubernetes 1.35 and later copy this label from the machine to the pod.
+            - name: JANUA_NODE__ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             - { name: JANUA_HTTP__PUBLIC_URL, value: "https://id.example.com" }
             # The addresses of your ingress. Without them, all clients share its address and its rate limits.
             # - { name: JANUA_HTTP__TRUSTED_PROXIES, value: "10.0.8.0/24" }

@@ -42,6 +42,17 @@ tests:
         eval_time: 7m
         exp_samples: [{ labels: '{alertname="JanuaNodeUnreachable"}', value: 1 }]
 
+  - name: one of two zones holds a majority
+    interval: 1m
+    input_series:
+      - { series: 'janua_cluster_zones{job="janua", instance="a"}', values: 3x4 2x60 }
+      - { series: 'janua_cluster_shards_with_zone_majority{job="janua", instance="a"}', values: 0x4 16x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 36m
+        exp_samples: [{ labels: '{alertname="JanuaZoneHoldsMajority"}', value: 1 }]
+
   - name: the quorum is lost
     interval: 1m
     input_series:

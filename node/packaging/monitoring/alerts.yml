@@ -34,6 +34,14 @@ groups:
           summary: "{{ $labels.instance }} does not reach every node"
           description: "`janua cluster status` names the nodes. A further failure may cost the quorum."
 
+      - alert: JanuaZoneHoldsMajority
+        expr: max(janua_cluster_shards_with_zone_majority) > 0 and max(janua_cluster_zones) > 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The loss of one zone would stop {{ $value }} shards
+          description: "`janua cluster status` names the zone. Run nodes in three zones, with at least three replicas."
+
       - alert: JanuaQuorumLost
         expr: janua_cluster_shards_without_quorum > 0
         for: 1m

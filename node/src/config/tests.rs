@@ -225,6 +225,7 @@ fn a_bad_value_is_named_with_what_is_allowed() {
             "passwords.memory_kib",
             "at least 8 times",
         ),
+        ("[node]\nzone = \"a,b\"", "node.zone", "at most 64 letters"),
         ("[cluster]\nreplicas = 2", "cluster.replicas", "must be 1, 3 or 5"),
         ("[cluster]\njoin = [\"node\"]", "cluster.join", "each a host and a port"),
         (

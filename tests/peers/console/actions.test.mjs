@@ -259,8 +259,9 @@ test('tenants, cluster, backup and mail', async () => {
 
   await open('cluster');
   await act('Rebalance');
-  await act('Set replicas', { Replicas: { option: '1' } });
-  assert.equal((await node.api('GET /admin/cluster')).replicas, 1);
+  await act('Set replicas', { Replicas: { option: '1' }, 'Read replicas': '2' });
+  const { replicas, readReplicas } = await node.api('GET /admin/cluster');
+  assert.deepEqual([replicas, readReplicas], [1, 2]);
   await visitor.button('Add node').click();
   await visitor.see(`cluster.join=${node.settings['cluster.listen']}`);
   await page.keyboard.press('Escape');

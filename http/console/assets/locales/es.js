@@ -78,6 +78,7 @@ export default {
   'a magic link': 'un enlace mágico',
   'A mail server is configured.': 'Hay un servidor de correo configurado.',
   'A new key signs all further tokens. Existing tokens stay valid until they expire.': 'Una clave nueva firma los próximos tokens. Los existentes son válidos hasta que caduquen.',
+  'A number, or "all".': 'Un número, o "all".',
   'A number shows by how many log entries a replica lags behind its leader.': 'Un número indica cuántas entradas del log lleva una réplica de retraso respecto a su líder.',
   'a passkey': 'una llave de acceso',
   'A passkey of {user} was removed': 'Se quitó una llave de acceso de {user}',
@@ -401,6 +402,7 @@ export default {
   'Latency, 99th percentile (ms)': 'Latencia, percentil 99 (ms)',
   'Latest events': 'Últimos eventos',
   'Leader': 'Líder',
+  'Leader zones': 'Zonas de los líderes',
   'Leaders are moving.': 'Los líderes se están moviendo.',
   'Learner': 'Aprendiz',
   'Leave it empty to keep the stored secret.': 'Déjalo vacío para conservar el secreto guardado.',
@@ -558,6 +560,7 @@ export default {
   'Rate limit': 'Límite de solicitudes',
   'Reachable': 'Accesible',
   'Reactivate': 'Reactivar',
+  'Read replicas': 'Réplicas de lectura',
   'Reads everything in this tenant.': 'Lee todo en este tenant.',
   'Rebalance': 'Redistribuir',
   'Recovery guide': 'Guía de recuperación',
@@ -727,6 +730,7 @@ export default {
   'The invitation of {email} to {organization} was revoked': 'Se revocó la invitación de {email} a {organization}',
   'The invitations and setup links have ended. These still work; rotate or review them:':
     'Las invitaciones y los enlaces de configuración ya no son válidos. Estos siguen funcionando; conviene rotarlos o revisarlos:',
+  'The leader zones or read replicas were changed': 'Se cambiaron las zonas de los líderes o las réplicas de lectura',
   'The leaders were rebalanced': 'Se redistribuyeron los líderes',
   'The link expires {time}.': 'El enlace caduca {time}.',
   'The link goes to {email}. You do not see it.': 'El enlace se envía a {email}. Tú no lo ves.',
@@ -863,4 +867,6 @@ export default {
   'Your account': 'Tu cuenta',
   'Your customers and their teams, with roles and single sign-on.': 'Tus clientes y sus equipos, con roles e inicio de sesión único.',
   'Your session has ended. Your input is kept.': 'Tu sesión ha terminado. Tus datos se conservan.',
+  'Zone': 'Zona',
+  'zones that may fail: {count}': 'zonas que pueden fallar: {count}',
 };

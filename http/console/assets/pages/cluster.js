@@ -70,7 +70,8 @@ function nodeName({ nodes }, id) {
 }
 
 /** @param {{ cluster: Api.Cluster }} props */
-function Verdict({ cluster: { health, toleratedFailures, nodes, shards, replicas, warnings, deliveriesPausedAt } }) {
+function Verdict({ cluster }) {
+  const { health, toleratedFailures, nodes, shards, replicas, warnings, deliveriesPausedAt } = cluster;
   // The last response may be older than the outage.
   const state = useStore(outage) ? 'unavailable' : health;
   const { tone, icon, label } = VERDICTS[state];
@@ -83,6 +84,8 @@ function Verdict({ cluster: { health, toleratedFailures, nodes, shards, replicas
     plural(shards.length, '{count} shard', '{count} shards'),
     plural(Math.min(replicas, nodes.length), '{count} replica of each', '{count} replicas of each'),
   ];
+  if (nodes.some(({ zone }) => zone))
+    summary.push(t('zones that may fail: {count}', { count: cluster.toleratedZoneFailures }));
   const resume = actionButton(resumeDeliveries, 'plain small');
   return html`
     <section class="card verdict">
@@ -150,6 +153,7 @@ function Nodes({ cluster }) {
       ${plainTable(cluster.nodes, [
         { label: t('Node'), cell: ({ name, httpAddress }) => subject({ icon: 'server', name, detail: httpAddress }) },
         { label: t('Status'), cell: nodeStatus },
+        { label: t('Zone'), cell: (node) => node.zone || none() },
         { label: t('Version'), cell: (node) => node.programVersion || none() },
         { label: t('Started'), cell: (node) => time(node.startedAt, '—') },
         { label: t('Disk'), cell: disk },
@@ -253,8 +257,14 @@ function Shards({ cluster }) {
         type: 'select',
         choices: ['1', '3', '5'].map((value) => ({ value, label: value })),
       },
+      { name: 'readReplicas', label: t('Read replicas'), hint: t('A number, or "all".') },
+      { name: 'leaderZones', label: t('Leader zones'), type: 'lines', hint: t('One per line. Empty allows all.') },
     ],
-    body: ({ replicas = cluster.replicas }) => ({ replicas: /** @type {1 | 3 | 5} */ (Number(replicas)) }),
+    body: ({ replicas = cluster.replicas, readReplicas, leaderZones }) => ({
+      replicas: /** @type {1 | 3 | 5} */ (Number(replicas)),
+      readReplicas: Number.isNaN(Number(readReplicas)) ? readReplicas : Number(readReplicas),
+      leaderZones,
+    }),
     success: t('Replicas are moving.'),
   });
   const description = t('A number shows by how many log entries a replica lags behind its leader.');

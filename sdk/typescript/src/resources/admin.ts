@@ -96,7 +96,7 @@ export class Cluster extends Resource {
     return this.request('POST /admin/cluster/resume', {}, options);
   }
 
-  /** Changes the number of replicas. */
+  /** Changes replicas, leader zones or read replicas. */
   update(changes: Body<'PATCH /admin/cluster'>, options?: CallOptions) {
     return this.request('PATCH /admin/cluster', { body: changes }, options);
   }

@@ -117,7 +117,7 @@ impl Model {
         assert_eq!(self.by_zone(&all).len(), all.len().min(sizes.len()));
     }
 
-    /// Nodes in zones of the same size and kind have equal shares.
+    /// Nodes in zones of the same size and kind have equal shares, and no transfer improves those of leaders.
     fn check_balance(&self) {
         let topology = &self.map.topology;
         let sizes = self.by_zone(topology.members.keys());
@@ -126,8 +126,12 @@ impl Model {
         for &one in topology.members.keys() {
             for &other in topology.members.keys().filter(|id| kind(**id) == kind(one)) {
                 assert!(self.load(one) <= self.load(other) + 1, "{:?}", self.map);
-                assert!(leads(one) <= leads(other) + 2, "{:?}", self.map);
             }
+        }
+        for shard in &self.map.shards {
+            let leader = shard.leader.unwrap();
+            let mut rivals = shard.voters.iter().filter(|id| kind(**id).1 == kind(leader).1);
+            assert!(rivals.all(|id| leads(leader) <= leads(*id) + 1), "{:?}", self.map);
         }
     }
 

@@ -104,6 +104,7 @@ export const CONSOLE_EVENTS = {
   'cluster.node_joined': t('The node {name} joined'),
   'cluster.node_draining': t('The node {name} began to leave'),
   'cluster.node_removed': t('The node {name} left'),
+  'cluster.placement_changed': t('The leader zones or read replicas were changed'),
   'cluster.replicas_changed': t('The number of replicas was set to {replicas}'),
   'cluster.rebalanced': t('The leaders were rebalanced'),
   'cluster.time_set': t('The time of the cluster was set'),

@@ -110,7 +110,7 @@ class AsyncCluster(AsyncResource):
         await self._run("POST", "/admin/cluster/resume")
 
     async def update(self, **fields: Unpack[params.ChangeClusterRequest]) -> models.Cluster:
-        """Set the number of replicas per shard; they are moved in the background."""
+        """Set replicas, leader zones or read replicas; shards move in the background."""
         return await self._call(models.Cluster, "PATCH", "/admin/cluster", encode(params.ChangeClusterRequest, fields))
 
     async def remove_node(self, node_id: int) -> None:

@@ -106,7 +106,7 @@ class Cluster(Resource):
         self._run("POST", "/admin/cluster/resume")
 
     def update(self, **fields: Unpack[params.ChangeClusterRequest]) -> models.Cluster:
-        """Set the number of replicas per shard; they are moved in the background."""
+        """Set replicas, leader zones or read replicas; shards move in the background."""
         return self._call(models.Cluster, "PATCH", "/admin/cluster", encode(params.ChangeClusterRequest, fields))
 
     def remove_node(self, node_id: int) -> None:
