@@ -139,6 +139,16 @@ tests:
         eval_time: 10m
         exp_samples: [{ labels: '{alertname="JanuaDiskAlmostFull"}', value: 1 }]
 
+  - name: only the reserve of the disk is left
+    interval: 1m
+    input_series:
+      - { series: 'janua_disk_full{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{alertname="JanuaDiskFull"}', value: 1 }]
+
   - name: the disk is slow
     interval: 1m
     input_series:

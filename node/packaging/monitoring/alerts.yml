@@ -94,7 +94,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The disk of {{ $labels.instance }} has less than 10 % free
-          description: A node with a full disk acknowledges no writes.
+          description: Enlarge the disk before only its reserve is left.
+
+      - alert: JanuaDiskFull
+        expr: janua_disk_full == 1
+        labels: { severity: critical }
+        annotations:
+          summary: The disk of {{ $labels.instance }} has only its reserve left
+          description: Writes that grow the data receive 507 insufficient_storage. Logins use up the reserve. Enlarge the disk.
 
       - alert: JanuaDiskSlow
         expr: rate(janua_log_sync_seconds_sum[5m]) / rate(janua_log_sync_seconds_count[5m]) > 0.25

@@ -14,7 +14,7 @@ import {
   table,
   time,
 } from '../components/index.js';
-import { action, formatNumber, html, plural, request, route, t, tenantLink, useQuery } from '../lib/index.js';
+import { action, formatBytes, formatNumber, html, plural, request, route, t, tenantLink, useQuery } from '../lib/index.js';
 
 /** @typedef {Output<'GET /admin/tenants'>['tenants'][number]} ListedTenant */
 
@@ -23,6 +23,7 @@ const COLUMNS = [
   { label: t('Tenant'), cell: ({ id, name, slug }) => subject({ name, detail: slug, href: tenantLink(id) }) },
   { label: t('ID'), cell: ({ id }) => html`<${Id} value=${id} />` },
   { label: t('Users'), cell: (tenant) => formatNumber(tenant.users) },
+  { label: t('Storage'), cell: storage },
   { label: t('Shard'), cell: (tenant) => tenant.shard },
   { label: t('Created'), cell: (tenant) => time(tenant.createdAt) },
   { label: t('Actions'), isActions: true, cell: tenantActions },
@@ -63,6 +64,11 @@ export function Tenants({ params: { search, cursor } }) {
 }
 
 /** @param {ListedTenant} tenant */
+function storage({ storageUsed, storageQuota }) {
+  return formatBytes(storageUsed) + (storageQuota == null ? '' : ` / ${formatBytes(storageQuota)}`);
+}
+
+/** @param {ListedTenant} tenant */
 function tenantActions(tenant) {
   const { id: tenantId, name, users } = tenant;
   return rowActions(
@@ -74,6 +80,15 @@ function tenantActions(tenant) {
       current: tenant,
       fields: [{ name: 'name', label: t('Name'), isRequired: true }],
       success: (renamed) => t('Saved {name}.', { name: renamed.name }),
+    }),
+    action({
+      operation: 'PATCH /admin/tenants/{tenantId}',
+      path: { tenantId },
+      role: 'operator',
+      label: t('Set quota'),
+      current: tenant,
+      fields: [{ name: 'storageQuota', label: t('Storage quota in bytes'), type: 'number' }],
+      success: t('Saved {name}.', { name }),
     }),
     action({
       operation: 'DELETE /admin/tenants/{tenantId}',

@@ -43,6 +43,7 @@ pub struct Waiting<T: ?Sized> {
 }
 
 impl<T: ?Sized> Waiting<T> {
+    /// Repeats a write while the disk is full. A disk that reports enough space and rejects it again has failed.
     fn retry<R>(&self, write: impl Fn() -> Result<R>) -> Result<R> {
         loop {
             let written = write();
@@ -53,7 +54,11 @@ impl<T: ?Sized> Waiting<T> {
             }
             // This releases the ballast.
             self.space.measure();
+            let has_space = self.space.level() == SpaceLevel::Sufficient;
             std::thread::sleep(RETRY_PAUSE);
+            if has_space {
+                return write();
+            }
         }
     }
 

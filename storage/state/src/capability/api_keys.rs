@@ -76,7 +76,6 @@ pub enum ApiKeyKind {
 pub struct ApiKey {
     pub id: ApiKeyId,
     pub kind: ApiKeyKind,
-    /// Display name of the key.
     pub name: String,
     /// Permissions of a secret key.
     pub scopes: Permissions,
@@ -137,7 +136,6 @@ pub struct Create {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Update {
     pub id: ApiKeyId,
-    /// Display name of the key.
     pub name: Option<String>,
     /// Permissions of a secret key.
     pub scopes: Option<Permissions>,

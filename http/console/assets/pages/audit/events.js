@@ -101,6 +101,8 @@ export const CONSOLE_EVENTS = {
   'administrator.link_created': t('A setup link was created'),
   'administrator.link_redeemed': t('{user} used a setup link'),
   'tenant.deleted': t('A tenant was deleted'),
+  'cluster.insufficient_storage': t('The disk of {name} is full'),
+  'cluster.storage_recovered': t('The disk of {name} has space again'),
   'cluster.node_joined': t('The node {name} joined'),
   'cluster.node_draining': t('The node {name} began to leave'),
   'cluster.node_removed': t('The node {name} left'),
