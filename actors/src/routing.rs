@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::caches;
 use janua_base::error::StorageError;
 use janua_base::ids::{ShardId, TenantId, TenantNumber};
 use janua_base::secret::Secret;
@@ -48,11 +49,11 @@ const RETRY_DELAY: Duration = Duration::from_millis(25);
 const MAX_REMOTE_TENANTS: usize = 1000;
 
 /// Keys of tenants that other nodes lead. They verify tokens before a request is forwarded.
-pub(crate) struct RemoteTenants(Cache<TenantNumber, Arc<CachedTenant>>);
+pub(crate) struct RemoteTenants(Arc<Cache<TenantNumber, Arc<CachedTenant>>>);
 
 impl Default for RemoteTenants {
     fn default() -> Self {
-        Self(Cache::new(MAX_REMOTE_TENANTS))
+        Self(caches::counted("remote_tenants", Cache::new(MAX_REMOTE_TENANTS), Cache::len))
     }
 }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use dashmap::DashMap;
 use futures::future::join_all;
+use janua_base::caches;
 use janua_base::encryption::Key;
 use janua_base::ids::{SessionId, ShardId, TenantId, TenantNumber, UserId};
 use janua_base::rate::Rate;
@@ -224,7 +225,7 @@ impl Runtime {
         }
         let supervisor = Supervisor::start(node.clone(), options.is_offline).await?;
         let inner = Inner { node, supervisor, tenants: DashMap::new(), numbers: DashMap::new() };
-        let runtime = Self(Arc::new(inner));
+        let runtime = Self(caches::counted("tenants", inner, |inner| inner.tenants.len()));
         runtime.node().runtime.get_or_init(|| Arc::downgrade(&runtime.0));
         Ok(runtime)
     }

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use janua_state::capability::audit::DEFAULT_RETENTION_DAYS;
 use janua_state::capability::organizations::Feature;
 use janua_state::capability::organizations::quota::DEFAULT_QUOTA;
 use janua_state::capability::passwords::LockoutPolicy;
@@ -258,7 +259,7 @@ impl Default for Settings {
             mail: Mail::default(),
             branding: Branding::default(),
             sms: Sms::default(),
-            audit_retention_days: 0,
+            audit_retention_days: DEFAULT_RETENTION_DAYS,
         }
     }
 }

@@ -36,6 +36,10 @@ impl Logic for StateMachine {
         Ok(Box::new(ShardTimeline(time.unwrap_or_default())))
     }
 
+    fn next_expiry(&self, records: &dyn Records) -> Result<Option<Timestamp>, StorageError> {
+        janua_state::expiry::earliest(records)
+    }
+
     fn node_keys(&self, records: &dyn Records) -> Result<Vec<Vec<u8>>, StorageError> {
         let key = |node: &Node| record::key::<Node>(TenantNumber::CLUSTER, node.id);
         let has_map = !cluster::shard_map(records)?.shards.is_empty();

@@ -11,6 +11,7 @@ mod fixtures;
 mod idempotency;
 mod offline;
 mod operators;
+mod purge;
 mod revocation;
 mod secrets;
 mod startup;

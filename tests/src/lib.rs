@@ -59,6 +59,7 @@ pub mod setup;
 pub mod shell;
 pub mod slow_links;
 pub mod smtp;
+pub mod soak;
 pub mod tls_proxy;
 pub mod traefik;
 pub mod users;

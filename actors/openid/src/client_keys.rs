@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_actors::error::RequestError;
+use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
@@ -56,11 +57,11 @@ impl Fetched {
 type Key = (TenantNumber, bool, String);
 
 /// The lock lets concurrent requests share one fetch.
-pub(crate) struct ClientKeys(Cache<Key, Arc<Mutex<Fetched>>>);
+pub(crate) struct ClientKeys(Arc<Cache<Key, Arc<Mutex<Fetched>>>>);
 
 impl Default for ClientKeys {
     fn default() -> Self {
-        Self(Cache::new(MAX_CACHED))
+        Self(caches::counted("client_keys", Cache::new(MAX_CACHED), Cache::len))
     }
 }
 

@@ -1,10 +1,12 @@
 //! Device authorizations (RFC 8628): their codes, the user's decision, and the pace of polls.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::proposal::PreparedCommand;
+use janua_base::caches;
 use janua_base::secret::{Purpose, Secret, SecretHash};
 use janua_base::timestamp::Timestamp;
 use janua_openid_state::{
@@ -41,11 +43,11 @@ pub struct DeviceCodes {
 }
 
 /// Time of the last poll of each pending device code. Only the leader has it, so that a poll needs no write.
-pub(crate) struct Polls(Cache<SecretHash, Timestamp>);
+pub(crate) struct Polls(Arc<Cache<SecretHash, Timestamp>>);
 
 impl Default for Polls {
     fn default() -> Self {
-        Self(Cache::new(MAX_POLLS))
+        Self(caches::counted("device_polls", Cache::new(MAX_POLLS), Cache::len))
     }
 }
 

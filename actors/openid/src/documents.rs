@@ -6,6 +6,7 @@ use std::time::Duration;
 use http::header::{ACCEPT, CACHE_CONTROL};
 use http::{HeaderMap, StatusCode};
 use janua_actors::error::RequestError;
+use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
@@ -31,11 +32,11 @@ const MAX_TTL: Duration = Duration::from_secs(24 * 3600);
 const MAX_DOCUMENTS: usize = 1024;
 
 /// Valid documents by tenant and URL, each with its expiry.
-pub(crate) struct Documents(Cache<(TenantNumber, String), (Timestamp, Arc<ClientSettings>)>);
+pub(crate) struct Documents(Arc<Cache<(TenantNumber, String), (Timestamp, Arc<ClientSettings>)>>);
 
 impl Default for Documents {
     fn default() -> Self {
-        Self(Cache::new(MAX_DOCUMENTS))
+        Self(caches::counted("client_documents", Cache::new(MAX_DOCUMENTS), Cache::len))
     }
 }
 

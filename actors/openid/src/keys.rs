@@ -7,6 +7,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use janua_actors::context::Context;
 use janua_actors::error::RequestError;
 use janua_actors::tokens::algorithm_name;
+use janua_base::caches;
 use janua_base::ids::TenantNumber;
 use janua_openid_state::{AddKeys, Client, IssuerKeys};
 use janua_services::upstream::jws::ProviderKeys;
@@ -31,11 +32,11 @@ pub(crate) struct KeySet {
 }
 
 /// Key sets by tenant and number. They never change; each use checks that the number is still valid.
-pub(crate) struct KeyCache(Cache<(TenantNumber, u32), Arc<KeySet>>);
+pub(crate) struct KeyCache(Arc<Cache<(TenantNumber, u32), Arc<KeySet>>>);
 
 impl Default for KeyCache {
     fn default() -> Self {
-        Self(Cache::new(MAX_CACHED))
+        Self(caches::counted("openid_keys", Cache::new(MAX_CACHED), Cache::len))
     }
 }
 

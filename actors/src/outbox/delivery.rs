@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::caches;
 use janua_base::ids::{ShardId, TenantNumber};
 use janua_services::smtp::{Connections, Mail, SmtpError};
 use janua_state::outbox::{Channel, Message, MessageAddress, Remove};
@@ -68,7 +69,7 @@ pub enum DeliveryResult {
 /// Shared state of all deliveries.
 pub struct Deliveries {
     node: Arc<LocalNode>,
-    tenants: Cache<TenantNumber, TenantRef>,
+    tenants: Arc<Cache<TenantNumber, TenantRef>>,
     /// Connections to the mail server, if there is one.
     mail_server: Option<Connections>,
 }
@@ -76,7 +77,11 @@ pub struct Deliveries {
 impl Deliveries {
     pub fn new(node: Arc<LocalNode>) -> Self {
         let mail_server = node.mail.relay.as_ref().map(|relay| relay.connections(SLOTS));
-        Self { node, tenants: Cache::new(MAX_TENANTS), mail_server }
+        Self {
+            node,
+            tenants: caches::counted("outbox_tenants", Cache::new(MAX_TENANTS), Cache::len),
+            mail_server,
+        }
     }
 
     /// Sends one message, if it is still in the outbox.

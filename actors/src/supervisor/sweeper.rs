@@ -2,6 +2,7 @@
 //! Records that do not expire cost nothing. `apply` decides if a record has expired.
 //! The expiry of a timer also starts a refresh of SAML metadata.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -46,13 +47,13 @@ impl Sweeper {
     /// Removes expired records from the shards that this node leads.
     pub async fn sweep(&mut self) {
         let now = self.node.clock.now();
-        let retries_are_over = self.jumps.update(now).elapsed() >= RETRIES;
+        let settled = self.jumps.update(now, Instant::now());
         for (index, shard) in self.node.shards.iter().enumerate() {
             // The sweep reports a shard that cannot be read.
             if !shard.is_leader() || self.next_expiries[index].is_due(shard, now) == Ok(false) {
                 continue;
             }
-            if let Err(error) = self.sweep_shard(shard, retries_are_over).await {
+            if let Err(error) = self.sweep_shard(shard, settled).await {
                 tracing::debug!(shard = %shard.id(), %error, "expired records remain");
             }
         }
@@ -61,9 +62,9 @@ impl Sweeper {
     async fn sweep_shard(
         &self,
         shard: &ShardHandle,
-        retries_are_over: bool,
+        settled: Timestamp,
     ) -> Result<(), RequestError> {
-        let is_kept = |kind| kind == RecordedOutcome::KIND && !retries_are_over;
+        let is_kept = |kind, at| kind == RecordedOutcome::KIND && at > settled;
         let begun = Instant::now();
         while begun.elapsed() < TURN {
             // A linearizable read would keep the shard from becoming idle.
@@ -115,23 +116,25 @@ impl NextExpiry {
 struct ClockJumpDetector {
     /// The last reading of the clock, and its monotonic time.
     read: (Timestamp, Instant),
-    last: Instant,
+    /// Each recent jump: the reading before it, and the monotonic time after it.
+    jumps: VecDeque<(Timestamp, Instant)>,
 }
 
 impl ClockJumpDetector {
     /// The start of a node counts as a jump: the clock may have changed before it.
     fn new(now: Timestamp) -> Self {
         let start = Instant::now();
-        Self { read: (now, start), last: start }
+        Self { read: (now, start), jumps: [(Timestamp::default(), start)].into() }
     }
 
-    /// Updates the reading. Returns the time of the last detected jump.
-    fn update(&mut self, now: Timestamp) -> Instant {
-        let (time, at) = std::mem::replace(&mut self.read, (now, Instant::now()));
-        if now.since(time).abs_diff(at.elapsed()) > DRIFT {
-            self.last = Instant::now();
+    /// Updates the reading. Returns the time that the clock has reached without recent jumps.
+    fn update(&mut self, now: Timestamp, instant: Instant) -> Timestamp {
+        let (time, at) = std::mem::replace(&mut self.read, (now, instant));
+        if now.since(time).abs_diff(instant - at) > DRIFT {
+            self.jumps.push_back((time, instant));
         }
-        self.last
+        self.jumps.retain(|(_, jumped)| instant - *jumped < RETRIES);
+        self.jumps.iter().map(|(before, _)| *before).fold(now, Timestamp::min)
     }
 }
 
@@ -140,11 +143,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_clock_jump_is_detected() {
+    fn a_clock_jump_counts_only_after_all_retries() {
         let start = Timestamp(1_736_937_000_000);
         let mut jumps = ClockJumpDetector::new(start);
-        let first = jumps.last;
-        assert_eq!(jumps.update(start), first);
-        assert!(jumps.update(start.after(Duration::from_secs(3600))) > first);
+        let (begun, step) = (Instant::now(), RETRIES / 2);
+        let time = |steps: u32| start.after(step * steps);
+        assert_eq!(jumps.update(time(1), begun + step), Timestamp::default());
+        assert_eq!(jumps.update(time(2), begun + step * 2), time(2));
+        assert_eq!(jumps.update(time(100), begun + step * 3), time(2));
+        assert_eq!(jumps.update(time(200), begun + step * 4), time(2));
+        assert_eq!(jumps.update(time(300), begun + step * 5), time(100));
     }
 }

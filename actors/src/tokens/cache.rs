@@ -2,7 +2,9 @@
 //! all sessions in use. The claims are read from the token again.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
+use janua_base::caches;
 use janua_base::timestamp::Timestamp;
 use parking_lot::RwLock;
 use sha2::{Digest as _, Sha256};
@@ -33,7 +35,7 @@ type Part = HashMap<TokenDigest, u32>;
 /// Bounded set of tokens with a verified signature. The expiry of a token and the validity of its key and its
 /// session are checked for every request.
 pub struct TokenCache {
-    parts: [RwLock<Part>; PARTS],
+    parts: Arc<[RwLock<Part>; PARTS]>,
     /// Maximum number of tokens that remain in a full part.
     max_kept: usize,
 }
@@ -41,7 +43,10 @@ pub struct TokenCache {
 impl TokenCache {
     /// Creates a cache that grows to at most this many bytes.
     pub fn new(bytes: usize) -> Self {
-        let parts = std::array::from_fn(|_| RwLock::default());
+        let parts: [RwLock<Part>; PARTS] = std::array::from_fn(|_| RwLock::default());
+        let parts = caches::counted("verified_tokens", parts, |parts| {
+            parts.iter().map(|part| part.read().len()).sum()
+        });
         Self { parts, max_kept: bytes / PARTS / BYTES_PER_TOKEN }
     }
 

@@ -4,6 +4,7 @@ use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::caches;
 use janua_base::encryption::Encrypted;
 use janua_services::fair::{Party, Pool, Threads};
 use janua_state::capability::tenants::{Algorithm, SigningKey};
@@ -35,7 +36,7 @@ pub(crate) struct SignaturePool {
     pool: Arc<Pool>,
     threads: Arc<Threads>,
     /// Parsed keys by `kid` and algorithm.
-    signers: Cache<(String, Algorithm), Arc<Signer>>,
+    signers: Arc<Cache<(String, Algorithm), Arc<Signer>>>,
 }
 
 /// A message to sign. Every node can decrypt the keys, also without a replica of the tenant.
@@ -53,7 +54,7 @@ impl Default for SignaturePool {
         Self {
             pool: Pool::new("signatures", SLOTS_PER_CORE * cores, MAX_WAITING, MAX_WAIT),
             threads: Threads::preferred("signatures"),
-            signers: Cache::new(MAX_SIGNERS),
+            signers: caches::counted("signers", Cache::new(MAX_SIGNERS), Cache::len),
         }
     }
 }

@@ -14,6 +14,7 @@ use governor::middleware::NoOpMiddleware;
 use governor::nanos::Nanos;
 use governor::state::{InMemoryState, NotKeyed, StateStore};
 use governor::{Quota, RateLimiter};
+use janua_base::caches;
 
 use super::key::Key;
 use super::rate::Rate;
@@ -34,7 +35,7 @@ pub struct Level {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Exhausted(pub Duration);
 
-#[derive(Clone, Default)]
+#[derive(Clone)]
 struct Cells(Arc<DashMap<Key, InMemoryState>>);
 
 impl StateStore for Cells {
@@ -78,7 +79,7 @@ impl Meter {
         let count = NonZeroU32::new(rate.count())?;
         let interval = (rate.per() / count.get()).max(Duration::from_nanos(1));
         let quota = Quota::with_period(interval)?.allow_burst(count);
-        let cells = Cells::default();
+        let cells = Cells(caches::counted("rate_limits", DashMap::new(), DashMap::len));
         let started = ticks.now();
         let limiter = RateLimiter::new(quota, cells.clone(), ticks.clone());
         Some(Self { rate, interval, cells, ticks, started, limiter })

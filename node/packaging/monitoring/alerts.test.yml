@@ -200,6 +200,16 @@ tests:
         eval_time: 15m
         exp_samples: [{ labels: '{alertname="JanuaMailFailing"}', value: 1 }]
 
+  - name: compactions fail
+    interval: 1m
+    input_series:
+      - { series: 'janua_storage_compaction_failing{job="janua", instance="a"}', values: 0x4 1x60 }
+      - { series: 'up{job="janua", instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{ labels: '{alertname="JanuaCompactionFailing"}', value: 1 }]
+
   - name: the certificate expires
     interval: 1m
     input_series:

@@ -155,6 +155,14 @@ groups:
           summary: The mail server accepts no mail
           description: GET /admin/mail has its reply.
 
+      - alert: JanuaCompactionFailing
+        expr: janua_storage_compaction_failing == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot purge deleted data"
+          description: Its log has the reason. A compaction needs free space for a copy of the records.
+
       - alert: JanuaCertificateExpiring
         expr: janua_tls_certificate_expiry_seconds - time() < 14 * 86400
         for: 10m

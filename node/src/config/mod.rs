@@ -111,6 +111,7 @@ sections! {
     storage: Storage {
         reserve_bytes: Number<{ 8 << 20 }, { 1 << 50 }>,
         cache_bytes: CacheBytes,
+        purge_within: Span,
         snapshot_log_bytes: Bytes,
         key_file: Option<PathBuf>,
         key_secret: Option<Secret>,

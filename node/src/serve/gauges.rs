@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use janua_base::caches;
 use janua_engine::{Shards, SpaceLevel};
 use janua_http::app::App;
 use janua_http::server::tls_expiry;
@@ -11,8 +12,17 @@ use metrics::gauge;
 /// Sets all gauges that are not maintained elsewhere.
 pub fn update(shards: Option<&Shards>, tls: Option<&TlsFiles>) {
     gauge!("janua_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
-    if let Some(memory) = resident_memory() {
+    if let Some(memory) = memory("VmRSS:") {
         gauge!("process_resident_memory_bytes").set(memory);
+    }
+    if let Some(memory) = memory("RssAnon:") {
+        gauge!("janua_anonymous_memory_bytes").set(memory);
+    }
+    for (name, size) in caches::sizes() {
+        gauge!("janua_cache_entries", "cache" => name).set(size.entries as f64);
+        if let Some(bytes) = size.bytes {
+            gauge!("janua_cache_bytes", "cache" => name).set(bytes as f64);
+        }
     }
     if let Ok(open) = fs::read_dir("/proc/self/fd") {
         gauge!("process_open_fds").set(open.count() as f64);
@@ -63,6 +73,7 @@ fn update_shards(shards: &Shards) {
     gauge!("janua_disk_bytes", "part" => "state").set(state as f64);
     let behind = shards.iter().filter(|shard| shard.is_member() && !shard.has_caught_up());
     gauge!("janua_replicas_behind").set(behind.count() as f64);
+    gauge!("janua_kept_bytes").set(shards.kept_bytes() as f64);
     for shard in shards.iter() {
         let id = shard.id().to_string();
         let members = shard.members();
@@ -77,10 +88,10 @@ fn update_shards(shards: &Shards) {
     }
 }
 
-/// Returns the resident memory of the process in bytes.
-fn resident_memory() -> Option<f64> {
+/// Returns a figure of the memory of the process in bytes.
+fn memory(field: &str) -> Option<f64> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
+    let line = status.lines().find_map(|line| line.strip_prefix(field))?;
     let kilobytes: f64 = line.trim().trim_end_matches("kB").trim().parse().ok()?;
     Some(kilobytes * 1024.0)
 }

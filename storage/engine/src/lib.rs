@@ -9,6 +9,7 @@ pub mod backup;
 mod blocking;
 mod catch_up;
 mod closing;
+mod compaction;
 mod data_directory;
 pub mod error;
 mod fatal_state;
@@ -46,6 +47,7 @@ mod tests;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 pub use self::applied::AppliedEntry;
 pub use self::data_directory::{Claim, VERSION as DATA_VERSION, is_in_use, shards_of};
@@ -96,6 +98,8 @@ pub struct Options {
     /// Number of log entries kept although a snapshot covers them, so that a follower needs no
     /// snapshot after a short interruption.
     pub kept_entries: u64,
+    /// Time within which deleted data leaves the files of a node with links. `None` schedules no compaction.
+    pub purge_within: Option<Duration>,
 }
 
 impl Options {
@@ -114,6 +118,7 @@ impl Options {
             log_file_bytes: 32 * MIB,
             log_purge_bytes: 128 * MIB,
             kept_entries: 1_000,
+            purge_within: None,
         }
     }
 }

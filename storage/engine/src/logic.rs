@@ -26,6 +26,11 @@ pub trait Logic: Send + Sync + 'static {
         Ok(Box::new(LatestProposal::default()))
     }
 
+    /// Returns the earliest time at which a record is due for removal by a later entry.
+    fn next_expiry(&self, _records: &dyn Records) -> Result<Option<Timestamp>, StorageError> {
+        Ok(None)
+    }
+
     /// Returns the keys of the records that describe the cluster's nodes. Recovery deletes them.
     fn node_keys(&self, _records: &dyn Records) -> Result<Vec<Vec<u8>>, StorageError> {
         Ok(Vec::new())

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use futures::future::join_all;
+use janua_base::caches::{self, Size};
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use janua_base::version::DataVersions;
@@ -12,7 +13,9 @@ use parking_lot::{Mutex, RwLock};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::task::JoinHandle;
+use tokio_util::task::AbortOnDropHandle;
 
+use super::compaction::{Compactor, Schedule};
 use super::data_directory::{Claim, DataDirectory};
 use super::error::OpenError;
 use super::fatal_state::FatalState;
@@ -160,7 +163,21 @@ impl Opening {
             watch_growth(shard, self.options.snapshot_log_bytes);
         }
         watch_hold_ups(&shards, &self.log, self.options.snapshot_log_bytes);
+        caches::register("log_index", &self.log, |log| Size::entries(log.entry_count() as usize));
+        let compactor = Arc::new(Compactor {
+            shards: shards.clone(),
+            log: self.log.clone(),
+            store: self.store.clone(),
+            disk: self.components.disk,
+            dir: self.options.data_dir,
+            purging: Default::default(),
+        });
+        let schedule = link.as_ref().zip(self.options.purge_within).map(|(link, within)| {
+            let schedule = Schedule::open(compactor.clone(), within, link.clock().now());
+            AbortOnDropHandle::new(threads.handle().spawn(schedule.run(link.clock().clone())))
+        });
         Shards {
+            compactor,
             node: self.options.node,
             founds: self.options.founds,
             shards,
@@ -172,7 +189,7 @@ impl Opening {
             link,
             pending_listener: Mutex::default(),
             scheduler: Mutex::default(),
-            watches: Mutex::default(),
+            watches: Mutex::new(schedule.into_iter().collect()),
             runtime: Mutex::new(Some(threads)),
         }
     }

@@ -16,6 +16,7 @@ use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::catch_up::CHANGE_EXCHANGES;
+use super::compaction::Compactor;
 use super::data_directory::DataDirectory;
 use super::error::OpenError;
 use super::fatal_state::FatalState;
@@ -46,6 +47,7 @@ pub struct Shards {
     pub(super) shards: Vec<Arc<Shard>>,
     pub(super) log: Arc<Log>,
     pub(super) store: Arc<Store>,
+    pub(super) compactor: Arc<Compactor>,
     pub(super) fatal_state: Arc<FatalState>,
     pub(super) data_versions: Arc<DataVersions>,
     pub(super) directory: Mutex<Option<DataDirectory>>,

@@ -76,16 +76,16 @@ fn entry_key(at: Timestamp, key: &[u8]) -> Vec<u8> {
 
 /// The time of the first entry, if there is one.
 pub fn earliest(records: &dyn Records) -> Result<Option<Timestamp>, StorageError> {
-    let first = due_entries(records, Timestamp(u64::MAX), 1, |_| false)?;
+    let first = due_entries(records, Timestamp(u64::MAX), 1, |_, _| false)?;
     Ok(first.first().map(|(at, _)| *at))
 }
 
-/// The first entries that are due, without records of the kinds that `is_kept` selects.
+/// The first entries that are due, without those that `is_kept` selects by their kind and time.
 pub fn due_entries(
     records: &dyn Records,
     now: Timestamp,
     max: usize,
-    is_kept: impl Fn(u8) -> bool,
+    is_kept: impl Fn(u8, Timestamp) -> bool,
 ) -> Result<Vec<(Timestamp, Vec<u8>)>, StorageError> {
     let mut due = Vec::new();
     let index = record::range::<Entry>(TenantNumber::CLUSTER, ());
@@ -97,7 +97,7 @@ pub fn due_entries(
         if at > now || due.len() >= max {
             return ControlFlow::Break(());
         }
-        if !record::type_of(key).is_some_and(|(_, kind)| is_kept(kind)) {
+        if !record::type_of(key).is_some_and(|(_, kind)| is_kept(kind, at)) {
             due.push((at, key.to_vec()));
         }
         ControlFlow::Continue(())

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 use janua_tests::chaos::run_random_faults;
-use janua_tests::slow_links;
+use janua_tests::{slow_links, soak};
 
 /// Inject random faults into a cluster of three nodes, and check all responses
 #[derive(Debug, Parser)]
@@ -24,13 +24,19 @@ struct Cli {
 enum Mode {
     /// Run three nodes on links with delay, loss and a limited rate
     Network(slow_links::Options),
+    /// Run months of logins with an accelerated clock, and measure disk and memory
+    Soak(soak::Options),
 }
 
 #[tokio::main]
 async fn main() -> ExitCode {
     let cli = Cli::parse();
-    if let Some(Mode::Network(options)) = &cli.mode {
-        return if slow_links::run(options).await { ExitCode::SUCCESS } else { ExitCode::FAILURE };
+    if let Some(mode) = &cli.mode {
+        let has_passed = match mode {
+            Mode::Network(options) => slow_links::run(options).await,
+            Mode::Soak(options) => soak::run(options).await,
+        };
+        return if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE };
     }
     for seed in cli.seed..cli.seed.saturating_add(cli.runs) {
         eprintln!("seed {seed}");

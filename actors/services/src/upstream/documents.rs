@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use janua_base::caches;
 use janua_base::ids::{OrganizationId, TenantNumber};
 use janua_base::timestamp::Timestamp;
 use janua_base::url_source::UrlSource;
@@ -71,7 +72,7 @@ type Key = (TenantNumber, Option<OrganizationId>, String, UrlSource, bool);
 
 /// Cached documents of the issuers in use.
 pub struct DocumentCache {
-    cached: Cache<Key, Arc<Mutex<Slot>>>,
+    cached: Arc<Cache<Key, Arc<Mutex<Slot>>>>,
     clock: SharedClock,
 }
 
@@ -96,7 +97,10 @@ impl Slot {
 
 impl DocumentCache {
     pub fn new(clock: SharedClock) -> Self {
-        Self { cached: Cache::new(MAX_ISSUERS), clock }
+        Self {
+            cached: caches::counted("issuer_documents", Cache::new(MAX_ISSUERS), Cache::len),
+            clock,
+        }
     }
 
     /// Returns the documents of a provider, at most an hour old. Concurrent calls for one issuer

@@ -168,6 +168,7 @@ export default {
   'Attribute: {name}': 'Atributo: {name}',
   'Enter these values at the identity provider.': 'Escribe estos valores en el proveedor de identidad.',
   'Entity ID': 'ID de entidad',
+  'Events are kept for {days} days (auditRetentionDays). Use "Export" or a webhook to keep them longer.': 'Los eventos se conservan {days} días (auditRetentionDays). Usa "Exportar" o un webhook para conservarlos más tiempo.',
   'Every organization already has: {names}.': 'Todas las organizaciones ya tienen: {names}.',
   'Features': 'Funciones',
   'Features of organizations': 'Funciones de las organizaciones',

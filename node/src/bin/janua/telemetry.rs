@@ -48,6 +48,7 @@ const COUNTERS: &[(&str, &str)] = &[
         "janua_replica_reads_total",
         "Requests that a replica on this node answered instead of the leader",
     ),
+    ("janua_storage_compactions_total", "Rewrites of the state without its deleted data"),
     ("janua_storage_damage_total", "Damage that was found in the state"),
     (
         "janua_storage_poisoned_total",
@@ -74,8 +75,11 @@ const LABELLED: &[&str] = &[
 ];
 
 const GAUGES: &[(&str, &str)] = &[
+    ("janua_anonymous_memory_bytes", "Resident memory without mapped files"),
     ("janua_backup_age_seconds", "Time since the start of the last complete backup"),
     ("janua_build_info", "Version of the program"),
+    ("janua_cache_bytes", "Size of the entries of a cache that counts it"),
+    ("janua_cache_entries", "Entries of a cache or table in memory"),
     ("janua_cluster_nodes", "Nodes of the cluster"),
     ("janua_cluster_zones", "Zones that have a node"),
     ("janua_cluster_shards_with_zone_majority", "Shards with a majority of voters in one zone"),
@@ -93,6 +97,7 @@ const GAUGES: &[(&str, &str)] = &[
     ("janua_http_connections", "Connections of clients"),
     ("janua_http_requests_in_flight", "Requests that are being answered"),
     ("janua_peer_round_trip_seconds", "Round trip to another node; NaN while it is unreachable"),
+    ("janua_kept_bytes", "Size of the records in the replicas of this node"),
     ("janua_ready", "1 if the node is ready for requests"),
     ("janua_mail_failing", "1 while the mail server accepts no mail, else 0"),
     ("janua_replicas_behind", "Replicas on this node that have not caught up with a leader"),
@@ -102,6 +107,7 @@ const GAUGES: &[(&str, &str)] = &[
     ),
     ("janua_session_actors", "Running actors of sessions"),
     ("janua_shard_leader", "1 if the node leads the shard"),
+    ("janua_storage_compaction_failing", "1 while deleted data cannot be purged, else 0"),
     ("janua_tls_certificate_expiry_seconds", "End of the certificate's validity, in Unix time"),
     ("janua_webhook_backlog_age_seconds", "Age of the oldest event in the backlog of a webhook"),
     (
@@ -168,6 +174,7 @@ fn describe() {
     for (name, text) in GAUGES.iter().copied() {
         describe_gauge!(name, text);
     }
+    gauge!("janua_storage_compaction_failing").set(0.0);
     gauge!("janua_mail_failing").set(0.0);
     gauge!("janua_session_actors").set(0.0);
     for (name, text) in HISTOGRAMS {

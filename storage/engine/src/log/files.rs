@@ -161,6 +161,10 @@ impl FileSystem for LogFiles {
     }
 
     fn delete<P: AsRef<Path>>(&self, path: P) -> Result<()> {
+        // The copy of its needed content may be lost.
+        if let Some(failure) = self.failed_sync() {
+            return Err(std::io::Error::other(failure));
+        }
         self.disk.remove(path.as_ref())
     }
 

@@ -120,6 +120,7 @@ impl Log {
             files: files.clone(),
             fatal_state: fatal_state.clone(),
             progress: progress.clone(),
+            has_deletions: true.into(),
         };
         let (requests, thread) =
             writer.spawn().map_err(|error: io::Error| failed(error.to_string()))?;
@@ -179,6 +180,32 @@ impl Log {
         };
         // A full queue means that appends wait; files can be deleted after the next snapshot.
         drop(self.requests.try_send(Request::Free(Box::new(report))));
+    }
+
+    /// Starts a new file after all earlier requests, and returns the number of the previous one.
+    pub async fn rotate(&self) -> io::Result<u64> {
+        let (sender, done) = oneshot::channel();
+        self.send(Request::Rotate(sender)).await?;
+        done.await.map_err(|_| self.failure())
+    }
+
+    /// Deletes the files up to a number durably. Writes wait while entries that are not purged are copied.
+    pub async fn discard(&self, last_file: u64) -> io::Result<()> {
+        let (sender, done) = oneshot::channel();
+        self.send(Request::Discard(last_file, sender)).await?;
+        done.await.map_err(|_| self.failure())?;
+        let (disk, dir) = (self.disk.clone(), self.dir.clone());
+        crate::blocking::run(move || disk.sync_dir(&dir)).await?
+    }
+
+    /// Returns the number of entries of all shards. raft-engine keeps the place of each in memory.
+    pub fn entry_count(&self) -> u64 {
+        let count = |engine: &LogEngine| {
+            let of =
+                |region| (engine.last_index(region)? + 1).checked_sub(engine.first_index(region)?);
+            engine.raft_groups().into_iter().filter_map(of).sum()
+        };
+        self.read_engine(count).unwrap_or(0)
     }
 
     /// Stops the log thread after its pending requests, and closes the files. Returns `false` if

@@ -7,6 +7,7 @@
 //! Invariant: every batch is synced before the next one is written. So a crash can tear at most the
 //! last batch of the newest file. `tail` relies on it to distinguish a torn tail from damage.
 
+use std::cell::Cell;
 use std::io;
 use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -14,6 +15,7 @@ use std::sync::Arc;
 
 use openraft::storage::IOFlushed;
 use protobuf::well_known_types::BytesValue;
+use raft_engine::internals::LogQueue;
 use raft_engine::{Command, Engine, LogBatch};
 use tokio::sync::{mpsc, oneshot};
 
@@ -77,6 +79,10 @@ pub enum Request {
     /// Deletes the files that no shard needs, and passes on the regions that prevent further
     /// deletions.
     Free(Box<dyn FnOnce(Vec<u64>) + Send>),
+    /// Starts a new file, and returns the number of the previous one.
+    Rotate(oneshot::Sender<u64>),
+    /// Deletes the files up to a number. Their needed content is copied.
+    Discard(u64, oneshot::Sender<()>),
     /// Stores the log writes of the other nodes.
     StorePeerWrites,
     /// Stores the log writes of the other nodes, and stops the thread.
@@ -93,6 +99,8 @@ pub struct Writer {
     pub fatal_state: Arc<FatalState>,
     /// Progress, for other threads.
     pub progress: Arc<Progress>,
+    /// A value may have been deleted since the last call of `renew_copies`.
+    pub has_deletions: Cell<bool>,
 }
 
 impl Writer {
@@ -140,6 +148,9 @@ impl Writer {
             match request {
                 Request::Write { region, items, waiting: recipient } => {
                     waiting.push(recipient);
+                    if items.iter().any(|item| matches!(item, Item::Delete(_))) {
+                        self.has_deletions.set(true);
+                    }
                     if let Err(error) = fill(&mut batch, region, items) {
                         self.fatal_state.set(&format!("the log cannot be written: {error}"));
                     }
@@ -174,6 +185,8 @@ impl Writer {
         }
         match control {
             Some(Request::Free(report)) => self.free(report),
+            Some(Request::Rotate(done)) => self.rotate(done),
+            Some(Request::Discard(last, done)) => self.discard(last, done),
             Some(Request::Close) => return ControlFlow::Break(()),
             _ => {}
         }
@@ -185,12 +198,46 @@ impl Writer {
         crate::tests::simulation::blocks::forget();
         let mut held_up = Vec::new();
         let freed = self.guarded(|| {
+            if self.has_deletions.get() {
+                self.renew_copies();
+            }
             held_up = self.engine.purge_expired_files()?;
             Ok(())
         });
         if freed.is_ok() {
             report(held_up);
         }
+    }
+
+    fn rotate(&self, done: oneshot::Sender<u64>) {
+        let (_, last) = self.engine.file_span(LogQueue::Append);
+        let rotated = self.guarded(|| {
+            // The first step only starts a file.
+            self.engine.purge_manager().must_rewrite_append_queue(None, Some(1));
+            Ok(())
+        });
+        if rotated.is_ok() {
+            done.send(last).ok();
+        }
+    }
+
+    fn discard(&self, last: u64, done: oneshot::Sender<()>) {
+        let discarded = self.guarded(|| {
+            self.renew_copies();
+            self.engine.purge_manager().must_rewrite_append_queue(Some(last), None);
+            Ok(())
+        });
+        if discarded.is_ok() {
+            done.send(()).ok();
+        }
+    }
+
+    /// Replaces the files to which raft-engine has copied the needed content of deleted files.
+    ///
+    /// Invariant: this happens before the file with a deletion is removed. A start would find the copied value again.
+    fn renew_copies(&self) {
+        self.engine.purge_manager().must_rewrite_rewrite_queue();
+        self.has_deletions.set(false);
     }
 
     /// Runs an operation of the engine, unless an earlier one failed. An error, a panic or a failed

@@ -55,6 +55,8 @@ pub struct Space {
     /// The part of the reserve that does not depend on the data.
     min_reserve: u64,
     reserve: AtomicU64,
+    /// Size of the database that a compaction is writing, which takes its part of the reserve.
+    pub(crate) copied_bytes: AtomicU64,
     ballast: Mutex<Ballast>,
     level: watch::Sender<SpaceLevel>,
     /// Copy of `level != Sufficient`, for proposals.

@@ -20,6 +20,7 @@ pub async fn monitor(space: Arc<Space>, shards: Vec<Arc<Shard>>) {
         let written = shards.iter().filter(|shard| shard.core.snapshotting.is_locked());
         let written: u64 =
             written.map(|shard| shard.core.snapshots.unfinished_bytes(shard.id())).sum();
+        let written = written + space.copied_bytes.load(Ordering::Relaxed);
         let sizes = shards.iter().map(|shard| (record_bytes(shard), shard.core.snapshot_bytes()));
         let reserve = space.min_reserve.saturating_add(reserve_for(sizes).saturating_sub(written));
         space.reserve.store(reserve, Ordering::Relaxed);
@@ -38,15 +39,10 @@ fn record_bytes(shard: &Shard) -> u64 {
 
 /// Returns the reserve for shards with these sizes of their records and their last snapshots.
 ///
-/// Each snapshot grows to the size of its records, and the largest one exists twice while it is replaced. Half the size of
+/// Each snapshot grows to the size of its records, and a snapshot or a compaction writes a copy of them. Half the size of
 /// the records is for the log up to that snapshot, and for the writes that continue.
 fn reserve_for(shards: impl Iterator<Item = (u64, u64)>) -> u64 {
-    let (mut growth, mut largest) = (0, 0);
-    for (records, snapshot) in shards {
-        growth += records.saturating_sub(snapshot) + records / 2;
-        largest = records.max(largest);
-    }
-    growth + largest
+    shards.map(|(records, snapshot)| records.saturating_sub(snapshot) + records + records / 2).sum()
 }
 
 /// Requests an early snapshot of the shard with the longest log.
@@ -68,6 +64,6 @@ mod tests {
     #[test]
     fn the_reserve_includes_the_next_snapshots() {
         assert_eq!(reserve_for([(0, 0); 16].into_iter()), 0);
-        assert_eq!(reserve_for([(100, 70), (10, 40)].into_iter()), 30 + 100 + 55);
+        assert_eq!(reserve_for([(100, 70), (10, 40)].into_iter()), 30 + 110 + 55);
     }
 }

@@ -124,3 +124,23 @@ fn a_concurrent_scan_finds_no_older_value_during_a_sweep() {
         }
     });
 }
+
+#[test]
+fn a_rewrite_of_the_database_keeps_the_writes_between_its_steps() {
+    let (dir, store, tree) = filled(LARGE_CACHE);
+    let (mut dice, trees) = (Dice(1), [tree.clone()]);
+    let mut change = || {
+        let record = |_| (dice.roll(2 * RECORDS), dice.roll(9).checked_sub(2));
+        write(&tree, (0..200).map(record));
+        Ok(())
+    };
+    for _ in 0..4 {
+        store.rewrite(&trees, &mut change).expect("a rewrite");
+        tree.reopen().verify().expect("its records add up");
+    }
+    let _other = store.fresh(ShardId(1)).expect("a tree");
+    store.rewrite(&trees, &mut change).expect_err("a tree would be lost");
+    tree.reopen().verify().expect("its records add up");
+    let exists = |name| dir.path().join("state").join(name).exists();
+    assert_eq!(["db", "3", "4", "5"].map(exists), [false, false, true, false]);
+}

@@ -19,6 +19,7 @@ use super::files::{Disk, RealDisk};
 use super::*;
 
 mod cluster;
+mod compaction;
 mod conformance;
 mod damage;
 mod data_directory;

@@ -44,6 +44,11 @@ impl Block {
         &self.last_key
     }
 
+    /// Returns the value for the database.
+    pub fn into_stored(self) -> IVec {
+        self.stored
+    }
+
     /// Returns the stored size.
     pub fn bytes(&self) -> usize {
         self.stored.len()

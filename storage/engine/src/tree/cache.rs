@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use janua_base::caches;
 use janua_base::error::StorageError;
 use quick_cache::Weighter;
 use quick_cache::sync::{Cache, GuardResult};
@@ -40,7 +41,12 @@ impl RecordCache {
     /// Creates a cache that uses at most this many bytes. It allocates them as records are read.
     pub fn new(bytes: u64) -> Arc<Self> {
         let records = Cache::with_weighter((bytes / ESTIMATE) as usize, bytes, Size);
-        Arc::new(Self { records, trees: AtomicU32::new(0) })
+        let cache = Arc::new(Self { records, trees: AtomicU32::new(0) });
+        caches::register("records", &cache, |Self { records, .. }| caches::Size {
+            entries: records.len(),
+            bytes: Some(records.weight() as usize),
+        });
+        cache
     }
 }
 

@@ -115,6 +115,11 @@ impl State {
     }
 }
 
+/// Runs a burst on this thread, after a number of written blocks.
+pub fn clean(db: &sled::Db, blocks: u64) -> Result<(), StorageError> {
+    guarded(|| write_tiny_page(db, blocks * WRITES_PER_BLOCK, &AtomicBool::default()))
+}
+
 /// Returns an error of the disk. A damaged page is reported by its own tree, at the next read.
 fn join(burst: JoinHandle<Result<(), StorageError>>) -> Result<(), StorageError> {
     match burst.join() {

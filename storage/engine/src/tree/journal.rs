@@ -11,6 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Bound, Range};
 
+use janua_base::caches::Size;
 use janua_base::error::StorageError;
 use sled::{Batch, IVec};
 
@@ -38,6 +39,11 @@ pub struct Deferred {
 }
 
 impl Deferred {
+    /// Returns the number and the size of the records.
+    pub fn size(&self) -> Size {
+        Size { entries: self.records.len(), bytes: Some(self.bytes) }
+    }
+
     /// Applies entries of the journal.
     pub fn extend(&mut self, changes: &[Entry]) {
         changes.iter().for_each(|change| self.apply(change.clone()));
@@ -152,7 +158,7 @@ impl Journal {
             }
         }
         let removed = REMOVED_BLOCKS + self.blocks.end - first;
-        let kept = self.first_needed.min(self.blocks.start + removed);
+        let kept = self.first_needed.clamp(self.blocks.start, self.blocks.start + removed);
         (self.blocks.start..kept).for_each(|number| batch.remove(key_of(number)));
         self.blocks.start = kept;
     }

@@ -17,6 +17,7 @@ mod entry;
 mod journal;
 mod kinds;
 mod meta;
+mod mirror;
 mod online_verification;
 mod pending;
 pub mod store;
@@ -40,6 +41,7 @@ use self::digest::Digest;
 use self::journal::{Deferred, Destinations, JOURNAL, Journal};
 pub use self::meta::Meta;
 use self::meta::{META, read_meta, record_bytes, write_meta};
+use self::mirror::Mirror;
 use self::online_verification::OnlineVerification;
 use self::pending::Pending;
 use self::store::guarded;
@@ -64,6 +66,8 @@ struct Progress {
     ahead: bool,
     blocks: ChangedBlocks,
     journal: Journal,
+    /// Copy in the next database, which receives each batch too.
+    mirror: Option<Mirror>,
     walk: Option<Walk>,
     verification: Option<OnlineVerification>,
 }
@@ -71,7 +75,7 @@ struct Progress {
 /// One generation of a shard's tree.
 pub struct Tree {
     shard: ShardId,
-    records: sled::Tree,
+    records: RwLock<sled::Tree>,
     cache: TreeCache,
     /// Kinds of records that exist or are absent.
     kinds: TreeCache,
@@ -112,7 +116,7 @@ impl Tree {
         let progress = Mutex::new(Progress { meta, journal, ..Progress::default() });
         Ok(Self {
             shard,
-            records,
+            records: RwLock::new(records),
             cache,
             kinds,
             cleaner,
@@ -129,7 +133,7 @@ impl Tree {
 
     /// Returns the name of the sled tree.
     pub fn name(&self) -> IVec {
-        self.records.name()
+        self.records.read().name()
     }
 
     /// Returns the metadata of the tree.
@@ -273,7 +277,8 @@ impl Tree {
         let (mut batch, blocks) = self.merge(&direct, std::mem::take(&mut progress.blocks))?;
         journal.append(&changes, &mut batch);
         batch.insert(META, write_meta(&progress.meta, journal.blocks.clone())?);
-        self.guard(|| self.records.apply_batch(batch))?;
+        progress.mirror.take_if(|mirror| mirror.apply(&batch).is_err());
+        self.guard(|| self.records.read().apply_batch(batch))?;
         progress.journal = journal;
         // Readers look in `pending` first, then in the cache, and then in sled and `deferred`.
         self.deferred.write().extend(&changes);
@@ -309,13 +314,13 @@ impl Tree {
             self.bytes.fetch_add(bytes, Ordering::Relaxed);
             // A batch would block the readers of all shards.
             for (key, stored) in block::pack(&records) {
-                self.guard(|| self.records.insert(key, stored))?;
+                self.guard(|| self.records.read().insert(key, stored))?;
             }
         }
         let (last_applied, membership) = (meta.last_log_id, meta.last_membership.clone());
         let meta = Meta { last_applied, membership, digest, bytes: self.bytes() };
         let stored = write_meta(&meta, 0..0)?;
-        self.guard(|| self.records.insert(META, stored))?;
+        self.guard(|| self.records.read().insert(META, stored))?;
         self.next_index.store(meta.next_index(), Ordering::Release);
         self.progress.lock().meta = meta;
         Ok(())
@@ -324,7 +329,7 @@ impl Tree {
     /// Opens the tree as sled has it.
     #[cfg(test)]
     pub fn reopen(&self) -> Self {
-        let (records, cleaner) = (self.records.clone(), self.cleaner.clone());
+        let (records, cleaner) = (self.records.read().clone(), self.cleaner.clone());
         Self::open(
             self.shard,
             records,
@@ -339,14 +344,17 @@ impl Tree {
     #[cfg(test)]
     pub fn stored_blocks(&self) -> (Vec<IVec>, Vec<IVec>) {
         let values = |range: sled::Iter| range.values().flatten().collect();
-        (values(self.records.range(&[0, 0][..]..JOURNAL)), values(self.records.range(JOURNAL..)))
+        (
+            values(self.records.read().range(&[0, 0][..]..JOURNAL)),
+            values(self.records.read().range(JOURNAL..)),
+        )
     }
 
     /// Stores a value with a wrong checksum.
     #[cfg(test)]
     pub fn corrupt(&self, key: &[u8]) {
         self.flush().expect("sled takes it");
-        self.records.insert(key, b"not what was written").expect("sled takes it");
+        self.records.read().insert(key, b"not what was written").expect("sled takes it");
         self.cache.update(key, None);
     }
 

@@ -2,13 +2,16 @@
 //! a generation, so that a new tree can replace a damaged one. A database that does not open is
 //! replaced by a new directory.
 
+mod rewrite;
+
 use std::fs::{self, File};
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 
+use janua_base::caches;
 use janua_base::error::StorageError;
 use janua_base::ids::ShardId;
 use parking_lot::Mutex;
@@ -39,6 +42,11 @@ pub struct Store {
     cleaner: Arc<Cleaner>,
     journal_bytes: usize,
     db: Mutex<Option<sled::Db>>,
+    /// Open trees. The lock keeps a rewrite from replacing the database.
+    trees: Mutex<Vec<Weak<Tree>>>,
+    /// Number of the newest database, locked during a rewrite. None is used twice.
+    rewriting: Mutex<u64>,
+    is_rewrite_cancelled: AtomicBool,
     /// Next generation. None is used twice, not even across databases, since a replaced tree is
     /// dropped by name.
     next_generation: AtomicU64,
@@ -49,7 +57,8 @@ impl Store {
     pub fn open(dir: &Path, cache_bytes: u64, shards: u16) -> io::Result<Self> {
         sweep(dir);
         private_dir(dir)?;
-        let db = match open_guarded(dir) {
+        let valid = rewrite::keep_oldest(dir)?;
+        let db = match open_guarded(&valid) {
             Ok(db) => db,
             Err(error) => {
                 tracing::error!(%error, "state does not open, it will be rebuilt");
@@ -70,6 +79,9 @@ impl Store {
             cleaner,
             journal_bytes,
             db,
+            trees: Mutex::default(),
+            rewriting: Mutex::new(rewrite::number_of(&valid).unwrap_or_default()),
+            is_rewrite_cancelled: AtomicBool::default(),
             next_generation: AtomicU64::new(0),
         })
     }
@@ -127,6 +139,7 @@ impl Store {
 
     /// Replaces the database by a new one. Trees of the old one become unusable.
     pub fn replace(&self) -> Result<(), StorageError> {
+        let _no_rewrite = self.cancel_rewrite();
         let mut db = self.db.lock();
         drop(self.cleaner.stop());
         drop_guarded(db.take());
@@ -138,6 +151,7 @@ impl Store {
     /// Writes everything to disk and closes the database. After `Ok` the data is on stable storage;
     /// sled's own flush does not guarantee that.
     pub fn close(&self) -> io::Result<()> {
+        let _no_rewrite = self.cancel_rewrite();
         let Some(db) = self.db.lock().take() else { return Ok(()) };
         let flushed = self.cleaner.stop().and_then(|()| guarded(|| db.flush()));
         drop_guarded(Some(db));
@@ -157,9 +171,15 @@ impl Store {
     }
 
     fn open_tree(&self, shard: ShardId, generation: u64) -> Result<Arc<Tree>, StorageError> {
+        let mut trees = self.trees.lock();
         let records = self.with(|db| db.open_tree(name(shard, generation)))?;
-        Tree::open(shard, records, &self.cache, self.cleaner.clone(), self.journal_bytes)
-            .map(|tree| Arc::new(Tree { space: self.space.clone(), ..tree }))
+        let cleaner = self.cleaner.clone();
+        let tree = Tree::open(shard, records, &self.cache, cleaner, self.journal_bytes)?;
+        let tree = Arc::new(Tree { space: self.space.clone(), ..tree });
+        caches::register("journal", &tree, |tree| tree.deferred.read().size());
+        trees.retain(|tree| tree.strong_count() > 0);
+        trees.push(Arc::downgrade(&tree));
+        Ok(tree)
     }
 
     fn drop_all(&self, shard: ShardId, generations: &[u64]) {

@@ -41,7 +41,8 @@ impl Tree {
         take: impl Fn(&mut sled::Iter) -> Option<sled::Result<(IVec, IVec)>>,
     ) -> Result<Option<Block>, StorageError> {
         let deferred = self.deferred.read();
-        let found = self.guard(|| take(&mut self.records.range::<&[u8], _>(range)).transpose())?;
+        let found =
+            self.guard(|| take(&mut self.records.read().range::<&[u8], _>(range)).transpose())?;
         let Some((key, stored)) = found else { return Ok(None) };
         // A scan would not terminate.
         if !RangeBounds::<[u8]>::contains(&range, &*key) {
@@ -56,7 +57,7 @@ impl Tree {
     pub(super) fn fetch(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         let Some(block) = self.first_block(Bound::Included(key))? else { return Ok(None) };
         for _ in 0..FURTHER_ACCESSES {
-            self.guard(|| self.records.get(block.last_key()))?;
+            self.guard(|| self.records.read().get(block.last_key()))?;
         }
         Ok(block.get(key).map(<[u8]>::to_vec))
     }

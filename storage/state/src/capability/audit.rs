@@ -27,8 +27,8 @@ pub use export::{ExportProblem, ExportVerifier, hash_text, to_line};
 pub use head::{AuditKey, HeadLine, SignedHead};
 pub use payload::{API_VERSION, to_json, to_payload};
 pub use query::{EventBatch, EventFilter};
-pub use retention::Checkpoint;
 pub(crate) use retention::configure as configure_retention;
+pub use retention::{Checkpoint, DEFAULT_RETENTION_DAYS};
 pub use snapshot::Snapshot;
 pub use tree::Proof;
 

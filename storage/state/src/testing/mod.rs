@@ -322,7 +322,7 @@ impl World {
 
     /// Removes what has expired by now, in one command. Returns the number of removed records.
     pub fn remove_expired(&mut self) -> usize {
-        let due = expiry::due_entries(&self.records, self.now, usize::MAX, |_| false);
+        let due = expiry::due_entries(&self.records, self.now, usize::MAX, |_, _| false);
         let entries = due.expect("no fault");
         let removed = self.propose_for(TenantNumber::CLUSTER, RemoveExpired { entries });
         removed.expect("a reply").into_iter().filter(|removed| *removed).count()

@@ -63,6 +63,7 @@ export function AuditLog({ tenant, id: tab, params }) {
     download: `audit-${tenant.slug}-${today()}.ndjson`,
     success: t('Audit log exported.'),
   });
+  const days = tab === 'console' ? 0 : tenant.settings.auditRetentionDays;
   const toggleLive = () => setFilters({ live: params.live ? '' : '1' });
   const actions = html`
     <button class="plain live" aria-pressed=${Boolean(params.live)} onClick=${toggleLive}>
@@ -71,6 +72,7 @@ export function AuditLog({ tenant, id: tab, params }) {
     ${tab !== 'console' && [actionButton(verifyChain), actionButton(exportLog)]}`;
   return html`
     <${Page} title=${t('Audit log')} lead=${t('Every login and every change, in a chain that reveals tampering.')} actions=${actions}>
+      ${days > 0 && html`<${Notice} tone="neutral">${t('Events are kept for {days} days (auditRetentionDays). Use "Export" or a webhook to keep them longer.', { days })}<//>`}
       ${
         allows('operator')
           ? tabs(TABS, { selected: tab, href: (tab) => link(`audit/${tab}`), props: { params } })

@@ -307,3 +307,15 @@ async fn nothing_is_proposed_under_a_time_that_the_node_has_not_reached() {
     assert!(refused.expect_err("a refusal").is_not_leader());
     write(&first.shards, 0..3).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stopped_replica_prevents_no_compaction() {
+    let [first, second, third] = three().await;
+    third.shards.close().await;
+    write(&first.shards, 0..20).await;
+    for node in [&first, &second] {
+        node.shards.compact().await.expect("a compaction");
+    }
+    write(&first.shards, 20..30).await;
+    until("the follower has all entries", || followed(&second).len() == 30).await;
+}

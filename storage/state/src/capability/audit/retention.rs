@@ -4,16 +4,20 @@
 use std::time::Duration;
 
 use janua_base::error::StorageError;
+use janua_base::ids::TenantNumber;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::index;
-use super::tree::BLOCK;
+use super::tree::{self, BLOCK};
 use crate::command::ApplyError;
 use crate::event::Event;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 use crate::view::View;
+
+/// Default of the setting `auditRetentionDays`.
+pub const DEFAULT_RETENTION_DAYS: u32 = 90;
 
 const HOUR: Duration = Duration::from_secs(3600);
 const DAY: Duration = Duration::from_secs(24 * 3600);
@@ -74,7 +78,7 @@ impl Record for Retention {
         Some(self.next)
     }
 
-    fn remove(mut self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
+    fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let mut checkpoint = context.view().audit_checkpoint()?;
         for event in context.view().events_after(checkpoint.sequence, REMOVED_AT_ONCE)? {
             if self.end_of(&event) > context.now {
@@ -82,24 +86,32 @@ impl Record for Retention {
             }
             index::remove(context, &event)?;
             context.delete::<Event>(event.sequence);
+            tree::remove_nodes(context, event.sequence);
             checkpoint.advance(&event);
         }
         context.put::<Checkpoint>((), &checkpoint)?;
-        let oldest = context.view().events_after(checkpoint.sequence, 1)?;
-        let end = oldest.first().map_or(context.now.after(DAY), |event| self.end_of(event));
-        // Events that end within an hour are removed together.
-        self.next = if end <= context.now { context.now } else { end.max(context.now.after(HOUR)) };
-        Ok(context.put::<Self>((), &self)?)
+        Ok(Self::schedule(context, self.days)?)
     }
 }
 
 impl Retention {
+    /// Stores the time of the next removal.
+    fn schedule(context: &mut ApplyContext<'_, '_>, days: u32) -> Result<(), StorageError> {
+        let oldest = context.view().events_after(context.view().audit_checkpoint()?.sequence, 1)?;
+        let end = oldest.first().map_or(context.now, |event| event.time).after(DAY * days);
+        // Events that end within an hour are removed together.
+        let next = if end <= context.now { context.now } else { end.max(context.now.after(HOUR)) };
+        context.put::<Self>((), &Self { days, next })
+    }
+
     fn end_of(&self, event: &Event) -> Timestamp {
         event.time.after(DAY * self.days)
     }
 }
 
-/// Applies the setting `auditRetentionDays` of a tenant. Without it, events remain for ever.
+/// Applies the setting `auditRetentionDays` of a tenant. With 0, events remain for ever.
+///
+/// Decision: the log of the console keeps its events. It has neither this setting nor an export.
 pub(crate) fn configure(
     context: &mut ApplyContext<'_, '_>,
     settings: &str,
@@ -111,11 +123,12 @@ pub(crate) fn configure(
     }
     let setting: Setting = serde_json::from_str(settings).unwrap_or_default();
     let current = context.get::<Retention>(())?;
-    match setting.audit_retention_days.unwrap_or_default() {
+    let default = if context.tenant == TenantNumber::CLUSTER { 0 } else { DEFAULT_RETENTION_DAYS };
+    match setting.audit_retention_days.unwrap_or(default) {
         0 if current.is_some() => context.delete::<Retention>(()),
         0 => {}
         days if current.is_some_and(|current| current.days == days) => {}
-        days => context.put::<Retention>((), &Retention { days, next: context.now })?,
+        days => Retention::schedule(context, days)?,
     }
     Ok(())
 }

@@ -50,6 +50,16 @@ pub(super) fn add_nodes(
     Ok(())
 }
 
+/// Removes both halves of each subtree that ends with a removed event. Later proofs need only its root.
+pub(super) fn remove_nodes(context: &mut ApplyContext<'_, '_>, sequence: u64) {
+    let mut half = BLOCK;
+    while sequence.is_multiple_of(2 * half) {
+        context.delete::<MerkleNode>((half, sequence / half - 2));
+        context.delete::<MerkleNode>((half, sequence / half - 1));
+        half *= 2;
+    }
+}
+
 impl View<'_> {
     /// Root of the tree over the first events.
     pub fn audit_root(&self, size: u64) -> Result<[u8; 32], StorageError> {
@@ -59,7 +69,7 @@ impl View<'_> {
     /// Proves that an event is in the tree of the first `size` events. `None` if its hash is no longer kept,
     /// or if it is not in that tree.
     pub fn inclusion_proof(&self, sequence: u64, size: u64) -> Result<Option<Proof>, StorageError> {
-        if !self.has_tree(sequence, size)? {
+        if sequence <= self.leaves_without_hash()? || !self.has_tree(sequence, size)? {
             return Ok(None);
         }
         self.proof(size, indices_for_inclusion_proof(size, sequence - 1)).map(Some)
@@ -76,9 +86,13 @@ impl View<'_> {
 
     /// True if both trees can be computed from the stored subtrees and events.
     fn has_tree(&self, smaller: u64, larger: u64) -> Result<bool, StorageError> {
-        let removed = self.audit_checkpoint()?.sequence;
-        let first = (removed - removed % BLOCK).max(1);
+        let first = self.leaves_without_hash()?.max(1);
         Ok(first <= smaller && smaller <= larger && larger <= self.audit_head()?.sequence)
+    }
+
+    /// The number of removed events of which only the roots of subtrees remain.
+    fn leaves_without_hash(&self) -> Result<u64, StorageError> {
+        Ok(self.audit_checkpoint()?.sequence / BLOCK * BLOCK)
     }
 
     fn proof(&self, size: u64, nodes: Vec<u64>) -> Result<Proof, StorageError> {

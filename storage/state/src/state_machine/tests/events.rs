@@ -191,6 +191,13 @@ fn events_are_removed_after_their_retention_and_the_rest_verifies() {
     for sequence in [checkpoint, checkpoint + 1, before.sequence] {
         assert!(view.inclusion_proof(sequence, before.sequence).expect("a read").is_some());
     }
+    for sequence in 1..=before.sequence {
+        view.inclusion_proof(sequence, before.sequence).expect("a proof, or none");
+        let proof = view.consistency_proof(sequence, before.sequence).expect("a proof, or none");
+        assert!(proof.is_some() || sequence < checkpoint);
+    }
+    let merkle_nodes = world.count_under(&crate::record::kind_range(TENANT, 85));
+    assert_eq!(merkle_nodes, 3, "the roots of 128, 64 and 32 events");
     world.pass(40 * DAY);
     for _ in 0..3 {
         world.remove_expired();

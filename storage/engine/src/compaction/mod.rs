@@ -1,0 +1,117 @@
+//! Compaction of the data directory. Afterwards no file contains data that was deleted or replaced before it.
+//! It takes a snapshot of each changed shard, purges the log, and replaces the files of log and database.
+//!
+//! Decision: every change counts as a deletion. No command can then lack a mark, and the cost is one compaction in
+//! each period. Each node compacts by itself, also without a quorum.
+
+mod schedule;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use janua_base::error::StorageError;
+use openraft::async_runtime::watch::WatchReceiver;
+use tokio::sync::Mutex;
+use tokio::time::sleep;
+
+pub use self::schedule::Schedule;
+use crate::files::Disk;
+use crate::log::Log;
+use crate::tree::store::Store;
+use crate::{Shard, Shards, blocking};
+
+/// Interval at which the requests for a snapshot and a purge are repeated. openraft drops some of them.
+const POLL: Duration = Duration::from_millis(50);
+/// Number of these requests, while no snapshot is being written, after which a compaction fails.
+const MAX_POLLS: u32 = 600;
+/// Time in which followers can still fetch the entries that will be purged, instead of a snapshot.
+const GRACE: Duration = Duration::from_millis(500);
+/// Free space in bytes for the buffers of a copy.
+const MIN_FREE_BYTES: u64 = 2 * 1024 * 1024;
+
+/// Parts of a node that a compaction replaces.
+pub struct Compactor {
+    pub shards: Vec<Arc<Shard>>,
+    pub log: Arc<Log>,
+    pub store: Arc<Store>,
+    pub disk: Arc<dyn Disk>,
+    /// Data directory.
+    pub dir: PathBuf,
+    /// Lock that allows one purge of the log at a time.
+    pub purging: Mutex<()>,
+}
+
+impl Shards {
+    /// Frees all space that the records do not need: first that of the log, then that of the database. A step fails
+    /// if the disk has no room for its copy.
+    pub async fn compact(&self) -> Result<(), StorageError> {
+        self.compactor.compact().await
+    }
+
+    /// Returns the size of the records in all replicas of this node.
+    pub fn kept_bytes(&self) -> u64 {
+        self.compactor.kept_bytes()
+    }
+}
+
+impl Compactor {
+    /// Purges the log, and rewrites the database.
+    pub async fn compact(self: &Arc<Self>) -> Result<(), StorageError> {
+        self.purge_log().await?;
+        self.rewrite_state().await
+    }
+
+    /// Replaces all applied entries by snapshots, and deletes their files.
+    pub async fn purge_log(&self) -> Result<(), StorageError> {
+        let _one_at_a_time = self.purging.lock().await;
+        let ends = self.shards.iter().map(|shard| Ok(shard.core.tree()?.next_index()));
+        let ends = ends.collect::<Result<Vec<_>, StorageError>>()?;
+        let last_file = self.log.rotate().await?;
+        sleep(GRACE).await;
+        let mut result = Ok(());
+        for (shard, end) in self.shards.iter().zip(ends).filter(|(_, end)| *end > 0) {
+            result = result.and(self.purge_shard(shard, end - 1).await);
+        }
+        result?;
+        Ok(self.log.discard(last_file).await?)
+    }
+
+    async fn purge_shard(&self, shard: &Shard, last: u64) -> Result<(), StorageError> {
+        let (core, mut polls) = (&shard.core, 0);
+        let failed = || StorageError::Io(format!("the log of shard {} was not purged", shard.id()));
+        while core.log.purged().is_none_or(|purged| purged.index() < last) {
+            let running = shard.running().filter(|_| polls < MAX_POLLS).ok_or_else(failed)?;
+            let covered = running.metrics.borrow_watched().snapshot;
+            if covered.is_some_and(|covered| covered.index() >= last) {
+                running.raft.trigger().purge_log(last).await.map_err(|_| failed())?;
+                polls += 1;
+            } else if !core.snapshotting.is_locked() {
+                self.require_room(core.tree()?.bytes())?;
+                shard.snapshot();
+                polls += 1;
+            }
+            sleep(POLL).await;
+        }
+        Ok(())
+    }
+
+    async fn rewrite_state(self: &Arc<Self>) -> Result<(), StorageError> {
+        self.require_room(self.kept_bytes())?;
+        let trees = self.shards.iter().map(|shard| shard.core.tree());
+        let (trees, own) = (trees.collect::<Result<Vec<_>, _>>()?, self.clone());
+        blocking::run(move || own.store.rewrite(&trees, || own.require_room(0))).await??;
+        metrics::counter!("janua_storage_compactions_total").increment(1);
+        Ok(())
+    }
+
+    fn kept_bytes(&self) -> u64 {
+        let trees = self.shards.iter().filter_map(|shard| shard.core.tree().ok());
+        trees.map(|tree| tree.bytes()).sum()
+    }
+
+    /// Fails if the disk has no room for a copy of records of this size.
+    fn require_room(&self, bytes: u64) -> Result<(), StorageError> {
+        Ok(self.store.space().require_room(bytes + bytes / 4 + MIN_FREE_BYTES)?)
+    }
+}

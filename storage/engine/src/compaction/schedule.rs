@@ -1,0 +1,165 @@
+//! Schedule of compactions: before the oldest change reaches a maximum age, and when the database is mostly unused.
+//!
+//! Invariant: a change has the time of its proposal, or an earlier one. So neither a restart nor a late replication
+//! extends its time on disk.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use janua_base::codec;
+use janua_base::error::StorageError;
+use janua_base::node_clock::NodeClock;
+use janua_base::records::Records;
+use janua_base::timestamp::Timestamp;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+
+use super::Compactor;
+use crate::blocking;
+use crate::files::{read_all, write_durably};
+use crate::payload::payload_of;
+use crate::raft::machine::Core;
+
+/// Name of the file with the marks of all shards.
+const FILE: &str = "compaction";
+/// Interval between two checks.
+const INTERVAL: Duration = Duration::from_secs(2);
+/// Pause after a failure.
+const RETRY: Duration = Duration::from_secs(30);
+/// Size of the database, in percent of its records, above which it is rewritten.
+const MAX_PERCENT: u64 = 225;
+/// Number of unused bytes that are not worth a rewrite.
+const MIN_UNUSED_BYTES: u64 = 16 * 1024 * 1024;
+/// Ratio of the pause before a rewrite for space to the duration of the previous one.
+const PAUSE_RATIO: u32 = 5;
+
+/// Position of a shard at the last compaction, and its oldest change since.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+struct Mark {
+    /// Index of the first entry that may have changed records since.
+    next_index: u64,
+    /// Time of the shard. No later entry has an earlier one.
+    time: Timestamp,
+    /// Earliest expiry of a record. Its removal has this time, also if no leader was running then.
+    expiry: Option<Timestamp>,
+    changed: Option<Timestamp>,
+}
+
+impl Mark {
+    fn of(core: &Core, now: Timestamp) -> Result<Self, StorageError> {
+        let tree = core.tree()?;
+        // The position is read last, so that the times are not later than it.
+        let time = core.logic.timeline(&|key| tree.get(key))?.now();
+        let expiry = core.logic.next_expiry(&*tree)?;
+        let time = if time == Timestamp::default() { now } else { time };
+        Ok(Self { next_index: tree.next_index(), time, expiry, changed: None })
+    }
+
+    /// Searches the first change.
+    fn update(&mut self, core: &Core, now: Timestamp) -> Result<(), StorageError> {
+        let end = core.tree()?.next_index();
+        while self.changed.is_none() && self.next_index != end {
+            match core.log.entries(self.next_index, end.min(self.next_index + 1))?.first() {
+                Some(entry) => self.changed = payload_of(entry).map(|payload| payload.proposed),
+                // A snapshot has replaced the entry, or the replica was removed.
+                None => self.changed = Some(self.time),
+            }
+            self.next_index += 1;
+        }
+        // The operator may have set the time back.
+        self.changed = self.changed.min(Some(now));
+        Ok(())
+    }
+
+    /// Checks whether a change is old, or all records with an old expiry have been removed.
+    fn is_due(
+        &self,
+        core: &Core,
+        is_old: impl Fn(Timestamp) -> bool,
+    ) -> Result<bool, StorageError> {
+        let Some(changed) = self.changed else { return Ok(false) };
+        Ok(is_old(changed)
+            || self.expiry.is_some_and(&is_old)
+                && !core.logic.next_expiry(&*core.tree()?)?.is_some_and(&is_old))
+    }
+}
+
+/// Schedule of a node.
+pub struct Schedule {
+    compactor: Arc<Compactor>,
+    /// Age of a change at which a compaction starts.
+    max_age: Duration,
+    marks: Vec<Mark>,
+    /// Size of the database and of its records after the last rewrite for space.
+    rewritten: (u64, u64),
+    next_rewrite: Instant,
+}
+
+impl Schedule {
+    /// Reads the marks. If they are damaged, a compaction is due.
+    pub fn open(compactor: Arc<Compactor>, purge_within: Duration, now: Timestamp) -> Self {
+        let count = compactor.shards.len();
+        let mut marks = match read_all(&*compactor.disk, &compactor.dir.join(FILE)) {
+            Ok(None) => vec![Mark { time: now, ..Mark::default() }; count],
+            Ok(Some(bytes)) => codec::decode(&bytes).unwrap_or_default(),
+            Err(_) => Vec::new(),
+        };
+        marks.resize(count, Mark { changed: Some(Timestamp::default()), ..Mark::default() });
+        // The rest is the time for the compaction and its repetitions.
+        let max_age = purge_within / 7 * 6;
+        Self { compactor, max_age, marks, rewritten: (0, 0), next_rewrite: Instant::now() }
+    }
+
+    /// Runs until it is aborted.
+    pub async fn run(mut self, clock: Arc<NodeClock>) {
+        loop {
+            sleep(INTERVAL).await;
+            let checked = self.check(clock.now()).await;
+            metrics::gauge!("janua_storage_compaction_failing").set(u8::from(checked.is_err()));
+            if let Err(error) = checked {
+                tracing::warn!(%error, "a compaction has failed: deleted data is still on disk");
+                sleep(RETRY).await;
+            }
+        }
+    }
+
+    /// Performs the work that is due.
+    pub async fn check(&mut self, now: Timestamp) -> Result<(), StorageError> {
+        let compactor = self.compactor.clone();
+        let (mut marks, mut is_due) = (self.marks.clone(), false);
+        for (mark, shard) in marks.iter_mut().zip(&compactor.shards) {
+            mark.update(&shard.core, now)?;
+            is_due |= mark.is_due(&shard.core, |time| now.since(time) >= self.max_age)?;
+        }
+        self.save(marks).await?;
+        if is_due {
+            let marks = compactor.shards.iter().map(|shard| Mark::of(&shard.core, now));
+            let marks = marks.collect::<Result<_, _>>()?;
+            compactor.compact().await?;
+            self.save(marks).await?;
+            tracing::info!("deleted data was purged from the data directory");
+        } else if self.is_mostly_unused() {
+            let start = Instant::now();
+            compactor.rewrite_state().await?;
+            self.rewritten = (compactor.store.bytes(), compactor.kept_bytes());
+            self.next_rewrite = Instant::now() + start.elapsed() * PAUSE_RATIO;
+        }
+        Ok(())
+    }
+
+    fn is_mostly_unused(&self) -> bool {
+        let (bytes, kept) = (self.compactor.store.bytes(), self.compactor.kept_bytes());
+        bytes > (kept * MAX_PERCENT / 100).max(kept + MIN_UNUSED_BYTES)
+            && (bytes, kept) != self.rewritten
+            && Instant::now() >= self.next_rewrite
+    }
+
+    async fn save(&mut self, marks: Vec<Mark>) -> Result<(), StorageError> {
+        if marks != self.marks {
+            let (own, bytes) = (self.compactor.clone(), codec::encode(&marks)?);
+            blocking::run(move || write_durably(&*own.disk, &own.dir.join(FILE), &bytes)).await??;
+            self.marks = marks;
+        }
+        Ok(())
+    }
+}

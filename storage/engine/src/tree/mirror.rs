@@ -1,0 +1,81 @@
+//! Move of a tree to another database, while it is read and written. The copy receives the blocks in key order, and
+//! every batch since its start.
+//!
+//! Invariant: the copy contains no value that was replaced or removed before its start. Its blocks have the values of
+//! the journal, so it needs no earlier part of the journal.
+
+use std::ops::Bound;
+
+use janua_base::error::StorageError;
+use sled::{Batch, IVec};
+
+use super::store::guarded;
+use super::{META, Tree};
+
+/// Number of blocks copied under one lock, small enough not to delay writes.
+const CHUNK: u64 = 32;
+
+/// Copy of a tree.
+pub struct Mirror {
+    records: sled::Tree,
+    /// Key of the last copied block.
+    cursor: IVec,
+    /// Number of the first block of the journal that the copy has received.
+    journal_start: u64,
+}
+
+impl Mirror {
+    /// Writes a batch of the tree.
+    pub fn apply(&self, batch: &Batch) -> Result<(), StorageError> {
+        guarded(|| self.records.apply_batch(batch.clone()))
+    }
+}
+
+impl Tree {
+    /// Starts a copy in an empty sled tree.
+    pub(super) fn start_mirror(&self, records: sled::Tree) -> Result<(), StorageError> {
+        let mut progress = self.progress.lock();
+        self.check_usable()?;
+        self.write_down(&mut progress)?;
+        let journal_start = progress.journal.blocks.end;
+        progress.mirror = Some(Mirror { records, cursor: META.into(), journal_start });
+        Ok(())
+    }
+
+    /// Copies the next blocks. Returns their number, or `None` once the copy is complete.
+    pub(super) fn extend_mirror(&self) -> Result<Option<u64>, StorageError> {
+        let mut progress = self.progress.lock();
+        self.check_usable()?;
+        let failed = || StorageError::Io("the copy of a tree cannot be written".into());
+        let mirror = progress.mirror.as_mut().ok_or_else(failed)?;
+        for _ in 0..CHUNK {
+            let Some(block) = self.first_block(Bound::Excluded(&mirror.cursor))? else {
+                return Ok(None);
+            };
+            mirror.cursor = block.last_key().clone();
+            guarded(|| mirror.records.insert(&mirror.cursor, block.into_stored()))?;
+        }
+        Ok(Some(CHUNK))
+    }
+
+    /// Checks whether a copy exists and has received all batches.
+    pub(super) fn has_mirror(&self) -> bool {
+        self.progress.lock().mirror.is_some()
+    }
+
+    /// Gives up the copy, if there is one.
+    pub(super) fn drop_mirror(&self) {
+        self.progress.lock().mirror = None;
+    }
+
+    /// Continues with the complete copy. A tree whose copy has just failed is rebuilt.
+    pub(super) fn adopt_mirror(&self) -> Result<(), StorageError> {
+        let mut progress = self.progress.lock();
+        self.check_usable()?;
+        let mirror = progress.mirror.take().ok_or_else(|| self.report_damage("its copy failed"))?;
+        *self.records.write() = mirror.records;
+        progress.journal.blocks.start = progress.journal.blocks.start.max(mirror.journal_start);
+        progress.ahead = true;
+        self.write_down(&mut progress)
+    }
+}

@@ -1,0 +1,36 @@
+//! Erased data leaves the data directory and new backups.
+
+use std::process::Command;
+use std::time::Duration;
+
+use janua_tests::command::Backup;
+use janua_tests::{Node, wait};
+use serde_json::json;
+
+fn is_on_disk(node: &Node, text: &str) -> bool {
+    let status = Command::new("grep").args(["-rqsF", text]).arg(node.data_dir()).status();
+    status.unwrap().code() != Some(1)
+}
+
+#[tokio::test]
+async fn after_a_week_no_file_and_no_new_backup_has_a_deleted_account() {
+    let node = Node::prepare().with_fault_injection().start().await;
+    let (alice, bob) = (node.register("alice").await, node.register("bob").await);
+    let before = alice.log_in().await.list().await[0]["createdAt"].as_str().unwrap().to_owned();
+    let request = json!({ "password": alice.password, "confirmation": "DELETE" });
+    alice.session.delete_with("/users/me", request).await.expect_ok(200);
+    node.stop().await;
+    assert!(is_on_disk(&node, &alice.email));
+
+    node.faults().set_clock_ahead(Duration::from_secs(7 * 24 * 3600));
+    node.restart().await;
+    node.log.wait_for("deleted data was purged").await;
+    wait::until("the address is gone", async || (!is_on_disk(&node, &alice.email)).then_some(()))
+        .await;
+    assert!(is_on_disk(&node, &bob.email));
+    let backup = Backup::of(&node, node.directory()).await;
+    let restore = backup.restore(&node.directory().join("restored")).and("--at").and(&before);
+    restore.run().await.expect_failure(1, "it reaches back to");
+    node.api.login(&bob.email, &bob.password).await.expect_ok(200);
+    assert!(node.metric(r#"janua_cache_bytes{cache="records"}"#).await > Some(0.0));
+}
