@@ -5,7 +5,8 @@
 //!
 //! Invariant: the scheduler never shortens a lease. After its end, the first candidate in order
 //! starts an election at once if the leader's connection is down. A leader that is connected may only be
-//! busy, so the candidates wait longer, for a random time.
+//! busy, so the candidates wait longer, for a random time. The pauses between candidates grow with
+//! the round trip, so that the requests of one arrive before the next one starts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,15 +21,14 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until, timeout};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::lease::{self, LEASE};
+use super::lease::MIN_PROMISE;
 use super::link::Link;
-use super::raft::{ELECTION_MAX, ELECTION_MIN, HEARTBEAT, IDLE_HEARTBEAT, Types};
+use super::raft::{HEARTBEAT, IDLE_HEARTBEAT, Types};
 use super::shard::{Running, Shard};
+use super::votes::start_pre_vote;
 
 /// Pause between the candidates after the loss of a leader whose connection is down.
 const CANDIDATE_INTERVAL: Duration = Duration::from_millis(40);
-/// Minimum wait of a candidate while the leader's connection is up.
-const CONNECTED_WAIT: Duration = Duration::from_millis(100);
 /// Maximum random wait of a candidate, in addition, while the leader's connection is up.
 const MAX_RANDOM_WAIT: Duration = Duration::from_millis(200);
 /// Pause between the first pre-votes, which change no state: the lease of another node may end a
@@ -41,7 +41,7 @@ const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 const SEND_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// Delay of a heartbeat that endangers the leases of this node.
-const MAX_DELAY: Duration = LEASE.saturating_sub(HEARTBEAT);
+const MAX_DELAY: Duration = Duration::from_millis(50);
 
 /// Next action for a shard.
 #[derive(Debug, PartialEq, Eq)]
@@ -63,7 +63,7 @@ struct Elections {
     /// Time from which another leader is possible, as of the last election, and the number of
     /// attempts since.
     trigger: (Duration, u32),
-    /// Last term in which this node was a candidate, and its start.
+    /// Last term in which this node was a candidate, and the deadline of that election.
     candidacy: (u64, Instant),
 }
 
@@ -78,17 +78,17 @@ impl Elections {
 
     /// Checks whether the election in this term has taken too long.
     fn has_timed_out(&self, candidate_in: Option<u64>) -> bool {
-        let (term, since) = self.candidacy;
-        candidate_in == Some(term) && since.elapsed() >= ELECTION_TIMEOUT
+        let (term, deadline) = self.candidacy;
+        candidate_in == Some(term) && Instant::now() >= deadline
     }
 
     /// Records a new candidacy, and delays the next election until its votes can arrive.
     fn record_candidacy(&mut self, node: u64, shard: &Shard, candidate_in: Option<u64>) {
         let Some(term) = candidate_in.filter(|term| *term != self.candidacy.0) else { return };
-        self.candidacy = (term, Instant::now());
         metrics::counter!("janua_raft_elections_total").increment(1);
-        let wait = random(node, shard.id(), shard.liveness.now());
-        self.until = Instant::now() + ELECTION_MIN / 2 + wait;
+        let wait = random(node, shard, shard.liveness.now());
+        self.candidacy = (term, Instant::now() + ELECTION_TIMEOUT + shard.round_trip() + wait);
+        self.until = Instant::now() + HEARTBEAT + wait;
     }
 }
 
@@ -107,7 +107,7 @@ impl HeartbeatScheduler {
     /// Creates a scheduler for these shards.
     pub fn new(node: u64, shards: Vec<Arc<Shard>>, link: Option<Arc<Link>>) -> Self {
         // Shards with a single voter were elected when they started.
-        let until = Instant::now() + ELECTION_MAX;
+        let until = Instant::now() + MIN_PROMISE;
         let elections = shards
             .iter()
             .map(|_| Elections { until, trigger: (Duration::ZERO, 0), candidacy: (0, until) })
@@ -171,9 +171,9 @@ impl HeartbeatScheduler {
                     elections.record_candidacy(self.node, shard, candidate_in);
                     if now >= elections.until {
                         let wait = if pre_vote {
-                            elections.next_pause(shard.liveness.next_leader_from())
+                            elections.next_pause(shard.liveness.next_leader_from()) + shard.round_trip()
                         } else {
-                            ELECTION_MIN / 2 + random(self.node, shard.id(), shard.liveness.now())
+                            HEARTBEAT + random(self.node, shard, shard.liveness.now())
                         };
                         elections.until = now + wait;
                         let over_another = elections.has_timed_out(candidate_in);
@@ -203,15 +203,7 @@ async fn send(running: Arc<Running>, command: Command) {
         match command {
             Command::Heartbeat => trigger.heartbeat().await,
             Command::Elect { pre_vote: false, .. } => trigger.elect(false).await,
-            Command::Elect { over_another: true, .. } => trigger.elect(true).await,
-            // The state is read through the instance's queue. An instance that is busy with an
-            // election, for example with the sync of its vote, must not start another one.
-            Command::Elect { .. } => {
-                match running.raft.with_raft_state(|state| state.server_state).await {
-                    Ok(ServerState::Candidate) | Err(_) => Ok(()),
-                    Ok(_) => trigger.elect(true).await,
-                }
-            }
+            Command::Elect { over_another, .. } => start_pre_vote(&running.raft, over_another).await,
         }
     };
     // The metrics report an instance that has ended.
@@ -233,10 +225,10 @@ fn next_action(node: u64, shard: &Shard, running: &Running, link: Option<&Link>)
         return NextAction::None;
     }
     if shard.core.log.lacks_earlier_entries() {
-        return NextAction::Wait(Instant::now() + ELECTION_MAX);
+        return NextAction::Wait(Instant::now() + MIN_PROMISE);
     }
     if link.is_some_and(|link| link.clock().is_deviating()) {
-        return NextAction::Wait(Instant::now() + ELECTION_MAX);
+        return NextAction::Wait(Instant::now() + MIN_PROMISE);
     }
     let candidate_in =
         (metrics.state == ServerState::Candidate).then_some(metrics.vote.leader_id.term);
@@ -244,55 +236,36 @@ fn next_action(node: u64, shard: &Shard, running: &Running, link: Option<&Link>)
         return NextAction::Elect { pre_vote: false, candidate_in };
     }
     if link.is_some_and(|link| !link.may_lead()) {
-        return NextAction::Wait(Instant::now() + ELECTION_MAX);
+        return NextAction::Wait(Instant::now() + MIN_PROMISE);
     }
-    let wait = wait_after_lease(node, shard, &metrics, &voters, link);
-    let at = shard.liveness.instant(shard.liveness.next_leader_from() + wait);
+    let at = election_time(node, shard, &metrics, &voters, link);
     if Instant::now() < at {
         return NextAction::Wait(at);
     }
     NextAction::Elect { pre_vote: true, candidate_in }
 }
 
-/// Returns the time that this node waits after the end of the lease.
-fn wait_after_lease(
+/// Returns the time at which this node starts an election, unless a leader sends a message.
+fn election_time(
     node: u64,
     shard: &Shard,
     metrics: &RaftServerMetrics<Types>,
     voters: &BTreeSet<u64>,
     link: Option<&Link>,
-) -> Duration {
-    let is_up = |other: u64| link.is_some_and(|link| link.is_up(other));
-    let last_message = shard.liveness.last_message();
-    let is_gone = |leader: u64| link.is_none_or(|link| link.is_lost_since(leader, last_message));
-    match metrics.current_leader {
-        Some(leader) if leader != node && is_gone(leader) => {
-            let others = voters.iter().copied().filter(|other| *other != leader);
-            CANDIDATE_INTERVAL * candidate_rank(node, shard.id(), others, is_up)
-        }
-        leader => {
-            let connected_wait =
-                leader.map_or(Duration::ZERO, |_| CONNECTED_WAIT + shard.liveness.idle_allowance());
-            connected_wait + random(node, shard.id(), shard.liveness.next_leader_from())
-        }
+) -> Instant {
+    let trigger = shard.liveness.next_leader_from();
+    let earliest = shard.liveness.instant(trigger).max(shard.promises.end());
+    let election = shard.round_trip() * 2;
+    let Some((link, leader)) = link.zip(metrics.current_leader) else {
+        // The candidate for which this node has voted may be about to win.
+        return earliest + election + random(node, shard, trigger);
+    };
+    if let Some(deadline) = shard.leader_deadline(link, leader) {
+        return earliest.max(deadline) + random(node, shard, trigger);
     }
-}
-
-/// Checks whether an idle shard has a leader that sends its heartbeats in time.
-///
-/// Decision: openraft rejects pre-votes only during a lease. Without this check, a returning node
-/// would replace the leader of an idle shard.
-pub fn has_idle_leader(shard: &Shard, running: &Running, link: &Link) -> bool {
-    let allowance = shard.liveness.idle_allowance();
-    if allowance.is_zero() {
-        return false;
-    }
-    let (metrics, limit) = (running.metrics.borrow_watched(), ELECTION_MAX + allowance);
-    if metrics.state == ServerState::Leader {
-        return lease::within(&metrics, limit);
-    }
-    let is_connected = |leader| !link.is_lost_since(leader, shard.liveness.last_message());
-    metrics.current_leader.is_some_and(is_connected) && shard.liveness.silent_for() < limit
+    let others = voters.iter().copied().filter(|other| *other != leader);
+    let rank = candidate_rank(node, shard.id(), others, |other| link.is_up(other));
+    earliest + (CANDIDATE_INTERVAL + election) * rank
 }
 
 /// Returns the number of candidates before this node. The order differs by shard, so the shards of
@@ -311,10 +284,10 @@ fn candidate_rank(
 }
 
 /// Returns a pseudo-random duration that depends on the node, the shard and the trigger.
-fn random(node: u64, shard: ShardId, trigger: Duration) -> Duration {
+fn random(node: u64, shard: &Shard, trigger: Duration) -> Duration {
     let trigger = u64::try_from(trigger.as_millis()).unwrap_or(u64::MAX);
-    let parts = [node, u64::from(shard.0), trigger].map(u64::to_be_bytes).concat();
-    MAX_RANDOM_WAIT.mul_f64((xxh3_64(&parts) % 1024) as f64 / 1024.0)
+    let parts = [node, u64::from(shard.id().0), trigger].map(u64::to_be_bytes).concat();
+    (MAX_RANDOM_WAIT + shard.round_trip() * 4).mul_f64((xxh3_64(&parts) % 1024) as f64 / 1024.0)
 }
 
 #[cfg(test)]
@@ -323,7 +296,7 @@ mod tests {
 
     fn elections() -> Elections {
         let now = Instant::now();
-        Elections { until: now, trigger: (Duration::ZERO, 0), candidacy: (7, now) }
+        Elections { until: now, trigger: (Duration::ZERO, 0), candidacy: (7, now + ELECTION_TIMEOUT) }
     }
 
     #[tokio::test(start_paused = true)]

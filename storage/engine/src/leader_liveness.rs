@@ -1,16 +1,12 @@
-//! Times of the last message from a shard's leader and of the shard's last use, and the voting
-//! restriction after a start.
-//!
-//! Invariant: a restarted voter votes for no node, itself included, until every lease that it may
-//! have granted before has ended. A vote for a leadership transfer is an exception: the leader has
-//! given up its lease.
+//! Times of the last message from a shard's leader and of the shard's last use.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::raft::{ELECTION_MAX, IDLE_HEARTBEAT};
+use super::lease::MIN_PROMISE;
+use super::raft::IDLE_HEARTBEAT;
 
 /// Time without use after which followers expect only the heartbeats of an idle shard.
 const FOLLOWER_IDLE: Duration = Duration::from_secs(2);
@@ -100,21 +96,12 @@ impl LeaderLiveness {
         self.started_ms.store(ms(self.now()), Ordering::Relaxed);
     }
 
-    /// Returns the time from which another leader is possible.
+    /// Returns the time from which another leader is possible, unless a promise lasts longer.
     pub fn next_leader_from(&self) -> Duration {
         let last = self.last_message_ms.load(Ordering::Relaxed);
         // One millisecond more, since both times are rounded down.
         let last = last.max(self.started_ms.load(Ordering::Relaxed)) + 1;
-        Duration::from_millis(last) + ELECTION_MAX
-    }
-
-    /// Checks whether this node may vote; leadership transfers are always allowed.
-    pub fn check_vote(&self, transfer: bool) -> Result<(), String> {
-        let started = Duration::from_millis(self.started_ms.load(Ordering::Relaxed) + 1);
-        if !transfer && self.now() < started + ELECTION_MAX {
-            return Err("it has just started and does not vote yet".into());
-        }
-        Ok(())
+        Duration::from_millis(last) + MIN_PROMISE
     }
 }
 
@@ -127,22 +114,12 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_node_that_has_just_started_does_not_vote() {
-        let liveness = LeaderLiveness::default();
-        liveness.record_start();
-        assert!(liveness.check_vote(false).is_err());
-        assert!(liveness.check_vote(true).is_ok());
-        tokio::time::advance(ELECTION_MAX + Duration::from_millis(2)).await;
-        assert!(liveness.check_vote(false).is_ok());
-    }
-
-    #[tokio::test(start_paused = true)]
     async fn a_leader_that_was_heard_has_its_lease() {
         let liveness = LeaderLiveness::default();
         tokio::time::advance(Duration::from_secs(1)).await;
         liveness.record_message(liveness.now());
-        assert!(liveness.next_leader_from() > liveness.now() + ELECTION_MAX);
-        tokio::time::advance(ELECTION_MAX + Duration::from_millis(2)).await;
+        assert!(liveness.next_leader_from() > liveness.now() + MIN_PROMISE);
+        tokio::time::advance(MIN_PROMISE + Duration::from_millis(2)).await;
         assert!(liveness.next_leader_from() <= liveness.now());
     }
 }

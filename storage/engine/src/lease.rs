@@ -2,22 +2,123 @@
 //!
 //! Invariant: the clock is read after the request arrived. Only the leader of the current term
 //! answers a read, once that term's first entry was applied. With it, everything that earlier terms
-//! acknowledged was applied. The lease ends before any other node can be elected.
+//! acknowledged was applied.
+//!
+//! Invariant: the lease ends before any other node can be elected. It holds only while a quorum of
+//! each present voter set has an open promise (`promise`), acknowledged in this term. The leader
+//! counts the duration of the acknowledged request itself, from before its sending; the follower
+//! counts it from its arrival. Any election needs the vote of one node of that quorum, which
+//! `Shard::release_vote` withholds. So the duration may change with each request.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use openraft::async_runtime::Instant as _;
 use openraft::{RaftMetrics, ServerState, TokioInstant};
+use parking_lot::RwLock;
 
-use super::raft::{ELECTION_MIN, Types};
+use super::raft::Types;
+use super::shard::Shard;
 use super::suspend::was_suspended_since;
 
-/// Duration of the lease after the last acknowledgement by a quorum.
+/// Promise on a local network, which determines the time of a failover.
+pub const MIN_PROMISE: Duration = Duration::from_millis(200);
+/// Longest promise that a leader requests.
+const MAX_PROMISE: Duration = Duration::from_secs(8);
+/// Largest round trip of a local network.
+const LOCAL_ROUND_TRIP: Duration = Duration::from_millis(10);
+
+/// Returns the promise that keeps a lease without gaps. A heartbeat follows the answer to the
+/// previous one, so the lease must last for two round trips; the rest is for delays.
 ///
-/// Decision: openraft's voters reject other candidates for `ELECTION_MAX` after a message of the
-/// leader. The lease lasts eight tenths of `ELECTION_MIN`, which is about three quarters of that. The rest
-/// is far more than clocks can drift apart meanwhile.
-pub const LEASE: Duration = Duration::from_millis(ELECTION_MIN.as_millis() as u64 * 8 / 10);
+/// Decision: on a local network an idle shard keeps its quick failover and loses its lease, because
+/// a confirmation is cheap there.
+pub fn promise_for(round_trip: Duration, idle_allowance: Duration) -> Duration {
+    let Some(excess) = round_trip.checked_sub(LOCAL_ROUND_TRIP) else { return MIN_PROMISE };
+    (MIN_PROMISE + excess * 4 + idle_allowance * 3 / 2).min(MAX_PROMISE)
+}
+
+impl Shard {
+    /// Checks whether a read may be answered now. After a leadership transfer another leader may
+    /// exist at any time.
+    pub(crate) fn has_lease(&self, metrics: &RaftMetrics<Types>) -> bool {
+        !self.has_transferred_in(metrics.current_term) && self.lease.holds(metrics)
+    }
+}
+
+/// Acknowledgements that this node has received as the leader of a shard.
+#[derive(Default)]
+pub struct Lease(RwLock<State>);
+
+#[derive(Default)]
+struct State {
+    term: u64,
+    /// Latest acknowledged request of each follower in that term.
+    followers: BTreeMap<u64, Acknowledgement>,
+}
+
+struct Acknowledgement {
+    sent: TokioInstant,
+    valid_until: TokioInstant,
+}
+
+impl Lease {
+    /// Records that a follower has accepted a request with this promise.
+    ///
+    /// Decision: the leader uses three quarters of it. The rest is far more than clocks can drift
+    /// apart meanwhile.
+    pub fn record(&self, term: u64, follower: u64, sent: TokioInstant, promise: Duration) {
+        let mut state = self.0.write();
+        state.advance_to(term);
+        let is_latest = state.followers.get(&follower).is_none_or(|known| known.sent <= sent);
+        if state.term == term && is_latest {
+            let valid_until = sent + promise * 3 / 4;
+            state.followers.insert(follower, Acknowledgement { sent, valid_until });
+        }
+    }
+
+    /// Ends the leases of all earlier terms permanently.
+    pub fn end_before(&self, term: u64) {
+        self.0.write().advance_to(term);
+    }
+
+    fn holds(&self, metrics: &RaftMetrics<Types>) -> bool {
+        leads(metrics) && is_voter(metrics) && (is_lone_voter(metrics) || self.is_promised(metrics))
+    }
+
+    /// Checks whether a quorum has accepted requests that were sent after a read had arrived
+    /// (ReadIndex). The delay of the answers does not matter.
+    pub fn confirms(&self, metrics: &RaftMetrics<Types>, arrived: TokioInstant) -> bool {
+        leads(metrics) && self.0.read().has_quorum(metrics, |request| request.sent > arrived)
+    }
+
+    fn is_promised(&self, metrics: &RaftMetrics<Types>) -> bool {
+        let (state, now) = (self.0.read(), TokioInstant::now());
+        let is_open = |request: &Acknowledgement| now < request.valid_until;
+        let open = state.followers.values().filter(|request| is_open(request));
+        let oldest = open.map(|request| request.sent).min();
+        state.has_quorum(metrics, is_open) && !oldest.is_some_and(was_suspended_since)
+    }
+}
+
+impl State {
+    fn advance_to(&mut self, term: u64) {
+        if term > self.term {
+            *self = Self { term, followers: BTreeMap::new() };
+        }
+    }
+
+    fn has_quorum(
+        &self,
+        metrics: &RaftMetrics<Types>,
+        counts: impl Fn(&Acknowledgement) -> bool,
+    ) -> bool {
+        let agrees = |id: &&u64| **id == metrics.id || self.followers.get(*id).is_some_and(&counts);
+        let has_majority = |set: &BTreeSet<u64>| set.iter().filter(agrees).count() > set.len() / 2;
+        self.term == metrics.current_term
+            && metrics.membership_config.get_joint_config().iter().all(has_majority)
+    }
+}
 
 /// Checks whether this node leads its term and has applied all entries of earlier terms.
 pub fn leads(metrics: &RaftMetrics<Types>) -> bool {
@@ -26,11 +127,6 @@ pub fn leads(metrics: &RaftMetrics<Types>) -> bool {
         && metrics
             .last_applied
             .is_some_and(|applied| applied.leader_id.term == metrics.current_term)
-}
-
-/// Checks whether a read may be answered now.
-pub fn holds(metrics: &RaftMetrics<Types>) -> bool {
-    leads(metrics) && is_voter(metrics) && within(metrics, LEASE)
 }
 
 /// Checks whether this node votes.
@@ -64,10 +160,7 @@ fn is_fresh(metrics: &RaftMetrics<Types>, now: TokioInstant, time: Duration) -> 
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
     use std::sync::Arc;
-
-    use openraft::metrics::SerdeInstant;
 
     use super::*;
     use crate::raft::{LogId, Membership};
@@ -85,42 +178,74 @@ mod tests {
         }
     }
 
-    fn acknowledged(before: Duration, mut metrics: RaftMetrics<Types>) -> RaftMetrics<Types> {
-        metrics.last_quorum_acked = Some(SerdeInstant::new(TokioInstant::now() - before));
-        metrics
+    /// Creates a lease whose followers have accepted a request of this age in term 3.
+    fn acknowledged(followers: &[u64], age: Duration) -> Lease {
+        let lease = Lease::default();
+        for follower in followers {
+            lease.record(3, *follower, TokioInstant::now() - age, MAX_PROMISE);
+        }
+        lease
+    }
+
+    fn fresh() -> Lease {
+        acknowledged(&[2, 3], Duration::ZERO)
     }
 
     #[test]
     fn a_single_voter_is_its_own_quorum() {
-        assert!(holds(&leader(&[1], 3)));
-        assert!(!holds(&leader(&[2], 3)));
+        assert!(Lease::default().holds(&leader(&[1], 3)));
+        assert!(!Lease::default().holds(&leader(&[2], 3)));
     }
 
     #[test]
-    fn a_lease_lasts_while_a_quorum_responds() {
-        let group = || leader(&[1, 2, 3], 3);
-        assert!(!holds(&group()));
-        assert!(holds(&acknowledged(LEASE / 2, group())));
-        assert!(!holds(&acknowledged(LEASE, group())));
+    fn a_lease_ends_before_the_promises_of_a_quorum() {
+        let group = leader(&[1, 2, 3], 3);
+        assert!(!Lease::default().holds(&group));
+        assert!(acknowledged(&[2], MAX_PROMISE / 2).holds(&group));
+        assert!(!acknowledged(&[2, 3], MAX_PROMISE * 3 / 4).holds(&group));
+    }
+
+    #[test]
+    fn only_promises_of_the_present_voters_count() {
+        let sets = vec![[1, 2, 3].into(), [1, 4, 5].into()];
+        let members = Membership::new(None, openraft::Membership::new_with_defaults(sets, []));
+        let joint = RaftMetrics { membership_config: Arc::new(members), ..leader(&[1], 3) };
+        assert!(!fresh().holds(&joint));
+        assert!(acknowledged(&[2, 4], Duration::ZERO).holds(&joint));
+    }
+
+    #[test]
+    fn a_vote_ends_the_lease_although_more_answers_arrive() {
+        let lease = fresh();
+        lease.end_before(4);
+        lease.record(3, 2, TokioInstant::now(), MAX_PROMISE);
+        assert!(!lease.holds(&leader(&[1, 2, 3], 3)));
+    }
+
+    #[test]
+    fn a_late_answer_confirms_the_reads_before_its_request() {
+        let (lease, group) = (acknowledged(&[2], MAX_PROMISE), leader(&[1, 2, 3], 3));
+        assert!(lease.confirms(&group, TokioInstant::now() - MAX_PROMISE * 2));
+        assert!(!lease.confirms(&group, TokioInstant::now() - MAX_PROMISE / 2));
     }
 
     #[test]
     fn a_removed_leader_has_no_lease() {
-        assert!(!holds(&acknowledged(Duration::ZERO, leader(&[2], 3))));
-        assert!(!holds(&acknowledged(Duration::ZERO, leader(&[2, 3], 3))));
+        assert!(!fresh().holds(&leader(&[2], 3)));
+        assert!(!fresh().holds(&leader(&[2, 3], 3)));
     }
 
     #[test]
     fn a_leader_that_has_not_caught_up_answers_nothing() {
-        assert!(!holds(&leader(&[1], 2)));
-        assert!(!holds(&acknowledged(Duration::ZERO, leader(&[1, 2, 3], 2))));
+        assert!(!fresh().holds(&leader(&[1], 2)));
+        assert!(!fresh().holds(&leader(&[1, 2, 3], 2)));
     }
 
     #[test]
     fn only_the_leader_answers() {
         for state in [ServerState::Follower, ServerState::Candidate, ServerState::Learner] {
             let metrics = RaftMetrics { state, ..leader(&[1], 3) };
-            assert!(!holds(&metrics));
+            assert!(!fresh().holds(&metrics));
         }
     }
 }

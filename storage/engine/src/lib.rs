@@ -24,6 +24,7 @@ mod logic;
 mod members;
 mod opening;
 mod payload;
+mod promise;
 mod proposals;
 mod raft;
 mod read_index;
@@ -40,6 +41,7 @@ mod suspend;
 mod threads;
 mod tree;
 mod tree_loading;
+mod votes;
 
 #[cfg(test)]
 mod tests;

@@ -139,13 +139,13 @@ impl Shard {
     /// Adds a node as a learner, which then catches up.
     pub async fn add_learner(&self, node: u64) -> Result<(), Unavailable> {
         let running = self.require_running()?;
-        done(running.raft.add_learner(node, BasicNode::default(), false)).await
+        done(self, running.raft.add_learner(node, BasicNode::default(), false)).await
     }
 
     /// Sets the voters, which must be members already; former voters become learners.
     pub async fn set_voters(&self, voters: BTreeSet<u64>) -> Result<(), Unavailable> {
         let running = self.require_running()?;
-        done(running.raft.change_membership(voters, true)).await
+        done(self, running.raft.change_membership(voters, true)).await
     }
 
     /// Removes learners from the group.
@@ -157,7 +157,7 @@ impl Shard {
         if nodes.contains(&running.metrics.borrow_watched().id) {
             return Err(Unavailable::new("a leader cannot remove itself from its group"));
         }
-        done(running.raft.change_membership(ChangeMembers::RemoveNodes(nodes), true)).await
+        done(self, running.raft.change_membership(ChangeMembers::RemoveNodes(nodes), true)).await
     }
 
     /// Checks whether a follower has recently responded to this leader.
@@ -165,7 +165,12 @@ impl Shard {
         let Some(running) = self.running() else { return false };
         let metrics = running.metrics.borrow_watched();
         let answered = metrics.heartbeat.as_ref().and_then(|all| all.get(&node)?.as_ref());
-        answered.is_some_and(|at| TokioInstant::now() < **at + RESPONSE_WINDOW)
+        answered.is_some_and(|at| TokioInstant::now() < **at + RESPONSE_WINDOW + self.margin())
+    }
+
+    /// Returns the time without messages after which leadership counts as lost on this network.
+    pub(super) fn lost_after(&self) -> Duration {
+        LOST + self.margin()
     }
 
     pub(super) fn require_running(&self) -> Result<Arc<Running>, Unavailable> {
@@ -221,15 +226,15 @@ impl Shard {
             return (shard.0 == 0).then(|| "the node is not a member of the cluster yet".into());
         }
         let leads = metrics.state == ServerState::Leader;
-        if !leads && self.liveness.silent_for() > LOST && self.needs_no_replica() {
+        if !leads && self.liveness.silent_for() > self.lost_after() && self.needs_no_replica() {
             return None;
         }
         let Some(leader) = metrics.current_leader else {
             return Some(format!("shard {shard} has no leader"));
         };
         let lost = match metrics.state {
-            ServerState::Leader => !lease::within(&metrics, LOST),
-            _ => self.liveness.silent_for() > LOST,
+            ServerState::Leader => !lease::within(&metrics, self.lost_after()),
+            _ => self.liveness.silent_for() > self.lost_after(),
         };
         match (lost, leader == metrics.id) {
             (false, _) => None,
@@ -241,12 +246,13 @@ impl Shard {
 
 /// Waits for a change of members.
 async fn done<T>(
+    shard: &Shard,
     change: impl Future<Output = Result<T, RaftError<Types, ClientWriteError<Types>>>>,
 ) -> Result<(), Unavailable> {
-    match timeout(CHANGE_DEADLINE, change).await {
-        Ok(Ok(_)) => Ok(()),
-        Ok(Err(error)) => Err(Unavailable::new(error.to_string())),
-        Err(_) => Err(Unavailable::new("the membership change timed out")),
+    match shard.timeout(CHANGE_DEADLINE, change).await {
+        Some(Ok(_)) => Ok(()),
+        Some(Err(error)) => Err(Unavailable::new(error.to_string())),
+        None => Err(Unavailable::new("the membership change timed out")),
     }
 }
 

@@ -21,7 +21,9 @@ use super::error::OpenError;
 use super::fatal_state::FatalState;
 use super::files::Disk;
 use super::leader_liveness::LeaderLiveness;
-use super::link::{Identity, IdentityError, Link};
+use super::lease::Lease;
+use super::link::{Identity, IdentityError, Link, ShardLatency};
+use super::promise::Promises;
 use super::log::store::ShardLog;
 use super::log::{Log, LogOptions};
 use super::raft::machine::Core;
@@ -231,6 +233,8 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
     if core.log.is_removal_pending() {
         core.snapshots.forget(id).map_err(|error| state_failed(error.into()))?;
     }
+    let promises = Promises::open(opening.log.clone(), id);
+    let promises = promises.map_err(|error| tree_loading::failed(&core, &error))?;
     let (removals, removal_requests) = mpsc::channel(1);
     let (confirmations, waiting) = mpsc::channel(supervise::WAITING_READS);
     let shard = Arc::new(Shard {
@@ -242,6 +246,7 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
         snapshot_wanted: Arc::new(Notify::new()),
         stop: Notify::new(),
         liveness: LeaderLiveness::default(),
+latency: ShardLatency::default(), lease: Lease::default(), promises,
         changed: opening.changed.clone(),
         transferred_in_term: AtomicU64::default(),
         quorum_lost: watch::Sender::new(false),

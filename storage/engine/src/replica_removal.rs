@@ -52,7 +52,7 @@ impl Shard {
         };
         self.running().is_some()
             && !self.leadership.borrow().leads
-            && self.liveness.silent_for() > SILENT
+            && self.liveness.silent_for() > SILENT + self.margin()
             && holds()
     }
 

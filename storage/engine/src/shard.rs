@@ -23,7 +23,9 @@ use tokio_util::sync::CancellationToken;
 use super::catch_up::CatchUp;
 use super::error::Unavailable;
 use super::leader_liveness::LeaderLiveness;
-use super::members::LOST;
+use super::lease::Lease;
+use super::link::ShardLatency;
+use super::promise::Promises;
 use super::proposals::ProposalQueue;
 use super::raft::machine::Core;
 use super::raft::{Raft, Types};
@@ -81,6 +83,11 @@ impl Running {
     pub fn end(&self) {
         self.over.cancel();
     }
+
+    /// Returns once the instance has ended.
+    pub async fn ended(&self) {
+        self.over.cancelled().await;
+    }
 }
 
 /// Phase of a shard's life.
@@ -106,6 +113,9 @@ pub struct Shard {
     pub(super) snapshot_wanted: Arc<Notify>,
     pub(super) stop: Notify,
     pub(super) liveness: LeaderLiveness,
+pub(super) latency: ShardLatency,
+pub(super) lease: Lease,
+pub(super) promises: Promises,
     /// Notified when the server state or the members change.
     pub(super) changed: Arc<Notify>,
     /// Term in which this node has given up its lease for a leadership transfer.
@@ -147,7 +157,7 @@ impl Shard {
         let answer = tokio::select! {
             biased;
             answer = running.proposals.propose(payload) => answer.ok_or_else(ended)?,
-            () = running.over.cancelled() => return Err(ended()),
+            () = running.ended() => return Err(ended()),
             () = self.leadership_lost(&running) => {
                 return Err(Unavailable::new("the quorum was lost before the proposal was committed"));
             }
@@ -168,9 +178,7 @@ impl Shard {
         {
             let running = self.serving()?;
             let metrics = running.metrics.borrow_watched();
-            // After a leadership transfer another leader may exist at any time.
-            let kept = metrics.current_term != self.transferred_in_term.load(Ordering::SeqCst);
-            if kept && lease::holds(&metrics) {
+            if self.has_lease(&metrics) {
                 return view(tree);
             }
             if metrics.state != ServerState::Leader {
@@ -200,7 +208,7 @@ impl Shard {
         loop {
             sleep(LEADERSHIP_POLL).await;
             let metrics = running.metrics.borrow_watched();
-            if metrics.state != ServerState::Leader || !lease::within(&metrics, LOST) {
+            if metrics.state != ServerState::Leader || !lease::within(&metrics, self.lost_after()) {
                 return;
             }
         }
@@ -214,7 +222,7 @@ impl Shard {
     /// Returns term and leader, if this node leads or receives messages from the leader.
     pub fn known_leader(&self) -> Option<(u64, u64)> {
         let known = self.leadership.borrow();
-        let current = known.leads || self.is_member() && self.liveness.silent_for() <= LOST;
+        let current = known.leads || self.is_member() && self.liveness.silent_for() <= self.lost_after();
         known.leader.filter(|_| current).map(|leader| (known.term, leader))
     }
 
@@ -229,7 +237,7 @@ impl Shard {
     /// Checks whether another node has recently claimed to lead the shard.
     fn is_led_elsewhere(&self) -> bool {
         let claimed = self.claimed_ms.load(Ordering::Relaxed);
-        claimed > 0 && self.liveness.now().saturating_sub(Duration::from_millis(claimed)) <= LOST
+        claimed > 0 && self.liveness.now().saturating_sub(Duration::from_millis(claimed)) <= self.lost_after()
     }
 
     /// Sets whether the cluster's records place a replica on this node.

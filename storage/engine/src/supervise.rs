@@ -10,7 +10,8 @@ use janua_base::error::StorageError;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::metrics::RaftServerMetrics;
 use openraft::raft::linearizable_read::LinearizerOption;
-use openraft::{BasicNode, Config, RaftMetrics, ServerState};
+use openraft::{BasicNode, Config, RaftMetrics, ServerState, TokioInstant};
+use openraft::async_runtime::Instant as _;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
@@ -55,9 +56,7 @@ impl Start {
         }
     }
 
-    /// Starts an instance once. A lone voter has granted no lease and elects itself at once. With
-    /// peers it must first abstain for `ELECTION_MAX`, since a lease that it granted may still be
-    /// valid.
+    /// Starts an instance once. A lone voter has granted no lease and elects itself at once.
     async fn attempt(&self, shard: &Shard) -> Result<(), StartFailure> {
         let core = &shard.core;
         // A request to an earlier instance may never have been processed.
@@ -280,7 +279,8 @@ pub(super) fn publish(shard: &Shard, now: &Leadership) {
 pub async fn confirm_reads(shard: Arc<Shard>, mut waiting: mpsc::Receiver<Confirmation>) {
     let mut round = Vec::new();
     while waiting.recv_many(&mut round, WAITING_READS).await > 0 {
-        let confirmed = confirm(&shard).await;
+        let late = || Err(Unavailable::new("no quorum has confirmed the leader in time"));
+        let confirmed = shard.timeout(READ_DEADLINE, confirm(&shard)).await.unwrap_or_else(late);
         for read in round.drain(..) {
             // The caller may have disconnected.
             drop(read.send(confirmed.clone()));
@@ -288,16 +288,30 @@ pub async fn confirm_reads(shard: Arc<Shard>, mut waiting: mpsc::Receiver<Confir
     }
 }
 
+/// Waits for the answers of a quorum to requests that are sent after this call (ReadIndex).
+///
+/// Decision: openraft's confirmation is checked against the lease's acknowledgements. It matches
+/// answers by their last entry, and so also counts later requests without entries as answered.
 async fn confirm(shard: &Shard) -> Result<(), Unavailable> {
-    let running = shard.running().ok_or_else(|| Unavailable::new("the shard does not run"))?;
-    // A zero age requires an answer to a message that was sent after the read arrived (ReadIndex).
-    let option = LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(READ_DEADLINE);
-    match timeout(READ_DEADLINE, running.raft.ensure_linearizable(option)).await {
-        Ok(Ok(_)) => Ok(()),
-        Ok(Err(error)) => Err(match error.forward_to_leader() {
+    let (running, arrived) = (shard.require_running()?, TokioInstant::now());
+    let option = LinearizerOption::new(Some(Duration::ZERO), true);
+    if let Err(error) = running.raft.ensure_linearizable(option).await {
+        return Err(match error.forward_to_leader() {
             Some(to) => Unavailable::not_leader(to.leader_id),
             None => Unavailable::new(error.to_string()),
-        }),
-        Err(_) => Err(Unavailable::new("no quorum has confirmed the leader in time")),
+        });
+    }
+    let mut changes = running.raft.metrics();
+    loop {
+        {
+            let metrics = changes.borrow_and_update();
+            if shard.has_lease(&metrics) || shard.lease.confirms(&metrics, arrived) {
+                return Ok(());
+            }
+            if metrics.state != ServerState::Leader {
+                return Err(Unavailable::not_leader(metrics.current_leader));
+            }
+        }
+        changes.changed().await.map_err(|_| Unavailable::new("the shard does not run"))?;
     }
 }

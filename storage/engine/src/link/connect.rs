@@ -1,15 +1,22 @@
 //! Outgoing connections between nodes: TCP, mutual TLS, and an exchange of hellos.
 
 use std::io;
+use std::time::Duration;
 
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
 use rustls::pki_types::ServerName;
 use tokio::net::{TcpStream, lookup_host};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 
 use super::identity::{self, Channel, Identity};
 use super::wire::{self, Hello, Welcome};
-use super::{CONNECT, REACH, Refusal, Rejected, Stream};
+use super::{CONNECT, Refusal, Rejected, Stream};
+
+/// Interval between attempts to reach an address. TCP repeats a lost connection request only after
+/// one second, which would detect a repaired network late.
+const ATTEMPT_INTERVAL: Duration = Duration::from_millis(400);
 
 /// Connects to an address, and returns the peer's hello. A name may have several addresses, for
 /// example those of all nodes. Each is tried until a node accepts the connection.
@@ -57,16 +64,33 @@ async fn exchange_hello(
     channel: Channel,
     hello: &Hello,
 ) -> io::Result<(Stream, Hello)> {
+    let start = Instant::now();
+    let mut stream = open(identity, address, channel, hello).await?;
     let connected = async {
-        let mut stream = open(identity, address, channel, hello).await?;
         wire::write(&mut stream, hello).await?;
         match wire::read(&mut stream, wire::MAX_HELLO_BYTES).await? {
             Welcome::Yes(theirs) => Ok((stream, theirs)),
             Welcome::No(reason) => Err(io::Error::other(Rejected(reason))),
         }
     };
+    next_step(start, connected).await
+}
+
+/// Performs a step of the handshake. The duration of the earlier ones extends its time limit.
+async fn next_step<T>(start: Instant, step: impl Future<Output = io::Result<T>>) -> io::Result<T> {
     let silent = |_| Err(io::Error::other(Rejected(Refusal::Silent)));
-    timeout(CONNECT, connected).await.unwrap_or_else(silent)
+    timeout(CONNECT + start.elapsed(), step).await.unwrap_or_else(silent)
+}
+
+/// Opens a TCP connection. Earlier attempts continue beside new ones, since the link may be slow.
+async fn reach(address: &str) -> io::Result<TcpStream> {
+    let mut attempts = FuturesUnordered::new();
+    loop {
+        attempts.push(TcpStream::connect(address));
+        if let Ok(Some(reached)) = timeout(ATTEMPT_INTERVAL, attempts.next()).await {
+            return reached;
+        }
+    }
 }
 
 /// Connects without a greeting.
@@ -80,11 +104,12 @@ pub(super) async fn open(
     if let Some(way) = super::simulated::way(address) {
         return way.open(channel).await;
     }
-    let reached = timeout(REACH, TcpStream::connect(address)).await;
+    let start = Instant::now();
+    let reached = timeout(CONNECT, reach(address)).await;
     let stream = reached.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
     stream.set_nodelay(true)?;
     let name = identity::expected((hello.to != 0).then_some(hello.to));
-    secure(identity, stream, channel, name).await
+    next_step(start, secure(identity, stream, channel, name)).await
 }
 
 async fn secure(

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use tokio::time::sleep;
 
 use super::connect::{connect, resolve};
@@ -26,9 +27,7 @@ pub async fn discover(link: Arc<Link>, seeds: Vec<String>) {
             pause = PAUSE.0;
             continue;
         }
-        for seed in &seeds {
-            link.contact_seed(seed).await;
-        }
+        join_all(seeds.iter().map(|seed| link.contact_seed(seed))).await;
         pause = (pause * 2).min(PAUSE.1);
     }
 }

@@ -3,25 +3,28 @@
 //! Invariant: requests reach a shard in the order of their arrival, while many are in progress.
 
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::BytesMut;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use openraft::raft::VoteRequest;
+use openraft::raft::AppendEntriesResponse;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep};
 
 use super::wire::{self, Incoming, Outgoing, Read, Reader, Request, Response};
 use super::{Link, Stream};
-use crate::heartbeat_scheduler::has_idle_leader;
-use crate::raft::Types;
-use crate::shard::Shard;
+use crate::shard::{Running, Shard};
 
 /// Maximum number of requests of one node in progress; beyond it, its connection is not read.
 const UNDER_WAY: usize = 1024;
 /// Maximum number of answers that wait to be written.
 const WAITING: usize = 2048;
+/// Maximum interval between messages. The peer can so distinguish a slow link or disk from a lost connection.
+pub const KEEP_ALIVE: Duration = Duration::from_secs(2);
 
 /// Serves a connection until it ends.
 pub async fn serve(link: &Arc<Link>, from: u64, stream: Stream) -> io::Result<()> {
@@ -78,60 +81,46 @@ async fn read_all(
 }
 
 async fn answer(link: &Link, shard: Option<Arc<Shard>>, id: u64, request: Request) -> Incoming {
-    let answer = match shard {
-        Some(shard) => handle(link, &shard, request).await,
-        None => Err("there is no such shard".into()),
-    };
-    link.answer(id, answer)
+    let Some(shard) = shard else { return link.answer(id, Err("there is no such shard".into())) };
+    let stopped = || link.answer(id, Err("the shard does not run".into()));
+    let Some(running) = shard.running() else { return stopped() };
+    tokio::select! {
+        biased;
+        answer = handle(link, &shard, &running, request) => link.answer(id, answer),
+        // openraft may never answer a request that arrives while it ends.
+        () = running.ended() => stopped(),
+    }
 }
 
-async fn handle(link: &Link, shard: &Shard, request: Request) -> Result<Response, String> {
-    let running = shard.running().ok_or("the shard does not run")?;
+async fn handle(
+    link: &Link,
+    shard: &Shard,
+    running: &Running,
+    request: Request,
+) -> Result<Response, String> {
     let raft = &running.raft;
     match request {
-        Request::Append(request) => {
+        Request::Append { request, promise_ms } => {
+            // Invariant: the promise exists before Raft accepts the request, and is durable before
+            // the answer. Raft rejects earlier terms.
+            if request.vote.leader_id.term >= shard.core.log.voted_term() {
+                shard.promises.extend(Duration::from_millis(promise_ms.into()));
+            }
             let answer = raft.append_entries(request).await.map_err(text)?;
-            if !matches!(answer, openraft::raft::AppendEntriesResponse::HigherVote(_)) {
-                // openraft grants the lease when it processes the request, which is earlier than
-                // now. With the earlier time, this node could start an election that it would
-                // reject itself.
+            if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
                 shard.liveness.record_message(shard.liveness.now());
+                shard.promises.persist().await.map_err(text)?;
             }
             Ok(Response::Append(answer))
         }
-        Request::Vote(request) => {
-            may_vote_for(shard, &request)?;
-            shard.liveness.check_vote(request.leadership_transfer)?;
-            let answer = raft.vote(request).await.map_err(text)?;
-            if answer.vote_granted {
-                shard.liveness.record_message(shard.liveness.now());
-            }
-            Ok(Response::Vote(answer))
-        }
-        Request::PreVote(request) => {
-            may_vote_for(shard, &request)?;
-            shard.liveness.check_vote(false)?;
-            if has_idle_leader(shard, &running, link) {
-                return Err("the shard has a leader".into());
-            }
-            raft.pre_vote(request).await.map(Response::Vote).map_err(text)
-        }
+        Request::Vote(request) => shard.vote(running, link, request).await.map(Response::Vote),
+        Request::PreVote(request) => shard.pre_vote(running, link, request).await.map(Response::Vote),
         Request::Transfer(request) => {
             if shard.core.log.lacks_earlier_entries() {
                 return Err("it cannot lead: it lacks entries of its removed replica".into());
             }
             raft.handle_transfer_leader(request).await.map(Response::Transfer).map_err(text)
         }
-    }
-}
-
-/// Rejects a candidate whose log is behind the last entry that this node ever had, even a deleted
-/// one.
-fn may_vote_for(shard: &Shard, request: &VoteRequest<Types>) -> Result<(), String> {
-    if request.last_log_id < shard.core.log.held() {
-        Err("the candidate lacks log entries that this node has acknowledged".into())
-    } else {
-        Ok(())
     }
 }
 
@@ -144,7 +133,17 @@ async fn write_all(
     mut waiting: mpsc::Receiver<Incoming>,
 ) -> io::Result<()> {
     let (mut buffer, mut round) = (BytesMut::new(), Vec::new());
-    while waiting.recv_many(&mut round, WAITING).await > 0 {
+    let mut silence = pin!(sleep(KEEP_ALIVE));
+    loop {
+        tokio::select! {
+            biased;
+            count = waiting.recv_many(&mut round, WAITING) => {
+                if count == 0 {
+                    return Ok(());
+                }
+            }
+            () = &mut silence => round.push(Incoming::KeepAlive),
+        }
         // Answers that are ready at the same time are written together.
         tokio::task::yield_now().await;
         while let Ok(more) = waiting.try_recv() {
@@ -156,6 +155,6 @@ async fn write_all(
         to.write_all(&buffer).await?;
         to.flush().await?;
         buffer.clear();
+        silence.as_mut().reset(Instant::now() + KEEP_ALIVE);
     }
-    Ok(())
 }

@@ -85,7 +85,7 @@ impl Link {
             return Some(format!("no node reports that it leads shard {id}"));
         };
         let peer = self.peers.lock().get(&leader).cloned();
-        let is_lost = peer.is_none_or(|peer| peer.is_lost_for(LOST));
+        let is_lost = peer.is_none_or(|peer| peer.is_lost_for(LOST + peer.margin()));
         (leader != self.node && is_lost)
             .then(|| format!("node {leader}, the leader of shard {id}, cannot be reached"))
     }

@@ -1,4 +1,4 @@
-//! Links between nodes: mutual TLS over TCP. One connection to each peer carries the Raft traffic
+//! Links between nodes: mutual TLS over TCP. Two connections to each peer carry the Raft traffic
 //! of all shards. Others carry snapshots, calls between actors, and control requests, so that none
 //! delays another.
 //!
@@ -12,6 +12,7 @@ mod hello;
 mod identity;
 mod inbound;
 mod leaders;
+mod outbound;
 mod peer;
 mod probation;
 mod processes;
@@ -41,6 +42,8 @@ use tokio_util::sync::CancellationToken;
 
 pub use self::connect::{connect, exchange, resolve};
 pub use self::identity::{Channel, Identity, IdentityError, PROTOCOL, Secrets, expected_node};
+pub use self::outbound::Lane;
+pub(crate) use self::round_trip::ShardLatency;
 pub use self::peer::{Peer, PeerError};
 pub use self::processes::ProcessInfo;
 use self::processes::SeenProcesses;
@@ -61,10 +64,7 @@ pub use self::revocation::authority_of;
 #[cfg(test)]
 pub use self::simulated::{Stream, authority_of};
 
-/// Time limit for TCP to connect. TCP repeats a lost connection request after one second. The limit
-/// is shorter, so that a repaired network is detected at once.
-const REACH: Duration = Duration::from_millis(400);
-/// Time limit for TCP and TLS together.
+/// Time limit for each step of a new connection: DNS, TCP, TLS and the hellos.
 const CONNECT: Duration = Duration::from_secs(2);
 /// Maximum number of actor connections that wait to be accepted.
 const MAX_WAITING_CONNECTIONS: usize = 16;
@@ -317,7 +317,7 @@ impl Link {
         self.closing.cancel();
     }
 
-    /// Sends a request to a node on the control channel.
+    /// Sends a request to a node on the control channel. The margin extends the deadline.
     pub async fn call(&self, node: u64, request: &[u8], deadline: Duration) -> io::Result<Vec<u8>> {
         let round_trip = async {
             let mut stream = self.connect(node, Channel::Control).await?;
@@ -328,6 +328,7 @@ impl Link {
                 answer = exchange(&mut stream, request) => answer,
             }
         };
+        let deadline = deadline + self.margin(node);
         timeout(deadline, round_trip).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
     }
 
@@ -346,7 +347,7 @@ impl Link {
         Ok(stream)
     }
 
-    fn shard(&self, id: u16) -> Option<Arc<Shard>> {
+    pub(crate) fn shard(&self, id: u16) -> Option<Arc<Shard>> {
         self.shards.get()?.get(usize::from(id))?.upgrade()
     }
 

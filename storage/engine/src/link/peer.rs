@@ -1,39 +1,27 @@
-//! Connection to one other node for the Raft traffic of all shards. It reconnects with back-off,
-//! and limits the requests in flight.
+//! Connections to one other node for the Raft traffic of all shards, one for each `Lane`. They start
+//! and end together, and reconnect with back-off.
 //!
 //! Invariant: each request gets one answer or one error. When the connection ends, all its pending
 //! requests fail at once.
 
-use std::collections::BTreeMap;
 use std::io;
-use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use bytes::BytesMut;
+use futures::future::try_join;
 use janua_base::ids::ShardId;
 use janua_base::version::TooOld;
 use parking_lot::Mutex;
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::identity::Channel;
-use super::wire::{self, Incoming, Outgoing, Read, Reader, Request, Response};
-use super::{Link, Refusal, Rejected, authority_of};
+use super::outbound::{Connection, Lane, MAX_REQUESTS, QueuedRequest};
+use super::round_trip::RoundTrip;
+use super::wire::{Request, Response};
+use super::{Link, Refusal, Rejected};
 
-/// Maximum number of requests that wait to be written to one peer.
-const WAITING: usize = 1024;
-/// Maximum number of requests that wait for an answer of one peer.
-const IN_FLIGHT: usize = 4096;
-/// Maximum interval between pings.
-const PING: Duration = Duration::from_millis(250);
-/// Time by which a ping may be early, so that it shares the packet of a request.
-const PING_WINDOW: Duration = Duration::from_millis(100);
-/// Time without a message after which a peer counts as lost, even if its connection is open.
-const SILENCE: Duration = Duration::from_millis(800);
 /// Minimum and maximum pause between attempts to connect.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(150));
 /// Pause after a rejection, which usually lasts.
@@ -56,16 +44,12 @@ pub enum PeerError {
     Late(u64),
 }
 
-struct PendingRequest {
-    shard: ShardId,
-    request: Request,
-    answer: oneshot::Sender<Result<Response, PeerError>>,
-}
-
 /// Connection to one node.
 pub struct Peer {
     node: u64,
-    queued: mpsc::Sender<PendingRequest>,
+    heartbeats: mpsc::Sender<QueuedRequest>,
+    entries: mpsc::Sender<QueuedRequest>,
+    pub(super) round_trip: Mutex<RoundTrip>,
     up: watch::Sender<bool>,
     /// Time at which the connection last ended.
     lost: Mutex<Option<Instant>>,
@@ -74,29 +58,32 @@ pub struct Peer {
     ended: CancellationToken,
 }
 
-/// Pending requests in the order in which they were sent. They also fail in this order.
-type Pending = Mutex<BTreeMap<u64, oneshot::Sender<Result<Response, PeerError>>>>;
-
 impl Peer {
     /// Connects to a node, and reconnects whenever the connection ends.
     pub fn start(link: &Arc<Link>, node: u64) -> Arc<Self> {
-        let (queued, waiting) = mpsc::channel(WAITING);
+        let (heartbeats, queued_heartbeats) = mpsc::channel(MAX_REQUESTS);
+let (entries, queued_entries) = mpsc::channel(MAX_REQUESTS);
         let peer = Arc::new(Self {
             node,
-            queued,
+heartbeats, entries, round_trip: Mutex::default(),
             up: watch::Sender::new(false),
             lost: Mutex::default(),
             snapshot: Semaphore::new(1),
             ended: link.closing.child_token(),
         });
         let connector = Connector { link: link.clone(), peer: peer.clone(), refused: None };
-        link.runtime.spawn(connector.run(waiting));
+        link.runtime.spawn(connector.run(queued_heartbeats, queued_entries));
         peer
     }
 
     /// Returns the node's id.
     pub fn node(&self) -> u64 {
         self.node
+    }
+
+    /// Returns the time that the network adds to the timeout of a request.
+    pub fn margin(&self) -> Duration {
+        self.round_trip.lock().margin()
     }
 
     /// Checks whether the connection is up.
@@ -138,9 +125,10 @@ impl Peer {
         self.ended.cancel();
     }
 
-    /// Queues a request, in the order of the calls. The returned channel receives the answer.
+    /// Queues a request, in the order of the calls for its lane. The returned channel receives the answer.
     pub fn send(
         &self,
+        lane: Lane,
         shard: ShardId,
         request: Request,
     ) -> Result<oneshot::Receiver<Result<Response, PeerError>>, PeerError> {
@@ -148,8 +136,9 @@ impl Peer {
             return Err(PeerError::Unreached(self.node));
         }
         let (answer, answered) = oneshot::channel();
-        let queued = PendingRequest { shard, request, answer };
-        self.queued.try_send(queued).map_err(|_| PeerError::Busy(self.node))?;
+        let queue = match lane { Lane::Heartbeats => &self.heartbeats, Lane::Entries => &self.entries, };
+let queued = QueuedRequest { shard, request, answer };
+        queue.try_send(queued).map_err(|_| PeerError::Busy(self.node))?;
         Ok(answered)
     }
 
@@ -189,24 +178,26 @@ struct Connector {
 }
 
 impl Connector {
-    async fn run(mut self, mut waiting: mpsc::Receiver<PendingRequest>) {
+    async fn run(mut self, mut heartbeats: mpsc::Receiver<QueuedRequest>, mut entries: mpsc::Receiver<QueuedRequest>) {
         let mut backoff = BACKOFF.0;
         loop {
+            let start = Instant::now();
+            let connect = || self.link.connect(self.peer.node, Channel::Raft);
             let connected = tokio::select! {
                 biased;
-                connected = self.link.connect(self.peer.node, Channel::Raft) => connected,
+                connected = try_join(connect(), connect()) => connected,
                 () = self.peer.ended.cancelled() => return self.set_up(false),
             };
             match connected {
-                Ok(stream) => {
+                Ok((first, second)) => {
                     backoff = BACKOFF.0;
                     self.refused = None;
                     self.set_up(true);
-                    let authority = authority_of(&stream);
+                    let open = |lane| Connection::new(&self.link, &self.peer, lane, start.elapsed());
                     let ended = tokio::select! {
                         biased;
-                        revoked = self.link.revoked(self.peer.node, authority) => revoked,
-                        ended = self.serve(stream, &mut waiting) => ended,
+                        ended = open(Lane::Heartbeats).serve(first, &mut heartbeats) => ended,
+                        ended = open(Lane::Entries).serve(second, &mut entries) => ended,
                         () = self.peer.ended.cancelled() => return self.set_up(false),
                     };
                     self.set_up(false);
@@ -220,7 +211,7 @@ impl Connector {
                 Err(error) => backoff = self.log_rejection(&error).unwrap_or(backoff),
             }
             // Requests that came too late for the connection fail now.
-            while waiting.try_recv().is_ok() {}
+            while heartbeats.try_recv().is_ok() || entries.try_recv().is_ok() {}
             tokio::select! {
                 biased;
                 () = sleep(backoff) => {}
@@ -264,139 +255,10 @@ impl Connector {
         if self.peer.up.send_replace(up) && !up {
             *self.peer.lost.lock() = Some(Instant::now());
         }
+        self.link.update_shard_latencies();
         self.link.changed();
         if up {
             tracing::info!(node = self.peer.node, "connected to a node");
         }
-    }
-
-    /// Serves a connection, and returns the error that ended it.
-    async fn serve(
-        &self,
-        stream: super::Stream,
-        waiting: &mut mpsc::Receiver<PendingRequest>,
-    ) -> io::Error {
-        let (from, to) = tokio::io::split(stream);
-        let pending = Pending::default();
-        let last_message = LastMessage::new();
-        let reading = self.read(from, &pending, &last_message);
-        let writing = self.write(to, waiting, &pending, &last_message);
-        tokio::select! {
-            biased;
-            Err(error) = writing => error,
-            Err(error) = reading => error,
-            else => io::ErrorKind::UnexpectedEof.into(),
-        }
-    }
-
-    async fn write(
-        &self,
-        mut to: impl AsyncWrite + Unpin,
-        waiting: &mut mpsc::Receiver<PendingRequest>,
-        pending: &Pending,
-        last_message: &LastMessage,
-    ) -> io::Result<()> {
-        let mut next_ping = pin!(sleep(Duration::ZERO));
-        let (mut buffer, mut round, mut next_id) = (BytesMut::new(), Vec::new(), 0);
-        loop {
-            tokio::select! {
-                biased;
-                () = &mut next_ping => {}
-                count = waiting.recv_many(&mut round, WAITING) => {
-                    if count == 0 {
-                        return Err(io::ErrorKind::UnexpectedEof.into());
-                    }
-                    // Heartbeats of several shards at the same time are written together.
-                    tokio::task::yield_now().await;
-                    while let Ok(more) = waiting.try_recv() {
-                        round.push(more);
-                    }
-                }
-            }
-            for PendingRequest { shard, request, answer } in round.drain(..) {
-                if answer.is_closed() {
-                    continue;
-                }
-                let id = next_id;
-                next_id += 1;
-                {
-                    let mut pending = pending.lock();
-                    if pending.len() >= IN_FLIGHT {
-                        pending.retain(|_, waits| !waits.is_closed());
-                    }
-                    if pending.len() >= IN_FLIGHT {
-                        drop(answer.send(Err(PeerError::Busy(self.peer.node))));
-                        continue;
-                    }
-                    pending.insert(id, answer);
-                }
-                wire::put(&mut buffer, &Outgoing::Request { id, shard: shard.0, request })?;
-            }
-            if next_ping.deadline() <= Instant::now() + PING_WINDOW {
-                if last_message.silent_for() > SILENCE {
-                    return Err(io::ErrorKind::TimedOut.into());
-                }
-                wire::put(&mut buffer, &self.link.ping())?;
-                next_ping.as_mut().reset(Instant::now() + PING);
-            }
-            to.write_all(&buffer).await?;
-            to.flush().await?;
-            buffer.clear();
-        }
-    }
-
-    async fn read(
-        &self,
-        from: impl AsyncRead + Unpin,
-        pending: &Pending,
-        last_message: &LastMessage,
-    ) -> io::Result<()> {
-        let (mut reader, node) = (Reader::new(from, wire::MAX_FRAME_BYTES), self.peer.node);
-        let run = self.link.seen.connected_run(node);
-        loop {
-            let message: Read<Incoming> = reader.next().await?;
-            last_message.update();
-            let (id, answer) = match message {
-                Read::Understood(Incoming::Response { id, answer, writes }) => {
-                    self.link.seen.record_writes(node, run, writes);
-                    (id, answer)
-                }
-                Read::Unknown(Some(id)) => (id, Err("the response cannot be decoded".into())),
-                Read::Understood(Incoming::Pong { time, condition }) => {
-                    self.link.record_condition(node, *condition);
-                    self.link.compare_clocks(node, time);
-                    continue;
-                }
-                Read::Unknown(None) => continue,
-            };
-            if let Some(queued) = pending.lock().remove(&id) {
-                // The caller may have given up.
-                drop(queued.send(answer.map_err(|problem| PeerError::Failed(node, problem))));
-            }
-        }
-    }
-}
-
-/// Time of the last message from the peer.
-struct LastMessage {
-    start: Instant,
-    at_ms: AtomicU64,
-}
-
-impl LastMessage {
-    fn new() -> Self {
-        Self { start: Instant::now(), at_ms: AtomicU64::new(0) }
-    }
-
-    fn elapsed_ms(&self) -> u64 {
-        u64::try_from(self.start.elapsed().as_millis()).unwrap_or(u64::MAX)
-    }
-
-    fn update(&self) {
-        self.at_ms.store(self.elapsed_ms(), Ordering::Relaxed);
-    }
-
-    fn silent_for(&self) -> Duration {
-        Duration::from_millis(self.elapsed_ms().saturating_sub(self.at_ms.load(Ordering::Relaxed)))
     }
 }

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use tokio_rustls::{client, server};
 
 use super::identity::{Authority, Channel};
-use super::{Link, REACH, accept};
+use super::{Link, CONNECT, accept};
 use crate::tests::simulation::host;
 use crate::tests::simulation::network::{End, Network, Port};
 
@@ -53,7 +53,7 @@ impl Way {
     /// Connects like TCP.
     pub async fn open(self, channel: Channel) -> io::Result<Stream> {
         let knocked = self.network.knock(self.from, self.address, channel);
-        let end = timeout(REACH, knocked).await.map_err(|_| io::ErrorKind::TimedOut)?;
+        let end = timeout(CONNECT, knocked).await.map_err(|_| io::ErrorKind::TimedOut)?;
         Ok(Stream::Simulated(end.map_err(|_| io::ErrorKind::ConnectionRefused)?))
     }
 }

@@ -118,13 +118,20 @@ pub enum Incoming {
         /// Condition of that node.
         condition: Box<Condition>,
     },
+    /// Message on a connection that has had no other for some time.
+    KeepAlive,
 }
 
 /// Raft request. Append-only.
 #[derive(Serialize, Deserialize)]
 pub enum Request {
     /// Entries to append; a heartbeat has none.
-    Append(AppendEntriesRequest<Types>),
+    Append {
+        /// Request of Raft.
+        request: AppendEntriesRequest<Types>,
+        /// Time for which a receiver that accepts the leader helps to elect no other one.
+        promise_ms: u16,
+    },
     /// Request for a vote.
     Vote(VoteRequest<Types>),
     /// Request for a pre-vote, which changes no state.

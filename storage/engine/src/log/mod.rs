@@ -4,6 +4,7 @@
 pub mod files;
 pub mod frame;
 pub mod progress;
+mod promise;
 mod recent;
 pub mod store;
 pub mod tail;

@@ -34,31 +34,28 @@ pub type SnapshotMeta = SnapshotMetaOf<Types>;
 pub type Raft = openraft::Raft<Types, machine::Machine>;
 
 /// Interval between heartbeats.
-///
-/// Two of them may be lost before an election starts, if the leader is still connected.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
-/// Interval between the heartbeats of an idle shard. Its lease expires between them.
+/// Interval between the heartbeats of an idle shard.
 pub const IDLE_HEARTBEAT: Duration = Duration::from_millis(500);
-/// Time limit for a heartbeat.
-const HEARTBEAT_DEADLINE: Duration = Duration::from_millis(150);
-/// Upper limit of a leader's lease.
-pub const ELECTION_MIN: Duration = Duration::from_millis(190);
-/// Time after a message of the leader in which openraft rejects other candidates.
-pub const ELECTION_MAX: Duration = Duration::from_millis(200);
+/// Time after which openraft drops the answer to a heartbeat, a vote or a read, and after which a
+/// leader without answers accepts no proposal.
+const MAX_ANSWER_DELAY_MS: u64 = 10_000;
 
 /// Returns the configuration of all groups.
 ///
 /// Decision: snapshots depend on the bytes of log since the last one, which openraft does not
 /// count, so its own policy is off. A restarted leader does not resume, since it may have voted for
 /// another node. Pre-vote prevents a returning node from replacing a live leader.
-/// `heartbeat_scheduler` triggers heartbeats and elections, so ticks are off; openraft uses the
-/// heartbeat interval as the deadline of a heartbeat.
+/// `heartbeat_scheduler` triggers heartbeats and elections, so ticks are off.
+///
+/// Decision: openraft's three timeouts cannot change while it runs. They are therefore longer than
+/// any round trip, in the order that it requires. `lease` and `votes` replace its leader lease.
 pub fn config(kept_entries: u64) -> Result<Arc<Config>, ConfigError> {
     let config = Config {
         cluster_name: "janua".into(),
-        heartbeat_interval: HEARTBEAT_DEADLINE.as_millis() as u64,
-        election_timeout_min: ELECTION_MIN.as_millis() as u64,
-        election_timeout_max: ELECTION_MAX.as_millis() as u64,
+        heartbeat_interval: MAX_ANSWER_DELAY_MS,
+        election_timeout_min: MAX_ANSWER_DELAY_MS + 1,
+        election_timeout_max: MAX_ANSWER_DELAY_MS + 2,
         max_payload_entries: 64,
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: kept_entries,

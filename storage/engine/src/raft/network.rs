@@ -1,7 +1,6 @@
 //! Network for openraft: one client for each shard and peer, all on the same links. Without links,
 //! every peer is unreachable.
 
-use std::collections::VecDeque;
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,18 +16,21 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use openraft::{BasicNode, OptionalSend};
-use tokio::sync::oneshot;
+use openraft::async_runtime::Instant as _;
+use openraft::{BasicNode, OptionalSend, TokioInstant};
 
 use super::{LogId, Types};
 use crate::link::wire::{Request, Response};
-use crate::link::{Link, Peer, PeerError, snapshot};
+use crate::lease;
+use crate::link::{Lane, Link, Peer, PeerError, snapshot};
+use crate::payload::payload_of;
+use crate::shard::Shard;
 use crate::snapshot::SnapshotFile;
 
-/// Maximum number of append requests in flight to one peer.
-const PIPELINE: usize = 16;
-/// Time limit for a peer to write entries to disk. Its liveness is monitored separately.
-const APPEND_DEADLINE: Duration = Duration::from_secs(5);
+/// Limits of the append requests in flight to one peer: on a local network, and on any.
+const PIPELINE: (usize, usize) = (16, 192);
+/// Size of the entries in flight to one peer from which further requests wait.
+const PIPELINE_BYTES: usize = 4 * 1024 * 1024;
 /// Time for which entries wait for a connection before Raft gets an error.
 ///
 /// Decision: Raft retries an error at once. Without this wait it would be busy with an unreachable
@@ -50,6 +52,8 @@ pub struct Network {
 pub struct PeerClient {
     shard: ShardId,
     node: u64,
+    /// Connection for append requests.
+    lane: Lane,
     way: Option<(Arc<Link>, Arc<Peer>)>,
 }
 
@@ -58,12 +62,15 @@ impl RaftNetworkFactory<Types> for Network {
 
     async fn new_client(&mut self, target: u64, _node: &BasicNode) -> PeerClient {
         let way = self.link.as_ref().map(|link| (link.clone(), link.peer(target)));
-        PeerClient { shard: self.shard, node: target, way }
+        PeerClient { shard: self.shard, node: target, lane: Lane::Entries, way }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, node: &BasicNode) -> PeerClient {
+        PeerClient { lane: Lane::Heartbeats, ..self.new_client(target, node).await }
     }
 }
 
 type Failure = RPCError<Types>;
-type Answered = oneshot::Receiver<Result<Response, PeerError>>;
 
 fn unreachable(problem: impl ToString) -> Failure {
     Unreachable::from_string(problem).into()
@@ -74,9 +81,14 @@ impl PeerClient {
         self.way.as_ref().ok_or_else(|| unreachable("this node has no links"))
     }
 
+    fn shard(&self) -> Result<Arc<Shard>, Failure> {
+        let (link, _) = self.way()?;
+        link.shard(self.shard.0).ok_or_else(|| unreachable("the shard does not run"))
+    }
+
     async fn call(&self, request: Request, deadline: Duration) -> Result<Response, Failure> {
         let (_, peer) = self.way()?;
-        let answered = peer.send(self.shard, request).map_err(unreachable)?;
+        let answered = peer.send(Lane::Heartbeats, self.shard, request).map_err(unreachable)?;
         peer.answer(answered, deadline).await.map_err(unreachable)
     }
 
@@ -96,41 +108,63 @@ impl PeerClient {
 struct AnsweredAppend {
     previous: Option<LogId>,
     last: Option<LogId>,
+    bytes: usize,
     answer: Result<AppendEntriesResponse<Types>, Failure>,
 }
 
 /// Append requests in flight to one peer.
 struct Pipeline<S> {
     peer: Arc<Peer>,
-    shard: ShardId,
+    lane: Lane,
+    shard: Arc<Shard>,
     /// Requests to send; `None` at the end of the stream.
     input: Option<S>,
     sent: FuturesOrdered<BoxFuture<'static, AnsweredAppend>>,
-    /// Last entry of each request in flight, in the same order.
-    lasts: VecDeque<Option<LogId>>,
+    /// Size of the entries in flight.
+    bytes: usize,
 }
 
 impl<S> Pipeline<S> {
+    /// Checks whether another request may be sent. Each 2 ms of the round trip allow one more, so
+    /// that a proposal does not wait for the answers to earlier ones.
+    fn has_room(&self) -> bool {
+        let limit = PIPELINE.0 + self.shard.round_trip().as_millis() as usize / 2;
+        self.sent.len() < limit.min(PIPELINE.1) && self.bytes < PIPELINE_BYTES
+    }
+
     fn send(&mut self, request: AppendEntriesRequest<Types>) {
         let previous = request.prev_log_id;
         let last = request.entries.last().map(|entry| entry.log_id).or(previous);
-        let answered = self.peer.send(self.shard, Request::Append(request));
-        self.lasts.push_back(last);
-        self.sent.push_back(Box::pin(sent(self.peer.clone(), (previous, last), answered)));
+        let payloads = request.entries.iter().filter_map(payload_of);
+        let bytes: usize = payloads.map(|payload| payload.content.len()).sum();
+        self.bytes += bytes;
+        let answer = append(self.shard.clone(), &self.peer, self.lane, request);
+        let answered = async move { AnsweredAppend { previous, last, bytes, answer: answer.await } };
+        self.sent.push_back(Box::pin(answered));
     }
 }
 
-impl AnsweredAppend {
-    /// Checks whether openraft would also take this answer for one to the next request, whose last
-    /// entry is `next`.
-    ///
-    /// Decision: openraft matches answers by their last entry, and uses the sending time of the
-    /// last request with that entry. A request without entries repeats the last entry of the one
-    /// before it. Its time would extend the lease although the peer has not seen it. So the answer
-    /// is dropped, and the next one acknowledges both requests.
-    fn also_answers(&self, next: Option<&Option<LogId>>) -> bool {
-        let is_success = matches!(&self.answer, Ok(answer) if answer.is_success());
-        is_success && next.is_some_and(|next| *next <= self.last)
+/// Queues an append request at once, and returns the wait for its answer, which extends the lease.
+fn append(
+    shard: Arc<Shard>,
+    peer: &Peer,
+    lane: Lane,
+    request: AppendEntriesRequest<Types>,
+) -> impl Future<Output = Result<AppendEntriesResponse<Types>, Failure>> + use<> {
+    let (term, node, sent) = (request.vote.leader_id.term, peer.node(), TokioInstant::now());
+    let promise = lease::promise_for(shard.round_trip(), shard.liveness.idle_allowance());
+    let promise_ms = u16::try_from(promise.as_millis()).unwrap_or(u16::MAX);
+    let answered = peer.send(lane, shard.id(), Request::Append { request, promise_ms });
+    async move {
+        let answer = answered.map_err(unreachable)?.await;
+        let answer = answer.unwrap_or(Err(PeerError::Unreached(node))).map_err(unreachable)?;
+        let Response::Append(answer) = answer else {
+            return Err(unreachable("unexpected type of response"));
+        };
+        if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
+            shard.lease.record(term, node, sent, Duration::from_millis(promise_ms.into()));
+        }
+        Ok(answer)
     }
 }
 
@@ -145,15 +179,12 @@ where
 {
     let mut pipeline = pipeline?;
     loop {
-        let room = pipeline.input.is_some() && pipeline.sent.len() < PIPELINE;
+        let room = pipeline.input.is_some() && pipeline.has_room();
         let Pipeline { input, sent, .. } = &mut pipeline;
         let request = tokio::select! {
             biased;
             Some(sent) = sent.next() => {
-                pipeline.lasts.pop_front();
-                if sent.also_answers(pipeline.lasts.front()) {
-                    continue;
-                }
+                pipeline.bytes -= sent.bytes;
                 return Some(answered(sent, pipeline));
             }
             request = next_of(input), if room => request,
@@ -182,24 +213,6 @@ fn answered<S>(sent: AnsweredAppend, rest: Pipeline<S>) -> (AppendResult, Option
     }
 }
 
-async fn sent(
-    peer: Arc<Peer>,
-    request: (Option<LogId>, Option<LogId>),
-    answered: Result<Answered, PeerError>,
-) -> AnsweredAppend {
-    let (previous, last) = request;
-    let answer = match answered {
-        Ok(answered) => peer.answer(answered, APPEND_DEADLINE).await,
-        Err(lost) => Err(lost),
-    };
-    let answer = match answer {
-        Ok(Response::Append(answer)) => Ok(answer),
-        Ok(_) => Err(unreachable("unexpected type of response")),
-        Err(lost) => Err(unreachable(lost)),
-    };
-    AnsweredAppend { previous, last, answer }
-}
-
 impl RaftNetworkV2<Types> for PeerClient {
     type SnapshotData = SnapshotFile;
 
@@ -208,10 +221,8 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: AppendEntriesRequest<Types>,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, Failure> {
-        match self.call(Request::Append(request), APPEND_DEADLINE).await? {
-            Response::Append(answer) => Ok(answer),
-            _ => Err(unreachable("unexpected type of response")),
-        }
+        let (_, peer) = self.way()?;
+        append(self.shard()?, peer, self.lane, request).await
     }
 
     /// Sends further entries while earlier ones are still in flight. The link preserves their
@@ -231,10 +242,11 @@ impl RaftNetworkV2<Types> for PeerClient {
             }
             let pipeline = Pipeline {
                 peer: peer.clone(),
-                shard: self.shard,
+                lane: self.lane,
+                shard: self.shard()?,
                 input: Some(input),
                 sent: FuturesOrdered::new(),
-                lasts: VecDeque::new(),
+                bytes: 0,
             };
             let answers: BoxStream<'s, _> = Box::pin(stream::unfold(Some(pipeline), next_answer));
             Ok(answers)
@@ -246,6 +258,8 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, Failure> {
+        // The request counts as the vote of this node for itself.
+        self.shard()?.release_vote(&request).await;
         self.request_vote(Request::Vote(request), &option).await
     }
 
@@ -310,26 +324,5 @@ impl RaftNetworkV2<Types> for PeerClient {
 
     fn backoff(&self) -> Option<Backoff> {
         Some(Backoff::new(std::iter::repeat(BACKOFF)))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn at(index: u64) -> Option<LogId> {
-        Some(LogId::new(3.into(), index))
-    }
-
-    #[test]
-    fn a_reply_confirms_no_later_request() {
-        let answer = |answer| AnsweredAppend { previous: at(6), last: at(7), answer };
-        let success = answer(Ok(AppendEntriesResponse::Success));
-        assert!(success.also_answers(Some(&at(7))), "the next one carries no entries");
-        assert!(!success.also_answers(Some(&at(8))));
-        assert!(!success.also_answers(None));
-        let conflict = answer(Ok(AppendEntriesResponse::Conflict));
-        assert!(!conflict.also_answers(Some(&at(7))), "what was refused is told at once");
-        assert!(!answer(Err(unreachable("gone"))).also_answers(Some(&at(7))));
     }
 }

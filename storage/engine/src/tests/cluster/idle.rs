@@ -3,12 +3,11 @@
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::*;
-use crate::lease;
-use crate::raft::ELECTION_MAX;
+use crate::lease::MIN_PROMISE;
 
 fn has_lease(node: &Linked) -> bool {
     let running = shard(&node.shards).running().expect("a Raft instance");
-    lease::holds(&running.metrics.borrow_watched())
+    shard(&node.shards).has_lease(&running.metrics.borrow_watched())
 }
 
 /// Opens three nodes with a write. Returns them once the lease has expired, the leader first.
@@ -17,7 +16,7 @@ async fn three_idle() -> [Linked; 3] {
     write(&nodes[0].shards, 0..1).await;
     let is_idle = |node: &Linked| {
         let shard = shard(&node.shards);
-        shard.liveness.is_idle() && shard.liveness.silent_for() > ELECTION_MAX && !has_lease(node)
+        shard.liveness.is_idle() && shard.liveness.silent_for() > MIN_PROMISE && !has_lease(node)
     };
     until("the shard is idle", || nodes.iter().all(is_idle)).await;
     nodes.sort_by_key(|node| !shard(&node.shards).is_leader());
@@ -40,7 +39,7 @@ async fn no_candidate_replaces_the_leader_of_an_idle_shard() {
         let peer = candidate.shards.link().expect("links").peer(voter.shards.node_id());
         let vote = Vote::new(99, candidate.shards.node_id());
         let request = Request::PreVote(VoteRequest::new(vote, own.core.log.last()));
-        let sent = peer.send(own.id(), request).expect("a connection");
+        let sent = peer.send(Lane::Heartbeats, own.id(), request).expect("a connection");
         let rejection = peer.answer(sent, WAIT_LIMIT).await.err().expect("a rejection");
         assert!(rejection.to_string().contains("has a leader"), "{rejection}");
     }

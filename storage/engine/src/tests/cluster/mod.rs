@@ -19,7 +19,7 @@ use tokio::time::sleep;
 
 use super::*;
 use crate::link::wire::{Request, Response};
-use crate::link::{PeerError, ProcessInfo};
+use crate::link::{Lane, PeerError, ProcessInfo};
 use crate::raft::machine::Machine;
 use crate::raft::{LogId, Types, Vote};
 use crate::recovery::{RecoverableShard, RecoverySource};

@@ -77,7 +77,7 @@ async fn request_vote(
     let peer = candidate.shards.link().expect("links").peer(3);
     assert!(peer.up_within(WAIT_LIMIT).await);
     let request = VoteRequest::new(Vote::new(99, candidate.shards.node_id()), last);
-    let sent = peer.send(shard(&candidate.shards).id(), how(request));
+    let sent = peer.send(Lane::Heartbeats, shard(&candidate.shards).id(), how(request));
     peer.answer(sent.expect("a connection"), WAIT_LIMIT).await
 }
 
@@ -87,18 +87,12 @@ async fn a_restarted_node_does_not_vote() {
     let started = shard(&third.shards);
     has_caught_up(shard(&first.shards), &[2, 3]).await;
     let last = shard(&first.shards).core.log.last();
-    let says_so = |answer: Result<Response, PeerError>| {
-        answer.err().is_some_and(|problem| problem.to_string().contains("has just started"))
-    };
-    let refused = async {
-        // On a busy machine a request may arrive too late.
-        for how in [Request::PreVote, Request::Vote] {
-            while !says_so(request_vote(&first, last, how).await) {
-                started.remove_replica(async { false }.boxed()).await;
-            }
-        }
-    };
-    tokio::time::timeout(WAIT_LIMIT, refused).await.expect("an answer to one who asks at once");
+    started.promises.extend(WAIT_LIMIT);
+    started.remove_replica(async { false }.boxed()).await;
+    for how in [Request::PreVote, Request::Vote] {
+        let refused = request_vote(&first, last, how).await.err().expect("a refusal");
+        assert!(refused.to_string().contains("a leader"), "{refused}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -114,7 +108,6 @@ async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
     removed.remove_replica(async { true }.boxed()).await;
     let last = leader.core.log.last();
     let less = held.map(|held| LogId::new(held.leader_id, held.index - 1));
-    until("it has been there for long enough", || removed.liveness.check_vote(false).is_ok()).await;
     for too_little in [None, less] {
         let refused = would_vote(&first, too_little).await.err().expect("a refusal").to_string();
         assert!(refused.contains("lacks log entries"), "{refused}");
@@ -123,7 +116,7 @@ async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
     let votes = async { while would_vote(&first, last).await.is_err() {} };
     tokio::time::timeout(WAIT_LIMIT, votes).await.expect("an answer to who has all of it");
     let transfer = Request::Transfer(TransferLeaderRequest::new(Vote::new(1, 1), 3, last));
-    let sent = first.shards.link().expect("links").peer(3).send(leader.id(), transfer);
+    let sent = first.shards.link().expect("links").peer(3).send(Lane::Heartbeats, leader.id(), transfer);
     assert!(sent.expect("a connection").await.expect("an answer").is_err());
     leader.add_learner(3).await.expect("a learner");
     until("it has everything again", || followed(&third).len() == 20).await;

@@ -43,6 +43,15 @@ impl Checker {
         }
     }
 
+    /// Checks that a node has no lease once a later term has a leader. The clock of a suspended
+    /// machine advances only when it resumes.
+    pub fn look_at_lease(&self, machine: &Machine, now: u64) {
+        let node = machine.running_node().filter(|_| !machine.is_hung(now));
+        let Some(term) = node.and_then(|node| node.lease_term()) else { return };
+        let later = self.leaders.range(term + 1..).next();
+        assert_eq!(later, None, "a lease has outlasted its term {term}");
+    }
+
     fn look_at_tree(&mut self, id: u64, shard: &Shard) {
         let Ok(tree) = shard.core.tree() else { return };
         let meta = tree.meta();

@@ -41,8 +41,9 @@ where
         // The client may have disconnected.
         drop(answer.send(work.await));
     });
+    let limit = WAIT_LIMIT + node.shard().round_trip() * 4;
     drop(node);
-    timeout(WAIT_LIMIT, answered).await.ok()?.ok()
+    timeout(limit, answered).await.ok()?.ok()
 }
 
 /// State shared by the clients.

@@ -134,7 +134,7 @@ impl Faults {
 
     fn go_wrong(&mut self, world: &mut World) {
         let victim = world.victim();
-        let kind = world.dice.roll(18);
+        let kind = world.dice.roll(20);
         trace::print(format_args!("- fault {kind} hits {victim}"));
         match kind {
             0 | 1 => self.partition(world),
@@ -206,6 +206,7 @@ impl Faults {
                 world.let_clock_jump(victim);
                 self.later(world, (500, 8_000), Repair::Clock(victim));
             }
+            17 | 18 => world.vary_latency(victim),
             _ => self.change_members(world),
         }
     }
@@ -236,7 +237,8 @@ impl Faults {
     }
 }
 
-fn pairs(world: &World, which: impl Fn(u64, u64) -> bool) -> Vec<(u64, u64)> {
+/// Returns the links between different machines that meet a condition.
+pub fn pairs(world: &World, which: impl Fn(u64, u64) -> bool) -> Vec<(u64, u64)> {
     let ids = || world.machines.iter().map(|machine| machine.id);
     let pairs = ids().flat_map(|from| ids().map(move |to| (from, to)));
     pairs.filter(|(from, to)| from != to && which(*from, *to)).collect()

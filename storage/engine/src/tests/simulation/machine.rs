@@ -13,6 +13,7 @@ use janua_base::ids::ShardId;
 use janua_base::node_clock::NodeClock;
 use janua_base::secret::Secret;
 use janua_base::timestamp::Timestamp;
+use openraft::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
 use tempfile::TempDir;
 use tokio::runtime::{Builder, Handle, Runtime};
@@ -57,6 +58,13 @@ impl RunningNode {
     pub fn health(&self) -> Health {
         let _time = self.handle.enter();
         self.shards.health()
+    }
+
+    /// Returns the term in which the node has a lease, by its virtual time.
+    pub fn lease_term(&self) -> Option<u64> {
+        let (_time, running) = (self.handle.enter(), self.shard().running()?);
+        let metrics = running.metrics.borrow_watched();
+        self.shard().has_lease(&metrics).then_some(metrics.current_term)
     }
 
     /// Checks whether the node has a replica without a leader, by the virtual time of the node.
@@ -167,6 +175,11 @@ impl Machine {
     fn key(&self) -> u64 {
         let is_original = self.environment.addresses.lock().get(&self.node) == Some(&self.address);
         self.node + if is_original { 0 } else { COPY }
+    }
+
+    /// Returns its node, if it runs.
+    pub fn running_node(&self) -> Option<RunningNode> {
+        self.environment.running_nodes.lock().get(&self.key()).cloned()
     }
 
     /// Returns the number of durable log writes of its node, if it runs.

@@ -81,7 +81,8 @@ impl World {
         nodes.len() == self.machines.len() && nodes.values().all(reaches_all)
     }
 
-    fn pass(&mut self, milliseconds: u64) {
+    /// Advances the time.
+    pub fn pass(&mut self, milliseconds: u64) {
         let end = self.now + milliseconds;
         while self.now < end {
             self.step();

@@ -11,6 +11,7 @@ mod clocks;
 mod faults;
 mod history;
 pub mod host;
+mod latency;
 mod logic;
 mod machine;
 mod mistakes;

@@ -128,13 +128,10 @@ impl World {
     pub fn run(mut self) -> Report {
         let large = young::write_large_entries(self.environment.running_nodes.clone());
         self.finish("the founder has large entries", large);
-        let founders: BTreeSet<u64> = [1, 2, 3].into();
-        let (running_nodes, mut client) = (self.environment.running_nodes.clone(), self.client());
-        let voters = founders.clone();
-        self.finish("the cluster is founded", async move {
-            operator::settle(&running_nodes, &voters).await;
-            client.prepare().await;
-        });
+        let founders = self.found();
+        if self.dice.roll(3) == 0 {
+            self.vary_latency(1);
+        }
         let clients: Vec<JoinHandle<()>> = (0..CLIENTS)
             .map(|_| {
                 let client = self.client();
@@ -177,6 +174,18 @@ impl World {
         }
     }
 
+    /// Creates the cluster, and returns its voters.
+    pub fn found(&mut self) -> BTreeSet<u64> {
+        let founders: BTreeSet<u64> = [1, 2, 3].into();
+        let (running_nodes, mut client) = (self.environment.running_nodes.clone(), self.client());
+        let voters = founders.clone();
+        self.finish("the cluster is founded", async move {
+            operator::settle(&running_nodes, &voters).await;
+            client.prepare().await;
+        });
+founders
+}
+
     /// Returns a machine.
     pub fn machine(&mut self, id: u64) -> &mut Machine {
         &mut self.machines[id as usize - 1]
@@ -204,14 +213,14 @@ impl World {
     }
 
     /// Advances time until a task is done.
-    pub fn finish(&mut self, what: &str, work: impl Future<Output = ()> + Send + 'static) {
+    pub fn finish<T: Send + 'static>(&mut self, what: &str, work: impl Future<Output = T> + Send + 'static) -> T {
         let work = self.outside.spawn(work);
         let late = self.now + WAIT_LIMIT;
         while !work.is_finished() {
             assert!(self.now < late, "still waiting until {what}: {}", self.standing());
             self.step();
         }
-        self.outside.block_on(work).expect("work that is done");
+        self.outside.block_on(work).expect("work that is done")
     }
 
     fn converge(&mut self, voters: &BTreeSet<u64>) {
@@ -243,6 +252,7 @@ impl World {
         self.outside.block_on(sleep_a_moment());
         if self.now.is_multiple_of(LOOK) {
             self.checker.look(&self.environment.running_nodes);
+            self.machines.iter().for_each(|machine| self.checker.look_at_lease(machine, self.now));
             clocks::look(&self.environment.running_nodes, self.now);
             self.machines.iter().for_each(checks::look_at_shard);
         }

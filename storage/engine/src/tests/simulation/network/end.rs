@@ -90,9 +90,11 @@ impl AsyncWrite for End {
         }
         let (from, to) = (pipe.from, pipe.to);
         let due = state.due(from, to);
+        let bandwidth = state.way(from, to).quality.bytes_per_ms;
+        let transmission = bandwidth.map_or(0, |bandwidth| bytes.len() as u64 / bandwidth);
         if let Some(connection) = state.connections.get_mut(&self.connection) {
             let pipe = &mut connection.pipes[self.side];
-            pipe.last_due = pipe.last_due.max(due);
+            pipe.last_due = pipe.last_due.max(due) + transmission;
             pipe.under_way.push_back((pipe.last_due, bytes.to_vec()));
             pipe.bytes += bytes.len();
         }

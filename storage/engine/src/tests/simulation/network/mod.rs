@@ -1,5 +1,5 @@
 //! Network between simulated machines. Like TCP, connections preserve the order of their bytes and
-//! lose none until they break. Links can be slow, or closed in one or both directions.
+//! lose none until they break. Links can be slow, narrow or lossy, or closed in one or both directions.
 
 mod end;
 
@@ -43,6 +43,17 @@ struct State {
     next: u64,
 }
 
+/// Lasting properties of a link, to which faults add.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Quality {
+    /// Round trip in milliseconds.
+    pub round_trip: u64,
+    /// Share of lost packets. A loss delays its connection until TCP has repeated the packet.
+    pub loss_percent: u64,
+    /// Bandwidth of each connection, if it is limited.
+    pub bytes_per_ms: Option<u64>,
+}
+
 /// Link from one machine to another.
 struct Way {
     dice: Dice,
@@ -51,6 +62,7 @@ struct Way {
     not_before: u64,
     /// Minimum delay and maximum addition, in milliseconds.
     delay: (u64, u64),
+    quality: Quality,
 }
 
 struct Knock {
@@ -91,14 +103,17 @@ impl State {
             dice: Dice(seed),
             closed: false,
             not_before: 0,
-            delay: (1, 2),
+            delay: (1, 2), quality: Quality::default(),
         })
     }
 
     fn due(&mut self, from: u64, to: u64) -> u64 {
         let now = self.now;
         let way = self.way(from, to);
-        now + way.delay.0 + way.dice.roll(way.delay.1 + 1)
+        let Quality { round_trip, loss_percent, .. } = way.quality;
+        let losses = (0..3).take_while(|_| way.dice.roll(100) < loss_percent);
+        let stall: u64 = losses.map(|loss| (RESENT + round_trip) << loss).sum();
+        now + round_trip / 2 + stall + way.delay.0 + way.dice.roll(way.delay.1 + 1)
     }
 
     fn is_open(&mut self, from: u64, to: u64) -> bool {
@@ -172,7 +187,7 @@ impl Network {
         let (answer, answered) = oneshot::channel();
         let mut state = self.0.lock();
         let to = state.locations.get(&address).copied().unwrap_or(NOWHERE);
-        let due = state.due(from, to);
+        let due = state.due(from, to) + state.way(to, from).quality.round_trip / 2;
         state.knocks.push(Knock { from, to, channel, due, answer });
         answered
     }
@@ -191,6 +206,13 @@ impl Network {
     /// Sets the minimum delay of a link and its maximum addition, in milliseconds.
     pub fn delay(&self, from: u64, to: u64, delay: (u64, u64)) {
         self.0.lock().way(from, to).delay = delay;
+    }
+
+    /// Sets the properties of the link between two machines, in both directions.
+    pub fn set_quality(&self, one: u64, other: u64, quality: Quality) {
+        let mut state = self.0.lock();
+        state.way(one, other).quality = quality;
+        state.way(other, one).quality = quality;
     }
 
     /// Breaks all connections between two machines; data in flight is lost.
