@@ -11,6 +11,7 @@
 //! `Shard::release_vote` withholds. So the duration may change with each request.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::Instant as _;
@@ -47,8 +48,21 @@ impl Shard {
 }
 
 /// Acknowledgements that this node has received as the leader of a shard.
-#[derive(Default)]
-pub struct Lease(RwLock<State>);
+pub struct Lease {
+    state: RwLock<State>,
+    origin: TokioInstant,
+    /// Result of the last full check, so that most reads take no lock: milliseconds from `origin`
+    /// until which the lease holds, and the log index of the members for which it does.
+    checked_until_ms: AtomicU64,
+    checked_members: AtomicU64,
+}
+
+impl Default for Lease {
+    fn default() -> Self {
+        let (state, checked_until_ms, checked_members) = Default::default();
+        Self { state, origin: TokioInstant::now(), checked_until_ms, checked_members }
+    }
+}
 
 #[derive(Default)]
 struct State {
@@ -68,7 +82,7 @@ impl Lease {
     /// Decision: the leader uses three quarters of it. The rest is far more than clocks can drift
     /// apart meanwhile.
     pub fn record(&self, term: u64, follower: u64, sent: TokioInstant, promise: Duration) {
-        let mut state = self.0.write();
+        let mut state = self.state.write();
         state.advance_to(term);
         let is_latest = state.followers.get(&follower).is_none_or(|known| known.sent <= sent);
         if state.term == term && is_latest {
@@ -79,7 +93,9 @@ impl Lease {
 
     /// Ends the leases of all earlier terms permanently.
     pub fn end_before(&self, term: u64) {
-        self.0.write().advance_to(term);
+        let mut state = self.state.write();
+        state.advance_to(term);
+        self.checked_until_ms.store(0, Ordering::SeqCst);
     }
 
     fn holds(&self, metrics: &RaftMetrics<Types>) -> bool {
@@ -89,15 +105,32 @@ impl Lease {
     /// Checks whether a quorum has accepted requests that were sent after a read had arrived
     /// (ReadIndex). The delay of the answers does not matter.
     pub fn confirms(&self, metrics: &RaftMetrics<Types>, arrived: TokioInstant) -> bool {
-        leads(metrics) && self.0.read().has_quorum(metrics, |request| request.sent > arrived)
+        leads(metrics) && self.state.read().has_quorum(metrics, |request| request.sent > arrived)
     }
 
+    /// Checks for open promises of a quorum. Concurrent callers have borrowed the same metrics.
     fn is_promised(&self, metrics: &RaftMetrics<Types>) -> bool {
-        let (state, now) = (self.0.read(), TokioInstant::now());
-        let is_open = |request: &Acknowledgement| now < request.valid_until;
+        let now = TokioInstant::now();
+        let ms = |time: TokioInstant| (time - self.origin).as_millis() as u64;
+        let members = metrics.membership_config.log_id().map_or(0, |entry| entry.index());
+        if members == self.checked_members.load(Ordering::SeqCst)
+            && ms(now) < self.checked_until_ms.load(Ordering::SeqCst)
+            && !was_suspended_since(now - MAX_PROMISE)
+        {
+            return true;
+        }
+        let state = self.state.read();
+        let is_open = |request: &Acknowledgement| {
+            now < request.valid_until && !was_suspended_since(request.sent)
+        };
         let open = state.followers.values().filter(|request| is_open(request));
-        let oldest = open.map(|request| request.sent).min();
-        state.has_quorum(metrics, is_open) && !oldest.is_some_and(was_suspended_since)
+        let until = open.map(|request| ms(request.valid_until)).min();
+        let is_promised = state.has_quorum(metrics, is_open);
+        if is_promised {
+            self.checked_until_ms.store(until.unwrap_or_default(), Ordering::SeqCst);
+            self.checked_members.store(members, Ordering::SeqCst);
+        }
+        is_promised
     }
 }
 
@@ -208,15 +241,19 @@ mod tests {
     #[test]
     fn only_promises_of_the_present_voters_count() {
         let sets = vec![[1, 2, 3].into(), [1, 4, 5].into()];
-        let members = Membership::new(None, openraft::Membership::new_with_defaults(sets, []));
+        let entry = Some(LogId::new(3.into(), 7));
+        let members = Membership::new(entry, openraft::Membership::new_with_defaults(sets, []));
         let joint = RaftMetrics { membership_config: Arc::new(members), ..leader(&[1], 3) };
-        assert!(!fresh().holds(&joint));
+        let lease = fresh();
+        assert!(lease.holds(&leader(&[1, 2, 3], 3)));
+        assert!(!lease.holds(&joint));
         assert!(acknowledged(&[2, 4], Duration::ZERO).holds(&joint));
     }
 
     #[test]
     fn a_vote_ends_the_lease_although_more_answers_arrive() {
         let lease = fresh();
+        assert!(lease.holds(&leader(&[1, 2, 3], 3)));
         lease.end_before(4);
         lease.record(3, 2, TokioInstant::now(), MAX_PROMISE);
         assert!(!lease.holds(&leader(&[1, 2, 3], 3)));
