@@ -171,7 +171,8 @@ impl HeartbeatScheduler {
                     elections.record_candidacy(self.node, shard, candidate_in);
                     if now >= elections.until {
                         let wait = if pre_vote {
-                            elections.next_pause(shard.liveness.next_leader_from()) + shard.round_trip()
+                            elections.next_pause(shard.liveness.next_leader_from())
+                                + shard.round_trip()
                         } else {
                             HEARTBEAT + random(self.node, shard, shard.liveness.now())
                         };
@@ -203,7 +204,9 @@ async fn send(running: Arc<Running>, command: Command) {
         match command {
             Command::Heartbeat => trigger.heartbeat().await,
             Command::Elect { pre_vote: false, .. } => trigger.elect(false).await,
-            Command::Elect { over_another, .. } => start_pre_vote(&running.raft, over_another).await,
+            Command::Elect { over_another, .. } => {
+                start_pre_vote(&running.raft, over_another).await
+            }
         }
     };
     // The metrics report an instance that has ended.
@@ -296,7 +299,11 @@ mod tests {
 
     fn elections() -> Elections {
         let now = Instant::now();
-        Elections { until: now, trigger: (Duration::ZERO, 0), candidacy: (7, now + ELECTION_TIMEOUT) }
+        Elections {
+            until: now,
+            trigger: (Duration::ZERO, 0),
+            candidacy: (7, now + ELECTION_TIMEOUT),
+        }
     }
 
     #[tokio::test(start_paused = true)]

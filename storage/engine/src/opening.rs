@@ -23,9 +23,9 @@ use super::files::Disk;
 use super::leader_liveness::LeaderLiveness;
 use super::lease::Lease;
 use super::link::{Identity, IdentityError, Link, ShardLatency};
-use super::promise::Promises;
 use super::log::store::ShardLog;
 use super::log::{Log, LogOptions};
+use super::promise::Promises;
 use super::raft::machine::Core;
 use super::read_index::ApplyProgress;
 use super::replica_removal::ReplicaRemoval;
@@ -246,7 +246,9 @@ pub async fn prepare_shard(opening: Arc<Opening>, id: ShardId) -> Result<Prepare
         snapshot_wanted: Arc::new(Notify::new()),
         stop: Notify::new(),
         liveness: LeaderLiveness::default(),
-latency: ShardLatency::default(), lease: Lease::default(), promises,
+        latency: ShardLatency::default(),
+        lease: Lease::default(),
+        promises,
         changed: opening.changed.clone(),
         transferred_in_term: AtomicU64::default(),
         quorum_lost: watch::Sender::new(false),

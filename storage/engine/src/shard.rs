@@ -113,9 +113,9 @@ pub struct Shard {
     pub(super) snapshot_wanted: Arc<Notify>,
     pub(super) stop: Notify,
     pub(super) liveness: LeaderLiveness,
-pub(super) latency: ShardLatency,
-pub(super) lease: Lease,
-pub(super) promises: Promises,
+    pub(super) latency: ShardLatency,
+    pub(super) lease: Lease,
+    pub(super) promises: Promises,
     /// Notified when the server state or the members change.
     pub(super) changed: Arc<Notify>,
     /// Term in which this node has given up its lease for a leadership transfer.
@@ -222,7 +222,8 @@ impl Shard {
     /// Returns term and leader, if this node leads or receives messages from the leader.
     pub fn known_leader(&self) -> Option<(u64, u64)> {
         let known = self.leadership.borrow();
-        let current = known.leads || self.is_member() && self.liveness.silent_for() <= self.lost_after();
+        let current =
+            known.leads || self.is_member() && self.liveness.silent_for() <= self.lost_after();
         known.leader.filter(|_| current).map(|leader| (known.term, leader))
     }
 
@@ -237,7 +238,9 @@ impl Shard {
     /// Checks whether another node has recently claimed to lead the shard.
     fn is_led_elsewhere(&self) -> bool {
         let claimed = self.claimed_ms.load(Ordering::Relaxed);
-        claimed > 0 && self.liveness.now().saturating_sub(Duration::from_millis(claimed)) <= self.lost_after()
+        claimed > 0
+            && self.liveness.now().saturating_sub(Duration::from_millis(claimed))
+                <= self.lost_after()
     }
 
     /// Sets whether the cluster's records place a replica on this node.

@@ -7,11 +7,11 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use janua_base::error::StorageError;
+use openraft::async_runtime::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::metrics::RaftServerMetrics;
 use openraft::raft::linearizable_read::LinearizerOption;
 use openraft::{BasicNode, Config, RaftMetrics, ServerState, TokioInstant};
-use openraft::async_runtime::Instant as _;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 

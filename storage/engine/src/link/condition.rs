@@ -1,7 +1,6 @@
 //! Condition of each node, as it reports it in its pongs: the progress of its replicas, and its speed.
 //!
-//! Decision: pongs carry it. A ping of the leader waits behind the entries that a replica lacks, so
-//! its position would arrive only when the replica has them.
+//! Decision: pongs carry it. They never wait behind the entries that a replica lacks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};

@@ -114,7 +114,9 @@ async fn handle(
             Ok(Response::Append(answer))
         }
         Request::Vote(request) => shard.vote(running, link, request).await.map(Response::Vote),
-        Request::PreVote(request) => shard.pre_vote(running, link, request).await.map(Response::Vote),
+        Request::PreVote(request) => {
+            shard.pre_vote(running, link, request).await.map(Response::Vote)
+        }
         Request::Transfer(request) => {
             if shard.core.log.lacks_earlier_entries() {
                 return Err("it cannot lead: it lacks entries of its removed replica".into());

@@ -168,9 +168,9 @@ impl<'a> Connection<'a> {
                     self.respond(id, Err("the response cannot be decoded".into()));
                 }
                 Read::Understood(Incoming::Pong { time, condition }) => {
-self.link.record_condition(node, *condition);
-self.record_pong(time);
-}
+                    self.link.record_condition(node, *condition);
+                    self.record_pong(time);
+                }
                 // The peer receives no pings.
                 Read::Understood(Incoming::KeepAlive) if self.lane == Lane::Heartbeats => continue,
                 Read::Understood(Incoming::KeepAlive) | Read::Unknown(None) => {}

@@ -62,10 +62,12 @@ impl Peer {
     /// Connects to a node, and reconnects whenever the connection ends.
     pub fn start(link: &Arc<Link>, node: u64) -> Arc<Self> {
         let (heartbeats, queued_heartbeats) = mpsc::channel(MAX_REQUESTS);
-let (entries, queued_entries) = mpsc::channel(MAX_REQUESTS);
+        let (entries, queued_entries) = mpsc::channel(MAX_REQUESTS);
         let peer = Arc::new(Self {
             node,
-heartbeats, entries, round_trip: Mutex::default(),
+            heartbeats,
+            entries,
+            round_trip: Mutex::default(),
             up: watch::Sender::new(false),
             lost: Mutex::default(),
             snapshot: Semaphore::new(1),
@@ -136,8 +138,11 @@ heartbeats, entries, round_trip: Mutex::default(),
             return Err(PeerError::Unreached(self.node));
         }
         let (answer, answered) = oneshot::channel();
-        let queue = match lane { Lane::Heartbeats => &self.heartbeats, Lane::Entries => &self.entries, };
-let queued = QueuedRequest { shard, request, answer };
+        let queue = match lane {
+            Lane::Heartbeats => &self.heartbeats,
+            Lane::Entries => &self.entries,
+        };
+        let queued = QueuedRequest { shard, request, answer };
         queue.try_send(queued).map_err(|_| PeerError::Busy(self.node))?;
         Ok(answered)
     }
@@ -178,7 +183,11 @@ struct Connector {
 }
 
 impl Connector {
-    async fn run(mut self, mut heartbeats: mpsc::Receiver<QueuedRequest>, mut entries: mpsc::Receiver<QueuedRequest>) {
+    async fn run(
+        mut self,
+        mut heartbeats: mpsc::Receiver<QueuedRequest>,
+        mut entries: mpsc::Receiver<QueuedRequest>,
+    ) {
         let mut backoff = BACKOFF.0;
         loop {
             let start = Instant::now();
@@ -193,7 +202,8 @@ impl Connector {
                     backoff = BACKOFF.0;
                     self.refused = None;
                     self.set_up(true);
-                    let open = |lane| Connection::new(&self.link, &self.peer, lane, start.elapsed());
+                    let open =
+                        |lane| Connection::new(&self.link, &self.peer, lane, start.elapsed());
                     let ended = tokio::select! {
                         biased;
                         ended = open(Lane::Heartbeats).serve(first, &mut heartbeats) => ended,

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use tokio_rustls::{client, server};
 
 use super::identity::{Authority, Channel};
-use super::{Link, CONNECT, accept};
+use super::{CONNECT, Link, accept};
 use crate::tests::simulation::host;
 use crate::tests::simulation::network::{End, Network, Port};
 

@@ -218,8 +218,11 @@ async fn a_length_within_a_frame_that_exceeds_the_frame_is_rejected_on_every_cha
     let (prev_log_id, leader_commit, vote) = (None, None, Vote::new(1, 2));
     let entries = vec![Entry { log_id, payload: EntryPayload::Membership(members.clone()) }];
     let append = AppendEntriesRequest { vote, prev_log_id, entries, leader_commit };
-    let append =
-        wire::Outgoing::Request { id: 7, shard: 0, request: wire::Request::Append { request: append, promise_ms: 200 } };
+    let append = wire::Outgoing::Request {
+        id: 7,
+        shard: 0,
+        request: wire::Request::Append { request: append, promise_ms: 200 },
+    };
     let last_membership = Membership::new(None, members);
     let meta = SnapshotMeta { last_log_id: None, last_membership };
     let head = wire::SnapshotHead { shard: 0, vote, meta, bytes: 0 };

@@ -9,6 +9,7 @@ use futures::stream::{self, FuturesOrdered};
 use futures::{Stream, StreamExt};
 use janua_base::ids::ShardId;
 use openraft::alias::{SnapshotOf, VoteOf};
+use openraft::async_runtime::Instant as _;
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
@@ -16,12 +17,11 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use openraft::async_runtime::Instant as _;
 use openraft::{BasicNode, OptionalSend, TokioInstant};
 
 use super::{LogId, Types};
-use crate::link::wire::{Request, Response};
 use crate::lease;
+use crate::link::wire::{Request, Response};
 use crate::link::{Lane, Link, Peer, PeerError, snapshot};
 use crate::payload::payload_of;
 use crate::shard::Shard;
@@ -139,7 +139,8 @@ impl<S> Pipeline<S> {
         let bytes: usize = payloads.map(|payload| payload.content.len()).sum();
         self.bytes += bytes;
         let answer = append(self.shard.clone(), &self.peer, self.lane, request);
-        let answered = async move { AnsweredAppend { previous, last, bytes, answer: answer.await } };
+        let answered =
+            async move { AnsweredAppend { previous, last, bytes, answer: answer.await } };
         self.sent.push_back(Box::pin(answered));
     }
 }

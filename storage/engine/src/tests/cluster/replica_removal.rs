@@ -116,7 +116,8 @@ async fn a_removed_replica_votes_for_no_candidate_with_fewer_entries() {
     let votes = async { while would_vote(&first, last).await.is_err() {} };
     tokio::time::timeout(WAIT_LIMIT, votes).await.expect("an answer to who has all of it");
     let transfer = Request::Transfer(TransferLeaderRequest::new(Vote::new(1, 1), 3, last));
-    let sent = first.shards.link().expect("links").peer(3).send(Lane::Heartbeats, leader.id(), transfer);
+    let sent =
+        first.shards.link().expect("links").peer(3).send(Lane::Heartbeats, leader.id(), transfer);
     assert!(sent.expect("a connection").await.expect("an answer").is_err());
     leader.add_learner(3).await.expect("a learner");
     until("it has everything again", || followed(&third).len() == 20).await;

@@ -183,8 +183,8 @@ impl World {
             operator::settle(&running_nodes, &voters).await;
             client.prepare().await;
         });
-founders
-}
+        founders
+    }
 
     /// Returns a machine.
     pub fn machine(&mut self, id: u64) -> &mut Machine {
@@ -213,7 +213,11 @@ founders
     }
 
     /// Advances time until a task is done.
-    pub fn finish<T: Send + 'static>(&mut self, what: &str, work: impl Future<Output = T> + Send + 'static) -> T {
+    pub fn finish<T: Send + 'static>(
+        &mut self,
+        what: &str,
+        work: impl Future<Output = T> + Send + 'static,
+    ) -> T {
         let work = self.outside.spawn(work);
         let late = self.now + WAIT_LIMIT;
         while !work.is_finished() {

@@ -103,7 +103,8 @@ impl State {
             dice: Dice(seed),
             closed: false,
             not_before: 0,
-            delay: (1, 2), quality: Quality::default(),
+            delay: (1, 2),
+            quality: Quality::default(),
         })
     }
 
