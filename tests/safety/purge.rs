@@ -9,7 +9,7 @@ use serde_json::json;
 
 fn is_on_disk(node: &Node, text: &str) -> bool {
     let status = Command::new("grep").args(["-rqsF", text]).arg(node.data_dir()).status();
-    status.unwrap().code() != Some(1)
+    status.expect("grep runs").code() != Some(1)
 }
 
 #[tokio::test]

@@ -31,8 +31,10 @@ const MAX_TTL: Duration = Duration::from_secs(24 * 3600);
 /// Maximum number of documents in the cache of a node.
 const MAX_DOCUMENTS: usize = 1024;
 
+type Key = (TenantNumber, String);
+
 /// Valid documents by tenant and URL, each with its expiry.
-pub(crate) struct Documents(Arc<Cache<(TenantNumber, String), (Timestamp, Arc<ClientSettings>)>>);
+pub(crate) struct Documents(Arc<Cache<Key, (Timestamp, Arc<ClientSettings>)>>);
 
 impl Default for Documents {
     fn default() -> Self {
