@@ -172,7 +172,6 @@ impl Opening {
             store: self.store.clone(),
             disk: self.components.disk,
             dir: self.options.data_dir,
-            purging: Default::default(),
         });
         let schedule = link.as_ref().zip(self.options.purge_within).map(|(link, within)| {
             let schedule = Schedule::open(compactor.clone(), within, link.clock().now());

@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use janua_base::error::StorageError;
 use openraft::async_runtime::watch::WatchReceiver;
-use tokio::sync::Mutex;
 use tokio::time::sleep;
 
 pub use self::schedule::Schedule;
@@ -38,17 +37,9 @@ pub struct Compactor {
     pub disk: Arc<dyn Disk>,
     /// Data directory.
     pub dir: PathBuf,
-    /// Lock that allows one purge of the log at a time.
-    pub purging: Mutex<()>,
 }
 
 impl Shards {
-    /// Frees all space that the records do not need: first that of the log, then that of the database. A step fails
-    /// if the disk has no room for its copy.
-    pub async fn compact(&self) -> Result<(), StorageError> {
-        self.compactor.compact().await
-    }
-
     /// Returns the size of the records in all replicas of this node.
     pub fn kept_bytes(&self) -> u64 {
         self.compactor.kept_bytes()
@@ -56,15 +47,14 @@ impl Shards {
 }
 
 impl Compactor {
-    /// Purges the log, and rewrites the database.
+    /// Purges the log, and rewrites the database. A step fails if the disk has no room for its copy.
     pub async fn compact(self: &Arc<Self>) -> Result<(), StorageError> {
         self.purge_log().await?;
         self.rewrite_state().await
     }
 
     /// Replaces all applied entries by snapshots, and deletes their files.
-    pub async fn purge_log(&self) -> Result<(), StorageError> {
-        let _one_at_a_time = self.purging.lock().await;
+    async fn purge_log(&self) -> Result<(), StorageError> {
         let ends = self.shards.iter().map(|shard| Ok(shard.core.tree()?.next_index()));
         let ends = ends.collect::<Result<Vec<_>, StorageError>>()?;
         let last_file = self.log.rotate().await?;

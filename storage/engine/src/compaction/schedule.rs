@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use super::Compactor;
-use crate::blocking;
+use crate::{SpaceLevel, blocking};
 use crate::files::{read_all, write_durably};
 use crate::payload::payload_of;
 use crate::raft::machine::Core;
@@ -31,7 +31,7 @@ const MAX_PERCENT: u64 = 225;
 /// Number of unused bytes that are not worth a rewrite.
 const MIN_UNUSED_BYTES: u64 = 16 * 1024 * 1024;
 /// Ratio of the pause before a rewrite for space to the duration of the previous one.
-const PAUSE_RATIO: u32 = 5;
+const PAUSE_RATIO: u32 = 20;
 
 /// Position of a shard at the last compaction, and its oldest change since.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -90,9 +90,11 @@ pub struct Schedule {
     /// Age of a change at which a compaction starts.
     max_age: Duration,
     marks: Vec<Mark>,
-    /// Size of the database and of its records after the last rewrite for space.
-    rewritten: (u64, u64),
-    next_rewrite: Instant,
+    /// Largest size of the records since the last compaction.
+    peak_bytes: u64,
+    /// Number of writes of the log when the database was last measured. An idle node measures nothing.
+    measured_writes: u64,
+    next_reclaim: Instant,
 }
 
 impl Schedule {
@@ -107,7 +109,7 @@ impl Schedule {
         marks.resize(count, Mark { changed: Some(Timestamp::default()), ..Mark::default() });
         // The rest is the time for the compaction and its repetitions.
         let max_age = purge_within / 7 * 6;
-        Self { compactor, max_age, marks, rewritten: (0, 0), next_rewrite: Instant::now() }
+        Self { compactor, max_age, marks, peak_bytes: 0, measured_writes: 0, next_reclaim: Instant::now() }
     }
 
     /// Runs until it is aborted.
@@ -132,26 +134,34 @@ impl Schedule {
             is_due |= mark.is_due(&shard.core, |time| now.since(time) >= self.max_age)?;
         }
         self.save(marks).await?;
+        let (kept, writes) = (compactor.kept_bytes(), compactor.log.progress().writes());
+        self.peak_bytes = self.peak_bytes.max(kept);
         if is_due {
             let marks = compactor.shards.iter().map(|shard| Mark::of(&shard.core, now));
             let marks = marks.collect::<Result<_, _>>()?;
             compactor.compact().await?;
             self.save(marks).await?;
             tracing::info!("deleted data was purged from the data directory");
-        } else if self.is_mostly_unused() {
+            self.peak_bytes = kept;
+        } else if Instant::now() >= self.next_reclaim && self.measured_writes != writes {
             let start = Instant::now();
-            compactor.rewrite_state().await?;
-            self.rewritten = (compactor.store.bytes(), compactor.kept_bytes());
-            self.next_rewrite = Instant::now() + start.elapsed() * PAUSE_RATIO;
+            self.reclaim_space(kept).await?;
+            self.measured_writes = writes;
+            self.next_reclaim = Instant::now() + start.elapsed() * PAUSE_RATIO;
         }
         Ok(())
     }
 
-    fn is_mostly_unused(&self) -> bool {
-        let (bytes, kept) = (self.compactor.store.bytes(), self.compactor.kept_bytes());
-        bytes > (kept * MAX_PERCENT / 100).max(kept + MIN_UNUSED_BYTES)
-            && (bytes, kept) != self.rewritten
-            && Instant::now() >= self.next_rewrite
+    /// Compacts a full disk after a tenth of its records was deleted, and rewrites a database that is mostly unused.
+    async fn reclaim_space(&mut self, kept: u64) -> Result<(), StorageError> {
+        let store = self.compactor.store.clone();
+        if store.space().level() != SpaceLevel::Sufficient && kept < self.peak_bytes / 10 * 9 {
+            self.compactor.compact().await?;
+            self.peak_bytes = kept;
+        } else if blocking::run(move || store.bytes()).await? > (kept * MAX_PERCENT / 100).max(kept + MIN_UNUSED_BYTES) {
+            self.compactor.rewrite_state().await?;
+        }
+        Ok(())
     }
 
     async fn save(&mut self, marks: Vec<Mark>) -> Result<(), StorageError> {

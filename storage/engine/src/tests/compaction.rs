@@ -58,7 +58,7 @@ async fn a_replaced_value_leaves_all_files_within_the_period_also_across_a_resta
     let dir = tempfile::tempdir().expect("a directory");
     let shards = start(dir.path()).await;
     set(&shards, 1, OLD).await;
-    shards.compact().await.expect("a compaction");
+    shards.compactor.compact().await.expect("a compaction");
     set(&shards, 1, OLD).await;
     set(&shards, 1, "new").await;
     check(&shards, 1).await;
@@ -97,7 +97,7 @@ async fn compactions_during_writes_lose_nothing() {
     let dir = tempfile::tempdir().expect("a directory");
     let (shards, mut next) = (open(dir.path(), 2).await, 0);
     for _ in 0..2 {
-        let mut compaction = std::pin::pin!(shards.compact());
+        let mut compaction = std::pin::pin!(shards.compactor.compact());
         let compacted = loop {
             write(&shards, next..next + 5).await;
             next += 5;

@@ -314,7 +314,7 @@ async fn a_stopped_replica_prevents_no_compaction() {
     third.shards.close().await;
     write(&first.shards, 0..20).await;
     for node in [&first, &second] {
-        node.shards.compact().await.expect("a compaction");
+        node.shards.compactor.compact().await.expect("a compaction");
     }
     write(&first.shards, 20..30).await;
     until("the follower has all entries", || followed(&second).len() == 30).await;
