@@ -8,6 +8,7 @@ mod rejoin;
 mod running;
 mod sampling;
 pub mod wiring;
+mod wrapping;
 
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};

@@ -1,7 +1,6 @@
 //! Conversion of the configuration into the options of the other crates.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use janua_actors::admission::AdmissionOptions;
 use janua_actors::backup::Schedule;
@@ -9,7 +8,6 @@ use janua_actors::capability::administrators::ConsoleOptions;
 use janua_actors::mail::{self, MailLimits};
 use janua_actors::runtime::Options as Actors;
 use janua_actors::settings::{AlgorithmName, Mail, Organizations, Settings, Tokens, Webauthn};
-use janua_base::encryption::{Key, mac};
 use janua_base::ids::TenantId;
 use janua_base::secret::Secret;
 use janua_base::version;
@@ -27,39 +25,13 @@ use janua_state::capability::cluster::FOUNDER;
 use janua_state::capability::limits::{ActionLimit, Bucket};
 use janua_state::capability::organizations::InvitationLimits;
 use janua_storage::membership::node_identity::NodeIdentity;
-use janua_storage::secret_file::WrappingKeys;
 use janua_webhooks_actors::DeliveryOptions;
-use zeroize::Zeroizing;
 
+pub use super::wrapping::wrapping_keys;
 use crate::ExtensionOptions;
-use crate::config::files::{authority, key_material};
+use crate::config::files::authority;
 use crate::config::{self, Config, Number, SigningAlgorithm, WebUrl};
 use crate::error::{Error, failed};
-
-/// Reads the keys that wrap the secret files of the data directory. Each command calls this once,
-/// because a file may be a pipe.
-pub fn wrapping_keys(config: &Config) -> Result<WrappingKeys, Error> {
-    let storage = &config.storage;
-    let (file, secret) = (&storage.key_file, &storage.key_secret);
-    let current = wrapping_key("key", file.as_deref(), secret.as_ref())?;
-    let (file, secret) = (&storage.previous_key_file, &storage.previous_key_secret);
-    let previous = wrapping_key("previous_key", file.as_deref(), secret.as_ref())?;
-    Ok(WrappingKeys { current, previous })
-}
-
-fn wrapping_key(
-    name: &str,
-    file: Option<&Path>,
-    secret: Option<&config::Secret>,
-) -> Result<Option<Key>, Error> {
-    let material = match (file, secret) {
-        (Some(file), _) => key_material(file)
-            .map_err(|problem| failed(format!("storage.{name}_file: {problem}")))?,
-        (None, Some(secret)) => Zeroizing::new(secret.expose().as_bytes().to_vec()),
-        (None, None) => return Ok(None),
-    };
-    Ok(Some(Key::new(mac(&material, b"janua wrapping key"))))
-}
 
 /// Returns the storage options. Without a `node_identity`, the node founds a cluster.
 pub fn storage_options(config: &Config, node_identity: Option<&NodeIdentity>) -> Storage {

@@ -15,10 +15,10 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use super::Compactor;
-use crate::{SpaceLevel, blocking};
 use crate::files::{read_all, write_durably};
 use crate::payload::payload_of;
 use crate::raft::machine::Core;
+use crate::{SpaceLevel, blocking};
 
 /// Name of the file with the marks of all shards.
 const FILE: &str = "compaction";
@@ -109,7 +109,14 @@ impl Schedule {
         marks.resize(count, Mark { changed: Some(Timestamp::default()), ..Mark::default() });
         // The rest is the time for the compaction and its repetitions.
         let max_age = purge_within / 7 * 6;
-        Self { compactor, max_age, marks, peak_bytes: 0, measured_writes: 0, next_reclaim: Instant::now() }
+        Self {
+            compactor,
+            max_age,
+            marks,
+            peak_bytes: 0,
+            measured_writes: 0,
+            next_reclaim: Instant::now(),
+        }
     }
 
     /// Runs until it is aborted.
@@ -158,7 +165,9 @@ impl Schedule {
         if store.space().level() != SpaceLevel::Sufficient && kept < self.peak_bytes / 10 * 9 {
             self.compactor.compact().await?;
             self.peak_bytes = kept;
-        } else if blocking::run(move || store.bytes()).await? > (kept * MAX_PERCENT / 100).max(kept + MIN_UNUSED_BYTES) {
+        } else if blocking::run(move || store.bytes()).await?
+            > (kept * MAX_PERCENT / 100).max(kept + MIN_UNUSED_BYTES)
+        {
             self.compactor.rewrite_state().await?;
         }
         Ok(())
