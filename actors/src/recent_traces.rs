@@ -32,8 +32,6 @@ pub struct RecentTraces(Mutex<VecDeque<(Timestamp, DeliveryCause, TraceContext)>
 
 impl RecentTraces {
     /// Records the trace of the current task, if it has one.
-    ///
-    /// Invariant: a delivery has no `tracestate`. With that text, a stranger could make a receiver reject the delivery.
     pub(crate) fn record(&self, time: Timestamp, cause: DeliveryCause) {
         let Some(context) = TraceContext::current() else { return };
         let mut writes = self.0.lock();
@@ -41,7 +39,7 @@ impl RecentTraces {
             writes.pop_front();
         }
         let position = writes.partition_point(|(other, ..)| *other <= time);
-        writes.insert(position, (time, cause, TraceContext { state: None, ..context }));
+        writes.insert(position, (time, cause, context));
     }
 
     /// The trace of the request that has written an event.

@@ -47,7 +47,7 @@ async fn a_trace_is_logged_and_passed_on_without_a_collector() {
     let sent = format!("00-{TRACE}-{PARENT}-01");
     assert_eq!(register(follower, &receiver, &sent).await.as_ref(), Some(&sent));
     let headers = &breaches.received()[0].headers;
-    assert_eq!([&headers["traceparent"], &headers["tracestate"]], [sent.as_str(), "a=b"]);
+    assert_eq!((&headers["traceparent"], headers.get("tracestate")), (&sent, None));
     follower.log.wait_for(TRACE).await;
     cluster.node(leader).log.wait_for(TRACE).await;
     assert_eq!(register(follower, &receiver, &sent.to_uppercase()).await, None);

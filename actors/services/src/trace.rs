@@ -2,6 +2,9 @@
 //!
 //! Invariant: a span contains only a declared route or a host, a method and a status. It has no free-form fields, so no
 //! secret and no personal data can reach a collector.
+//!
+//! Decision: no call has `tracestate`. With that text, a stranger could make a firewall reject a call that others need,
+//! such as a delivery or the download of a provider's keys.
 
 use std::sync::OnceLock;
 
@@ -9,10 +12,6 @@ use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use reqwest::{Method, StatusCode};
 
 static TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
-static TRACESTATE: HeaderName = HeaderName::from_static("tracestate");
-
-/// Maximum length of a `tracestate` that is passed on.
-const MAX_STATE_LENGTH: usize = 512;
 
 const SAMPLED: u8 = 1;
 /// The flags that the standard defines: sampled, and random.
@@ -30,8 +29,6 @@ pub struct TraceContext {
     pub trace_id: u128,
     pub span_id: u64,
     pub flags: u8,
-    /// Data of tracing vendors, from `tracestate`.
-    pub state: Option<HeaderValue>,
 }
 
 impl TraceContext {
@@ -45,7 +42,7 @@ impl TraceContext {
         let is_complete = if version == 0 { parts.next().is_none() } else { version != 0xff };
         let is_valid = is_complete && trace_id != 0 && span_id != 0 && values.next().is_none();
         let (span_id, flags) = (span_id as u64, flags as u8 & KNOWN_FLAGS);
-        is_valid.then(|| Self { trace_id, span_id, flags, state: state(headers) })
+        is_valid.then(|| Self { trace_id, span_id, flags })
     }
 
     /// The context of the request that this task processes.
@@ -59,26 +56,16 @@ impl TraceContext {
     }
 
     fn write(&self, headers: &mut HeaderMap) {
-        let Self { trace_id, span_id, flags, state } = self;
+        let Self { trace_id, span_id, flags } = self;
         let text = format!("00-{trace_id:032x}-{span_id:016x}-{flags:02x}");
         let Ok(parent) = HeaderValue::try_from(text) else { return };
         headers.insert(&TRACEPARENT, parent);
-        match state {
-            Some(state) => headers.insert(&TRACESTATE, state.clone()),
-            None => headers.remove(&TRACESTATE),
-        };
     }
 }
 
 fn hex(text: &str, digits: usize) -> Option<u128> {
     let is_lower_case = text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
     u128::from_str_radix(text, 16).ok().filter(|_| is_lower_case && text.len() == digits)
-}
-
-fn state(headers: &HeaderMap) -> Option<HeaderValue> {
-    let lines = headers.get_all(&TRACESTATE).iter().map(|line| line.to_str().ok());
-    let text = lines.collect::<Option<Vec<_>>>()?.join(",");
-    HeaderValue::try_from(text).ok().filter(|state| (1..=MAX_STATE_LENGTH).contains(&state.len()))
 }
 
 /// Runs `work` as a part of a trace.

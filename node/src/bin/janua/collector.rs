@@ -84,7 +84,7 @@ impl SpanRecorder for Recorder {
         parent: Option<TraceContext>,
     ) -> (TraceContext, EndSpan) {
         let is_call = matches!(subject, SpanSubject::Call { .. });
-        let within = parent.as_ref().map_or_else(Context::new, |parent| {
+        let within = parent.map_or_else(Context::new, |parent| {
             Context::new().with_remote_span_context(SpanContext::new(
                 TraceId::from_bytes(parent.trace_id.to_be_bytes()),
                 SpanId::from_bytes(parent.span_id.to_be_bytes()),
@@ -100,7 +100,6 @@ impl SpanRecorder for Recorder {
             trace_id: u128::from_be_bytes(started.trace_id().to_bytes()),
             span_id: u64::from_be_bytes(started.span_id().to_bytes()),
             flags: started.trace_flags().to_u8(),
-            state: parent.and_then(|parent| parent.state),
         };
         let end = move |status: Option<StatusCode>| {
             let code = status.map(|status| i64::from(status.as_u16()));
