@@ -257,7 +257,7 @@ fn election_time(
     link: Option<&Link>,
 ) -> Instant {
     let trigger = shard.liveness.next_leader_from();
-    let earliest = shard.liveness.instant(trigger).max(shard.promises.end());
+    let earliest = shard.earliest_election();
     let election = shard.round_trip() * 2;
     let Some((link, leader)) = link.zip(metrics.current_leader) else {
         // The candidate for which this node has voted may be about to win.

@@ -23,7 +23,7 @@ use super::raft::machine::Core;
 use super::shard::{Leadership, Phase, Running, Shard};
 use super::supervise::{self, Start, publish};
 
-/// Time without a leader after which a replica may have been removed.
+/// Time without a leader, although an election was possible, after which a replica may have been removed.
 const SILENT: Duration = Duration::from_secs(3);
 
 /// Request to stop the replica, to confirm its removal, and then to delete its data.
@@ -52,7 +52,7 @@ impl Shard {
         };
         self.running().is_some()
             && !self.leadership.borrow().leads
-            && self.liveness.silent_for() > SILENT + self.margin()
+            && self.earliest_election().elapsed() > SILENT + self.margin()
             && holds()
     }
 

@@ -68,6 +68,11 @@ impl Shard {
         }
     }
 
+    /// Returns the time from which this node may start an election.
+    pub(crate) fn earliest_election(&self) -> Instant {
+        self.liveness.instant(self.liveness.next_leader_from()).max(self.promises.end())
+    }
+
     /// Returns the time until which this node waits for a message of a leader; `None` if the
     /// connection to it was lost.
     ///

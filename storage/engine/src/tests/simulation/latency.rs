@@ -49,9 +49,10 @@ impl World {
         if self.dice.roll(2) == 0 { slow(round_trip) } else { lossy(round_trip) }
     }
 
-    /// Creates a cluster with these links, whose leader is node 1.
+    /// Creates a cluster of three with these links, whose leader is node 1.
     fn with_links(quality: Quality) -> Self {
-        let mut world = Self::new(named("JANUA_SEED_FROM").unwrap_or(FROM));
+        let mut worlds = (named("JANUA_SEED_FROM").unwrap_or(FROM)..).map(Self::new);
+        let mut world = worlds.find(|world| world.machines.len() == 3).expect("a seed");
         world.set_links(quality);
         world.found();
         world
