@@ -57,6 +57,8 @@ impl Compactor {
     async fn purge_log(&self) -> Result<(), StorageError> {
         let ends = self.shards.iter().map(|shard| Ok(shard.core.tree()?.next_index()));
         let ends = ends.collect::<Result<Vec<_>, StorageError>>()?;
+        // Writes of the log would wait behind one that finds no space.
+        self.require_room(0)?;
         let last_file = self.log.rotate().await?;
         sleep(GRACE).await;
         let mut result = Ok(());
@@ -98,6 +100,12 @@ impl Compactor {
     fn kept_bytes(&self) -> u64 {
         let trees = self.shards.iter().filter_map(|shard| shard.core.tree().ok());
         trees.map(|tree| tree.bytes()).sum()
+    }
+
+    /// Returns the size of the log's files. raft-engine counts a file that has ended early with its maximum size.
+    fn log_bytes(&self) -> u64 {
+        let files = self.disk.list(&self.dir.join("log")).unwrap_or_default();
+        files.iter().filter_map(|path| self.disk.open(path).ok()?.size().ok()).sum()
     }
 
     /// Fails if the disk has no room for a copy of records of this size.

@@ -30,6 +30,11 @@ const RETRY: Duration = Duration::from_secs(30);
 const MAX_PERCENT: u64 = 225;
 /// Number of unused bytes that are not worth a rewrite.
 const MIN_UNUSED_BYTES: u64 = 16 * 1024 * 1024;
+/// The same number on a disk that is nearly full.
+const MIN_SCARCE_BYTES: u64 = 4 * 1024 * 1024;
+/// Time after the start of a shortage in which space is reclaimed only if the reserve runs out. Otherwise a disk that
+/// is filling would accept and reject writes in quick turns.
+const SHORTAGE_PAUSE: Duration = Duration::from_secs(60);
 /// Ratio of the pause before a rewrite for space to the duration of the previous one.
 const PAUSE_RATIO: u32 = 20;
 
@@ -95,6 +100,8 @@ pub struct Schedule {
     /// Number of writes of the log when the database was last measured. An idle node measures nothing.
     measured_writes: u64,
     next_reclaim: Instant,
+    /// Start of the present shortage of disk space.
+    low_since: Option<Instant>,
 }
 
 impl Schedule {
@@ -115,6 +122,7 @@ impl Schedule {
             marks,
             peak_bytes: 0,
             measured_writes: 0,
+            low_since: None,
             next_reclaim: Instant::now(),
         }
     }
@@ -152,25 +160,42 @@ impl Schedule {
             self.peak_bytes = kept;
         } else if Instant::now() >= self.next_reclaim && self.measured_writes != writes {
             let start = Instant::now();
-            self.reclaim_space(kept).await?;
-            self.measured_writes = writes;
+            if self.reclaim_space(kept).await? {
+                self.measured_writes = writes;
+            }
             self.next_reclaim = Instant::now() + start.elapsed() * PAUSE_RATIO;
         }
         Ok(())
     }
 
-    /// Compacts a full disk after a tenth of its records was deleted, and rewrites a database that is mostly unused.
-    async fn reclaim_space(&mut self, kept: u64) -> Result<(), StorageError> {
-        let store = self.compactor.store.clone();
-        if store.space().level() != SpaceLevel::Sufficient && kept < self.peak_bytes / 10 * 9 {
-            self.compactor.compact().await?;
+    /// Compacts a full disk after a tenth of its records was deleted. Otherwise purges a long log near the reserve, and
+    /// rewrites a database that is mostly unused. Returns false if that has to wait.
+    async fn reclaim_space(&mut self, kept: u64) -> Result<bool, StorageError> {
+        let (compactor, space) = (self.compactor.clone(), self.compactor.store.space());
+        let free = space.measure().map_or(u64::MAX, |disk| disk.free);
+        let is_low = space.level() != SpaceLevel::Sufficient;
+        self.low_since = is_low.then(|| self.low_since.unwrap_or_else(Instant::now));
+        if is_low && kept < self.peak_bytes / 10 * 9 {
+            compactor.compact().await?;
             self.peak_bytes = kept;
-        } else if blocking::run(move || store.bytes()).await?
-            > (kept * MAX_PERCENT / 100).max(kept + MIN_UNUSED_BYTES)
+            return Ok(true);
+        }
+        if self.low_since.is_some_and(|since| since.elapsed() < SHORTAGE_PAUSE)
+            && free > space.reserve() / 3 * 2
         {
+            return Ok(false);
+        }
+        let (log, state) =
+            blocking::run(move || (compactor.log_bytes(), compactor.store.bytes())).await?;
+        let slack = kept / 2 + MIN_SCARCE_BYTES;
+        if space.is_near_reserve(free) && log > slack {
+            self.compactor.purge_log().await?;
+        }
+        let usual = (kept * MAX_PERCENT / 100).max(kept + MIN_UNUSED_BYTES);
+        if state > usual || (is_low && state > kept + slack) {
             self.compactor.rewrite_state().await?;
         }
-        Ok(())
+        Ok(true)
     }
 
     async fn save(&mut self, marks: Vec<Mark>) -> Result<(), StorageError> {

@@ -154,7 +154,8 @@ impl Space {
         self.allows_waiting.store(allows && self.disk.is_some(), Ordering::Relaxed);
     }
 
-    fn is_near_reserve(&self, free: u64) -> bool {
+    /// True if this free space is less than twice the reserve.
+    pub(crate) fn is_near_reserve(&self, free: u64) -> bool {
         free / 2 < self.reserve()
     }
 }

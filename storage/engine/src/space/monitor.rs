@@ -1,4 +1,4 @@
-//! Task that adjusts the reserve to the data, and shortens the log when space gets short.
+//! Task that adjusts the reserve to the data.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 use super::Space;
-use crate::{MIB, Shard};
+use crate::Shard;
 
 /// Time between two measurements, of an idle node and of one that writes near its reserve.
 const MAX_INTERVAL: Duration = Duration::from_secs(1);
@@ -24,9 +24,7 @@ pub async fn monitor(space: Arc<Space>, shards: Vec<Arc<Shard>>) {
         let sizes = shards.iter().map(|shard| (record_bytes(shard), shard.core.snapshot_bytes()));
         let reserve = space.min_reserve.saturating_add(reserve_for(sizes).saturating_sub(written));
         space.reserve.store(reserve, Ordering::Relaxed);
-        if space.measure().is_some_and(|disk| space.is_near_reserve(disk.free)) {
-            shorten_log(&shards);
-        }
+        space.measure();
         if timeout(MAX_INTERVAL, space.shrunk.notified()).await.is_ok() {
             sleep(MIN_INTERVAL).await;
         }
@@ -43,18 +41,6 @@ fn record_bytes(shard: &Shard) -> u64 {
 /// the records is for the log up to that snapshot, and for the writes that continue.
 fn reserve_for(shards: impl Iterator<Item = (u64, u64)>) -> u64 {
     shards.map(|(records, snapshot)| records.saturating_sub(snapshot) + records + records / 2).sum()
-}
-
-/// Requests an early snapshot of the shard with the longest log.
-fn shorten_log(shards: &[Arc<Shard>]) {
-    if shards.iter().any(|shard| shard.core.snapshotting.is_locked()) {
-        return;
-    }
-    let long =
-        shards.iter().filter(|shard| shard.core.log.grown() > MIB.max(record_bytes(shard) / 4));
-    if let Some(shard) = long.max_by_key(|shard| shard.core.log.grown()) {
-        shard.snapshot();
-    }
 }
 
 #[cfg(test)]
