@@ -42,7 +42,7 @@ impl TraceContext {
         let is_complete = if version == 0 { parts.next().is_none() } else { version != 0xff };
         let is_valid = is_complete && trace_id != 0 && span_id != 0 && values.next().is_none();
         let (span_id, flags) = (span_id as u64, flags as u8 & KNOWN_FLAGS);
-        is_valid.then(|| Self { trace_id, span_id, flags })
+        is_valid.then_some(Self { trace_id, span_id, flags })
     }
 
     /// The context of the request that this task processes.
