@@ -123,3 +123,24 @@ async fn logins_from_one_network_cause_no_rejection_of_logins_from_another() {
     while flood.join_next().await.expect("a full queue").unwrap().unwrap().status() != 503 {}
     tokio::join!(alice.log_in(), alice.log_in());
 }
+
+#[tokio::test]
+async fn a_full_queue_of_writes_slows_imports_and_rejects_no_refresh() {
+    let node =
+        Node::with("admission.queue_bytes", 1024).with("admission.backlog", "0s").start().await;
+    let alice = node.register("alice").await;
+    let imports = (0..12).map(|number| {
+        let line = |user| json!({ "email": format!("user-{number}-{user}@example.com") });
+        let body: String = (0..30).map(|user| line(user).to_string() + "\n").collect();
+        let request = node.server(Method::POST, "/users/import");
+        answer(request.header("Content-Type", "application/x-ndjson").body(body))
+    });
+    let session = async { alice.session.refresh_tokens().await.log_out().await.expect_ok(200) };
+    let (imported, _) = tokio::join!(futures::future::join_all(imports), session);
+    assert!(imported.iter().all(|response| response.status == 200));
+    assert_eq!(answer(node.server(Method::GET, "/tenant/stats")).await.data()["users"], 361);
+    for priority in ["interactive", "revocation", "bulk"] {
+        let series = format!("janua_admission_wait_seconds_count{{priority=\"{priority}\"}}");
+        assert!(node.metric(&series).await >= Some(1.0), "{series}");
+    }
+}
