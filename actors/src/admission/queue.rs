@@ -191,8 +191,7 @@ async fn write(
                 }
             }
             let (outcome, time) = shard.write(&proposal, &grant).await?;
-            // A rejection ends early, and would make the next command appear cheap.
-            apply_time = Some(time).filter(|time| outcome.result.is_ok() || *time > grant.cost);
+            apply_time = Some(time);
             Ok(outcome)
         };
         let outcome = outcome.await;
