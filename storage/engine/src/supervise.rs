@@ -13,7 +13,6 @@ use openraft::metrics::RaftServerMetrics;
 use openraft::raft::linearizable_read::LinearizerOption;
 use openraft::{BasicNode, Config, RaftMetrics, ServerState, TokioInstant};
 use tokio::sync::mpsc;
-use tokio::time::timeout;
 
 use super::error::{OpenError, Unavailable};
 use super::link::Link;
