@@ -151,6 +151,8 @@ impl Schedule {
         self.save(marks).await?;
         let (kept, writes) = (compactor.kept_bytes(), compactor.log.progress().writes());
         self.peak_bytes = self.peak_bytes.max(kept);
+        let may_reclaim = Instant::now() >= self.next_reclaim
+            || compactor.store.space().level() != SpaceLevel::Sufficient;
         if is_due {
             let marks = compactor.shards.iter().map(|shard| Mark::of(&shard.core, now));
             let marks = marks.collect::<Result<_, _>>()?;
@@ -158,7 +160,7 @@ impl Schedule {
             self.save(marks).await?;
             tracing::info!("deleted data was purged from the data directory");
             self.peak_bytes = kept;
-        } else if Instant::now() >= self.next_reclaim && self.measured_writes != writes {
+        } else if may_reclaim && self.measured_writes != writes {
             let start = Instant::now();
             if self.reclaim_space(kept).await? {
                 self.measured_writes = writes;
