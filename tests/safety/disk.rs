@@ -120,7 +120,7 @@ async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
     disk.fill();
     wait::until("logins end", async || (alice.guess(PASSWORD).await.status == 507).then_some(()))
         .await;
-    alice.session.expect_active().await;
+    alice.session.me().await.expect_ok(200);
     assert_eq!(node.api.get("/.well-known/jwks.json").await.status, 200);
     disk.remove_filler();
     wait_for_registration(&node, 201).await;
