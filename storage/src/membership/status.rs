@@ -54,6 +54,8 @@ pub struct NodeFacts {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct NodeReport {
     shards: Report,
+    /// Applied position and voters of each replica of the node.
+    voters: BTreeMap<ShardId, (u64, Vec<BTreeSet<u64>>)>,
     /// Nodes and settings in the node's replica of shard 0.
     topology: Option<Topology>,
     facts: NodeFacts,
@@ -185,7 +187,13 @@ impl Membership {
                 let established = members.established_voters.clone();
                 std::iter::once(established).chain(members.changing.clone()).collect()
             }
-            None => inner.voters(inner.shards.shard(shard.id), &recorded),
+            // The planned voters may not vote yet, so the most advanced replica decides.
+            None => {
+                match reports.values().filter_map(|report| report.voters.get(&shard.id)).max() {
+                    Some((_, voters)) => voters.clone(),
+                    None => inner.voters(inner.shards.shard(shard.id), &recorded),
+                }
+            }
         };
         let all_voters: Vec<Vec<_>> = shards.iter().map(voters_of).collect();
         let zones = Zones::new(&recorded);
@@ -246,10 +254,13 @@ impl Inner {
         let shards_that = |holds: fn(&Shard) -> bool| {
             self.shards.iter().filter(|shard| holds(shard)).map(|shard| shard.id()).collect()
         };
+        let replicas = self.shards.iter().filter(|shard| shard.is_member());
+        let voters = replicas.map(|shard| (shard.id(), (shard.applied_position(), shard.voters())));
         NodeReport {
             caught_up: shards_that(Shard::has_caught_up),
             serves: shards_that(Shard::serves),
             shards: self.report(),
+            voters: voters.collect(),
             disk_problem: self.disk_problem(),
             topology: self.topology().ok(),
             facts: self.describe.get().map(|describe| describe()).unwrap_or_default(),
