@@ -105,12 +105,11 @@ async fn a_returning_node_counts_when_it_has_caught_up_and_leads_after_its_proba
     let number = cluster.leader_of_the_default_tenant().await;
     let (lost, other) = (cluster.node(number), cluster.other_than(&[number]));
     let listen = format!("http.listen={}", lost.api.address());
+    let alice = other.register("alice").await;
     lost.kill_9();
-    for user in 0..100 {
-        let (email, metadata) =
-            (format!("large-{user}@example.com"), json!({ "text": "x".repeat(4000) }));
-        let user = json!({ "email": email, "password": PASSWORD, "metadata": metadata });
-        other.api.post("/auth/register", user).await.expect_ok(201);
+    for update in 100..200 {
+        let metadata = json!({ "text": update.to_string().repeat(1300) });
+        alice.session.put("/users/me", json!({ "metadata": metadata })).await.expect_ok(200);
     }
     relay.set_links_of(number, LinkQuality { bytes_per_second: Some(1e5), ..Default::default() });
     let returned = Instant::now();
