@@ -3,6 +3,11 @@
 
 use std::io;
 
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
+
+use super::threads::reset_priority;
+
 /// Runs a blocking function; returns an error if it panics.
 pub async fn run<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     #[cfg(test)]
@@ -12,4 +17,39 @@ pub async fn run<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -
         return done.map_err(|panic| io::Error::other(super::log::writer::panic_text(&*panic)));
     }
     tokio::task::spawn_blocking(work).await.map_err(io::Error::other)
+}
+
+/// Runs a blocking function with the priority of requests. It needs a new thread, because those of `run` cannot raise
+/// their priority again.
+pub async fn run_at_normal_priority<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> io::Result<T> {
+    #[cfg(test)]
+    if super::tests::simulation::host::is_simulated() {
+        return run(work).await;
+    }
+    let (runtime, (sender, result)) = (Handle::current(), oneshot::channel());
+    let thread = std::thread::Builder::new().spawn(move || {
+        let _context = runtime.enter();
+        reset_priority();
+        drop(sender.send(work()));
+    })?;
+    // A runtime that stops waits for this thread as for its own.
+    tokio::task::spawn_blocking(move || thread.join());
+    result.await.map_err(io::Error::other)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::threads::Threads;
+
+    #[test]
+    fn work_at_normal_priority_has_that_of_the_server() {
+        let priority = || rustix::process::getpriority_process(None).expect("a priority");
+        let threads = Threads::start().expect("threads");
+        let task = threads.handle().spawn(run_at_normal_priority(priority));
+        let result = threads.handle().block_on(task).expect("no panic");
+        assert_eq!(result.expect("a thread"), priority());
+    }
 }

@@ -99,7 +99,8 @@ impl RelayedCluster {
         let network = Network::of(NODES);
         let mut relay = Relay::between(&network);
         relay.set_all(quality);
-        let setup = Box::new(|| Node::prepare().without("http.shutdown_delay"));
+        let setup =
+            Box::new(|| Node::prepare().without("http.shutdown_delay").with("log.level", "warn"));
         let cluster = Cluster::start(Some(network), NODES, shards, setup).await;
         let mut users = Vec::new();
         for (number, node) in cluster.nodes().iter().enumerate() {

@@ -14,8 +14,8 @@ use crate::traefik::Traefik;
 use crate::users::{PASSWORD, User};
 use crate::wait;
 
-/// Time for the work of a login, beside its round trips.
-const LOGIN_WORK: Duration = Duration::from_millis(30);
+/// Variation in the duration of a login that the network does not cause.
+const NOISE: Duration = Duration::from_millis(30);
 
 /// Time after which Traefik has noticed that a node is ready.
 const HEALTH_CHECK: Duration = Duration::from_millis(1500);
@@ -24,6 +24,7 @@ pub(super) async fn distance(options: &Options, link: LinkQuality) -> bool {
     println!("distance: round trip of {:?}, {}% loss", link.round_trip, options.loss);
     let phase = Duration::from_secs(options.seconds);
     let mut nodes = RelayedCluster::start(options.shards, LinkQuality::default()).await;
+    let work = nodes.time_distant_logins(9).await[4];
     let at_start = nodes.terms().await;
     nodes.relay.set_all(link);
     let is_served = Traffic::during(&nodes.users, sleep(phase)).await.report("load");
@@ -38,10 +39,10 @@ pub(super) async fn distance(options: &Options, link: LinkQuality) -> bool {
 
     let first = nodes.time_distant_logins(1).await[0];
     let median = nodes.time_distant_logins(9).await[4];
-    let round_trips = median.div_duration_f64(link.round_trip);
-    println!("  login at a distant node: {median:.0?}, {round_trips:.2} round trips");
+    let round_trips = median.saturating_sub(work).div_duration_f64(link.round_trip);
+    println!("  login at a distant node: {median:.0?} = {work:.0?} + {round_trips:.2} round trips");
     println!("  first login after the rest: {first:.0?}");
-    nodes.conclude(is_served && at_rest == 0 && median < link.round_trip * 5 / 2 + LOGIN_WORK)
+    nodes.conclude(is_served && at_rest == 0 && median < link.round_trip * 5 / 2 + work + NOISE)
 }
 
 pub(super) async fn join(options: &Options, link: LinkQuality) -> bool {

@@ -263,15 +263,14 @@ impl Machine {
     }
 
     /// Applies a run of entries. A node that was offline, or is new, may have missed so many
-    /// entries that they would delay its answers. Such runs are applied on a thread with low
-    /// priority.
+    /// entries that they would delay its answers. Such runs are applied on a separate thread.
     ///
-    /// Decision: the age of the entries decides, not their number. A busy node also has long runs,
-    /// and would fall back further with a low priority.
+    /// Decision: that thread has the priority of requests. With a lower one, a node on a busy machine
+    /// would never catch up and become ready.
     async fn apply_in_turn(&self, run: Vec<EntryResponder<Types>>) -> io::Result<()> {
         if self.was_missed(&run) {
             let own = self.clone();
-            return blocking::run(move || own.apply_guarded(run)).await?;
+            return blocking::run_at_normal_priority(move || own.apply_guarded(run)).await?;
         }
         self.apply_guarded(run)
     }
