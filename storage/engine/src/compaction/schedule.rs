@@ -27,7 +27,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// Pause after a failure.
 const RETRY: Duration = Duration::from_secs(30);
 /// Size of the database, in percent of its records, above which it is rewritten.
-const MAX_PERCENT: u64 = 225;
+const MAX_PERCENT: u64 = 210;
 /// Number of unused bytes that are not worth a rewrite.
 const MIN_UNUSED_BYTES: u64 = 16 * 1024 * 1024;
 /// The same number on a disk that is nearly full.
@@ -36,7 +36,7 @@ const MIN_SCARCE_BYTES: u64 = 4 * 1024 * 1024;
 /// is filling would accept and reject writes in quick turns.
 const SHORTAGE_PAUSE: Duration = Duration::from_secs(60);
 /// Ratio of the pause before a rewrite for space to the duration of the previous one.
-const PAUSE_RATIO: u32 = 20;
+const PAUSE_RATIO: u32 = 10;
 
 /// Position of a shard at the last compaction, and its oldest change since.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]

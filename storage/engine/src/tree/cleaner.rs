@@ -24,7 +24,7 @@ const TREE: &str = "cleaner";
 /// write. With twice as many, it moves the same pages repeatedly and frees no more space.
 const WRITES_PER_BLOCK: u64 = 5;
 /// Ratio of the size at the first burst to the growth between two bursts.
-const GROWTH_RATIO: u64 = 16;
+const GROWTH_RATIO: u64 = 4;
 /// Number of written blocks between two checks of the size, which read a directory.
 const CHECK_EVERY: u64 = 1_000;
 

@@ -29,7 +29,7 @@ use crate::space::Space;
 const PAGE_CACHE: u64 = 8 * 1024 * 1024;
 
 /// Size of sled's file in bytes above which it is cleaned.
-const CLEANED_ABOVE: u64 = 256 * 1024 * 1024;
+const CLEANED_ABOVE: u64 = 64 * 1024 * 1024;
 
 /// Size of a tree's journal in bytes at which its sweep starts at the latest. A start reads the journal.
 const MAX_JOURNAL: u64 = 64 * 1024 * 1024;
