@@ -136,6 +136,10 @@ async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
     assert_eq!(node.stop().await, Some(0));
     let mut answered = writers.records().await;
     answered.retain(|record| record.registered.is_some());
+    disk.fill();
+    let mut refused = node.setup().start_process();
+    assert_eq!(refused.wait_for_exit().await.code(), Some(1));
+    refused.log.wait_for("its disk is full").await;
     disk.remove_filler();
     node.restart().await;
     write_records::verify(&node.api, &answered).await;

@@ -39,6 +39,9 @@ use super::tree::store::Store;
 use super::tree_loading::{self, StartAttempts};
 use super::{ClusterListener, Components, Options};
 
+/// Free space for a start. With less, sled may fail to open, and its intact state would be discarded.
+const MIN_START_BYTES: u64 = 512 * 1024;
+
 /// Data directory that is being opened, with the components that its shards share.
 pub struct Opening {
     pub options: Options,
@@ -63,6 +66,10 @@ impl Opening {
         let directory = claim.open(&components.disk, options.shards)?;
         let space = Arc::new(Space::open(&components.disk, &options));
         if let Some(disk) = space.measure() {
+            if disk.free < MIN_START_BYTES {
+                let problem = "its disk is full; enlarge it, or remove other files".into();
+                return Err(OpenError::DataDirectory { path: dir, problem });
+            }
             options.fit_into(disk);
         }
         let unusable = |path: PathBuf| {

@@ -51,7 +51,12 @@ impl Tree {
             progress.walk = Some(Walk { cursor: META.to_vec(), before: BTreeMap::new() });
             progress.meta.clone()
         };
-        let walked = start(&meta).and_then(|()| self.walk_chunks(&mut visit));
+        // After a crash, a tree that is older than its snapshot is loaded again. A full disk has no room for that.
+        let records = self.records.read().clone();
+        let walked = self
+            .guard(move || records.flush())
+            .and_then(|_| start(&meta))
+            .and_then(|()| self.walk_chunks(&mut visit));
         self.progress.lock().walk = None;
         if walked? != meta.digest {
             return Err(self.report_damage("its records do not match its digest"));
