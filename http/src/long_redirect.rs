@@ -6,8 +6,8 @@ use url::Url;
 
 use crate::output::Response;
 
-/// Maximum size of the headers: 4 KiB, less the status line, `Date`, `Content-Length` and `Connection`.
-const MAX_HEADER_BYTES: usize = 4096 - 120;
+/// Maximum size of the headers: 4 KiB, less the status line, `Date`, `Content-Length`, `Connection` and `Server`.
+const MAX_HEADER_BYTES: usize = 4096 - 150;
 
 /// Headers without an effect on a redirect, which has no content and is never cached.
 const OPTIONAL: [&str; 8] = [

@@ -171,7 +171,7 @@ fn an_unknown_key_is_named_with_its_file_and_the_known_ones() {
     let text = problem("[http]\nlisten_on = \"127.0.0.1:1\"\n");
     assert!(text.starts_with("http.listen_on (/"), "{text}");
     assert!(text.contains("there is no such key; [http] has admin_listen,"), "{text}");
-    assert!(problem("[htp]\n").contains("the sections are backup, bootstrap, cluster,"));
+    assert!(problem("[htp]\n").contains("the sections are admission, backup, bootstrap, cluster,"));
     assert!(problem("[oauth.google]\nclient = \"x\"\n").contains("[oauth.NAME] has client_id,"));
 }
 

@@ -125,7 +125,12 @@ async fn form_post_carries_codes_and_errors() {
     for (scope, field) in
         [("openid", "name=\"code\""), ("unknown", "name=\"error\" value=\"invalid_scope\"")]
     {
-        tab.open(&notes.address(&[("response_mode", "form_post"), ("scope", scope)])).await;
+        tab.open(&notes.address(&[
+            ("response_mode", "form_post"),
+            ("state", "s"),
+            ("scope", scope),
+        ]))
+        .await;
         tab.expect_form(BACK);
         for text in [field, "name=\"state\" value=\"s\"", ISSUER, "data-submit", "<button>"] {
             tab.0.expect_text(text);
