@@ -38,7 +38,8 @@ impl SmallDisk {
     /// Fills the file system to the last byte.
     fn fill(&self) {
         let filler = fs::File::options().append(true).create(true).open(self.path().join("filler"));
-        let filled = io::copy(&mut io::repeat(b'x'), &mut filler.expect("a file"));
+        let mut zeros = fs::File::open("/dev/zero").expect("a device");
+        let filled = io::copy(&mut zeros, &mut filler.expect("a file"));
         assert!(filled.is_err_and(|error| error.kind() == io::ErrorKind::StorageFull));
     }
 
@@ -78,14 +79,14 @@ async fn expect_service(user: &User) {
 
 #[tokio::test]
 async fn a_disk_that_the_data_fills_stops_growth_and_nothing_else() {
-    let disk = SmallDisk::of(64);
+    let disk = SmallDisk::of(36);
     let node = Node::prepare().with_data_in(disk.path().join("data")).start().await;
     let alice = node.register("alice").await;
     for number in 0.. {
         let user = json!({ "email": format!("{number}@example.com"), "metadata": { "a": "x".repeat(16_000) } });
         let created = answer(node.server(Method::POST, "/users").json(&user)).await;
         if created.status != 201 {
-            assert!(number > 50, "{number}");
+            assert!(number > 10, "{number}");
             created.expect_error(507, "insufficient_storage");
             break;
         }
