@@ -130,6 +130,8 @@ async fn a_returning_node_counts_when_it_has_caught_up_and_leads_after_its_proba
     let mut replicas = status["shards"][1]["replicas"].as_array().into_iter().flatten();
     assert!(replicas.all(|replica| replica["lagEntries"].as_u64() < Some(10)), "{status}");
 
+    // Requests for the status fill the slow link, and a slow node receives no leadership.
+    relay.set_all(LinkQuality::default());
     status_when(other, "it leads", |status| status["nodes"][number - 1]["leads"] != json!([]))
         .await;
     assert!(returned.elapsed() >= Duration::from_secs(10));
