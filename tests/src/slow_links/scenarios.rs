@@ -40,8 +40,8 @@ pub(super) async fn distance(options: &Options, link: LinkQuality) -> bool {
     let first = nodes.time_distant_logins(1).await[0];
     let median = nodes.time_distant_logins(9).await[4];
     let round_trips = median.saturating_sub(work).div_duration_f64(link.round_trip);
-    println!("  login at a distant node: {median:.0?} = {work:.0?} + {round_trips:.2} round trips");
-    println!("  first login after the rest: {first:.0?}");
+    println!("  login at a distant node: {median:.2?} = {work:.0?} + {round_trips:.2} round trips");
+    println!("  first login after the rest: {first:.2?}");
     nodes.conclude(is_served && at_rest == 0 && median < link.round_trip * 5 / 2 + work + NOISE)
 }
 

@@ -35,6 +35,8 @@ use crate::{AppliedEntry, Logic, Observer, blocking, space};
 
 /// Maximum number of entries in one batch.
 const RUN: usize = 512;
+/// Length of the runs that queue up behind missed entries. They get no thread, and keep the priority of Raft.
+const SHORT_RUN: usize = 8;
 /// Age of entries that a node has missed while it was offline.
 const MISSED: Duration = Duration::from_secs(10);
 
@@ -268,7 +270,7 @@ impl Machine {
     /// Decision: that thread has the priority of requests. With a lower one, a node on a busy machine
     /// would never catch up and become ready.
     async fn apply_in_turn(&self, run: Vec<EntryResponder<Types>>) -> io::Result<()> {
-        if self.was_missed(&run) {
+        if run.len() > SHORT_RUN && self.was_missed(&run) {
             let own = self.clone();
             return blocking::run_at_normal_priority(move || own.apply_guarded(run)).await?;
         }
