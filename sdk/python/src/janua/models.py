@@ -126,6 +126,13 @@ class ClientSecret(Model):
     secret: str
 
 
+class ClusterRoundTrip(Model):
+    """The usual round trip to another node."""
+
+    node: int
+    round_trip_ms: float = Field(..., alias="roundTripMs")
+
+
 class ClusterVersion(Model):
     """Versions that the program of a node supports."""
 
@@ -1137,6 +1144,8 @@ class TenantWithKeys(Model):
     """Secret API key for servers. Returned only in this response."""
     settings: TenantSettings
     slug: str
+    storage_quota: int | None = Field(..., alias="storageQuota")
+    """Maximum of `storageUsed`; `null` for none."""
 
 
 class TestMailResult(Model):
@@ -1326,6 +1335,10 @@ class ClusterNode(Model):
     """Size of that file system."""
     disk_free_bytes: int | None = Field(..., alias="diskFreeBytes")
     """Free space in the file system of the data directory."""
+    disk_path: str | None = Field(..., alias="diskPath")
+    """The data directory."""
+    disk_reserve_bytes: int | None = Field(..., alias="diskReserveBytes")
+    """Free space below which writes that grow the data are rejected."""
     http_address: str = Field(..., alias="httpAddress")
     id: int
     last_seen_at: AwareDatetime | None = Field(..., alias="lastSeenAt")
@@ -1333,19 +1346,27 @@ class ClusterNode(Model):
     leads: list[int]
     """Shards that this node leads."""
     name: str
+    probation_ends_at: AwareDatetime | None = Field(..., alias="probationEndsAt")
+    """Time before which leadership does not return to a node that was lost."""
     program_version: str = Field(..., alias="programVersion")
     reachable: bool
     """True if the answering node has a working connection to this one."""
+    round_trips: list[ClusterRoundTrip] = Field(..., alias="roundTrips")
+    """Round trips to the other nodes that it reaches; empty if the node does not respond."""
     started_at: AwareDatetime | None = Field(..., alias="startedAt")
     """Start of the process. This field and the following ones are null if the node does not respond."""
     state: Literal["joining", "member", "draining", "removed"] | str
     """Membership state of a node."""
     version: ClusterVersion
+    zone: str | None = Field(...)
+    """Failure domain, from `node.zone`."""
 
 
 class ClusterReplica(Model):
     """One replica of a shard."""
 
+    caught_up: bool = Field(..., alias="caughtUp")
+    """True if the replica follows its leader closely. Only then it counts for `toleratedFailures`."""
     lag_entries: int = Field(..., alias="lagEntries")
     """Number of log entries that the replica lags behind."""
     matched_index: int = Field(..., alias="matchedIndex")
@@ -1814,6 +1835,10 @@ class Tenant(Model):
     shard: int
     """The shard that contains its data."""
     slug: str
+    storage_quota: int | None = Field(..., alias="storageQuota")
+    """Maximum of `storageUsed`; `null` for none."""
+    storage_used: int = Field(..., alias="storageUsed")
+    """Size of its records and events in bytes."""
     users: int
     """Number of its users."""
 
@@ -1880,6 +1905,8 @@ class Cluster(Model):
 
     agreed_version: int = Field(..., alias="agreedVersion")
     """Version of commands and records that all nodes have agreed on."""
+    balanced: bool
+    """True if all replicas and leaders are on their planned nodes."""
     cluster_id: str = Field(..., alias="clusterId")
     deliveries_paused_at: AwareDatetime | None = Field(..., alias="deliveriesPausedAt")
     """Time of the restore since which webhooks, mail and other deliveries are paused."""
@@ -1887,7 +1914,11 @@ class Cluster(Model):
     """The last 50 elections that running nodes have observed, newest first."""
     health: Literal["healthy", "degraded", "unavailable"] | str
     """Verdict about the cluster."""
+    leader_zones: list[str] = Field(..., alias="leaderZones")
+    """Zones whose nodes lead the shards; empty for all zones."""
     nodes: list[ClusterNode]
+    read_replicas: int | Literal["all"] = Field(..., alias="readReplicas")
+    """Further replicas of each shard, which answer session checks and do not vote"""
     replicas: int
     """
     Target number of replicas for each shard. A cluster with fewer nodes has one replica on
@@ -1896,6 +1927,8 @@ class Cluster(Model):
     shards: list[ClusterShard]
     tolerated_failures: int = Field(..., alias="toleratedFailures")
     """Number of further nodes that may fail, whichever they are."""
+    tolerated_zone_failures: int = Field(..., alias="toleratedZoneFailures")
+    """Number of further zones that may fail. All nodes without a zone count as one zone."""
     warnings: list[str]
     """Problems that the operator has to correct."""
 

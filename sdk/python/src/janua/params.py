@@ -109,8 +109,12 @@ class CallbackRequest(TypedDict):
 
 
 class ChangeClusterRequest(TypedDict):
-    """Changes to the cluster."""
+    """Changes to the cluster. A field that is absent keeps its value."""
 
+    leader_zones: NotRequired[list[str] | None]
+    """Zones whose nodes lead the shards, without an order; empty for all zones."""
+    read_replicas: NotRequired[int | Literal["all"]]
+    """Further replicas of each shard, which answer session checks and do not vote"""
     replicas: NotRequired[Literal[1, 3, 5] | int | None]
     """Target number of replicas for each shard"""
 
@@ -1769,6 +1773,8 @@ class ConfigureRequest(TypedDict):
 
     name: NotRequired[str | None]
     settings: NotRequired[TenantSettingsRequest | None]
+    storage_quota: NotRequired[int | None]
+    """Maximum size of the tenant's records and events in bytes; `null` for none. Only an operator changes it."""
 
 
 class CreateOrganizationRequest(TypedDict):
@@ -1821,6 +1827,8 @@ class CreateTenantRequest(TypedDict):
     """Name of the tenant; the slug by default."""
     settings: NotRequired[TenantSettingsRequest | None]
     slug: str
+    storage_quota: NotRequired[int | None]
+    """Maximum size of the tenant's records and events in bytes; none by default."""
 
 
 class ImportLine(TypedDict):

@@ -259,6 +259,7 @@ export type ErrorCode =
   | 'identifier_taken'
   | 'identity_already_linked'
   | 'insufficient_permissions'
+  | 'insufficient_storage'
   | 'internal_error'
   | 'invalid_credentials'
   | 'invalid_mfa_code'

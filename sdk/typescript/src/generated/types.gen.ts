@@ -443,9 +443,17 @@ export type CallbackRequest = {
 };
 
 /**
- * Changes to the cluster.
+ * Changes to the cluster. A field that is absent keeps its value.
  */
 export type ChangeClusterRequest = {
+    /**
+     * Zones whose nodes lead the shards, without an order; empty for all zones.
+     */
+    leaderZones?: Array<string> | null;
+    /**
+     * Further replicas of each shard, which answer session checks and do not vote
+     */
+    readReplicas?: number | 'all';
     /**
      * Target number of replicas for each shard
      */
@@ -665,6 +673,10 @@ export type Cluster = {
      * Version of commands and records that all nodes have agreed on.
      */
     agreedVersion: number;
+    /**
+     * True if all replicas and leaders are on their planned nodes.
+     */
+    balanced: boolean;
     clusterId: string;
     /**
      * Time of the restore since which webhooks, mail and other deliveries are paused.
@@ -675,7 +687,15 @@ export type Cluster = {
      */
     elections: Array<ClusterElection>;
     health: ClusterHealth;
+    /**
+     * Zones whose nodes lead the shards; empty for all zones.
+     */
+    leaderZones: Array<string>;
     nodes: Array<ClusterNode>;
+    /**
+     * Further replicas of each shard, which answer session checks and do not vote
+     */
+    readReplicas: number | 'all';
     /**
      * Target number of replicas for each shard. A cluster with fewer nodes has one replica on
      * each.
@@ -686,6 +706,10 @@ export type Cluster = {
      * Number of further nodes that may fail, whichever they are.
      */
     toleratedFailures: number;
+    /**
+     * Number of further zones that may fail. All nodes without a zone count as one zone.
+     */
+    toleratedZoneFailures: number;
     /**
      * Problems that the operator has to correct.
      */
@@ -751,6 +775,14 @@ export type ClusterNode = {
      * Free space in the file system of the data directory.
      */
     diskFreeBytes: number | null;
+    /**
+     * The data directory.
+     */
+    diskPath: string | null;
+    /**
+     * Free space below which writes that grow the data are rejected.
+     */
+    diskReserveBytes: number | null;
     httpAddress: string;
     id: number;
     /**
@@ -762,17 +794,29 @@ export type ClusterNode = {
      */
     leads: Array<number>;
     name: string;
+    /**
+     * Time before which leadership does not return to a node that was lost.
+     */
+    probationEndsAt: string | null;
     programVersion: string;
     /**
      * True if the answering node has a working connection to this one.
      */
     reachable: boolean;
     /**
+     * Round trips to the other nodes that it reaches; empty if the node does not respond.
+     */
+    roundTrips: Array<ClusterRoundTrip>;
+    /**
      * Start of the process. This field and the following ones are null if the node does not respond.
      */
     startedAt: string | null;
     state: ClusterNodeState;
     version: ClusterVersion;
+    /**
+     * Failure domain, from `node.zone`.
+     */
+    zone: string | null;
 };
 
 /**
@@ -784,6 +828,10 @@ export type ClusterNodeState = 'joining' | 'member' | 'draining' | 'removed';
  * One replica of a shard.
  */
 export type ClusterReplica = {
+    /**
+     * True if the replica follows its leader closely. Only then it counts for `toleratedFailures`.
+     */
+    caughtUp: boolean;
     /**
      * Number of log entries that the replica lags behind.
      */
@@ -800,6 +848,14 @@ export type ClusterReplica = {
  * Role of a replica.
  */
 export type ClusterRole = 'leader' | 'voter' | 'learner';
+
+/**
+ * The usual round trip to another node.
+ */
+export type ClusterRoundTrip = {
+    node: number;
+    roundTripMs: number;
+};
 
 /**
  * A shard, as reported by its leader.
@@ -944,6 +1000,10 @@ export type ConfigureRequest = {
             rpName?: string | null;
         } | null;
     } | null;
+    /**
+     * Maximum size of the tenant's records and events in bytes; `null` for none. Only an operator changes it.
+     */
+    storageQuota?: number | null;
 };
 
 /**
@@ -1376,6 +1436,10 @@ export type CreateTenantRequest = {
         } | null;
     } | null;
     slug: string;
+    /**
+     * Maximum size of the tenant's records and events in bytes; none by default.
+     */
+    storageQuota?: number | null;
 };
 
 /**
@@ -3867,6 +3931,14 @@ export type Tenant = {
     shard: number;
     slug: string;
     /**
+     * Maximum of `storageUsed`; `null` for none.
+     */
+    storageQuota: number | null;
+    /**
+     * Size of its records and events in bytes.
+     */
+    storageUsed: number;
+    /**
      * Number of its users.
      */
     users: number;
@@ -3988,6 +4060,10 @@ export type TenantWithKeys = {
         };
     };
     slug: string;
+    /**
+     * Maximum of `storageUsed`; `null` for none.
+     */
+    storageQuota: number | null;
 };
 
 /**
@@ -4552,6 +4628,10 @@ export type ConfigureRequestWritable = {
             rpName?: string | null;
         } | null;
     } | null;
+    /**
+     * Maximum size of the tenant's records and events in bytes; `null` for none. Only an operator changes it.
+     */
+    storageQuota?: number | null;
 };
 
 /**
@@ -4637,6 +4717,10 @@ export type CreateTenantRequestWritable = {
         } | null;
     } | null;
     slug: string;
+    /**
+     * Maximum size of the tenant's records and events in bytes; none by default.
+     */
+    storageQuota?: number | null;
 };
 
 export type GetWellKnownAuditKeysJsonData = {
