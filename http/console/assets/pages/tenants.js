@@ -14,7 +14,18 @@ import {
   table,
   time,
 } from '../components/index.js';
-import { action, formatBytes, formatNumber, html, plural, request, route, t, tenantLink, useQuery } from '../lib/index.js';
+import {
+  action,
+  formatBytes,
+  formatNumber,
+  html,
+  plural,
+  request,
+  route,
+  t,
+  tenantLink,
+  useQuery,
+} from '../lib/index.js';
 
 /** @typedef {Output<'GET /admin/tenants'>['tenants'][number]} ListedTenant */
 
