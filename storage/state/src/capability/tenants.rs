@@ -61,6 +61,7 @@ pub const CAPABILITY: Capability = Capability {
         RecordType::of::<IncompleteTenant>(),
         RecordType::of::<BackupRecipient>(),
         RecordType::of::<TenantCount>(),
+        RecordType::of::<reset::PartialErasure>(),
     ],
     events: &[CREATED, UPDATED, DELETED, SIGNING_KEYS_REVOKED, RESTORED],
     ..Capability::EMPTY

@@ -21,7 +21,8 @@ use crate::authorization::{Authorization, Principal};
 use crate::budget;
 use crate::capability::organizations::quota;
 use crate::capability::{self, audit};
-use crate::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
+use crate::capability::tenants::Erase;
+use crate::command::{Command, ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::event::Origin;
 use crate::growth::SizeChanges;
 use crate::idempotency::{self, CommandResult, Retention};
@@ -54,6 +55,9 @@ pub fn apply(
     context.seed = seed;
     context.is_space_low = is_space_low;
     context.account_changes = account_changes;
+    if context.is_partly_erased(tenant)? && command.name != Erase::NAME {
+        return Ok(Outcome::new(Err(Rejection::NotFound)));
+    }
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {
         return Ok(outcome);
     }

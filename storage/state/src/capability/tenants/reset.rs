@@ -1,6 +1,7 @@
 //! Commands after a restore, and the erasure of a tenant. A restored cluster gets another id and other signing
 //! keys, and its audit chains continue in another epoch.
 
+use janua_base::error::StorageError;
 use janua_base::ids::TenantNumber;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
@@ -12,7 +13,7 @@ use crate::command::{ApplyError, Command, Rejection};
 use crate::event::EventType;
 use crate::event_type::DetailType;
 use crate::priority::Priority;
-use crate::record;
+use crate::record::{self, Bound, Record};
 use crate::state_machine::ApplyContext;
 
 /// A tenant was restored from an earlier state.
@@ -122,6 +123,27 @@ impl Command for ResetTenantKeys {
     }
 }
 
+/// Mark of a tenant whose records are partly erased. It belongs to the shard's own records.
+///
+/// Invariant: only `Erase` changes such a tenant. Any other rule could take the missing records for damage, and stop
+/// the shard.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct PartialErasure(TenantNumber);
+
+impl Record for PartialErasure {
+    const KIND: u8 = 188;
+    const BOUND: Bound = Bound::Servers;
+    type Key<'a> = TenantNumber;
+}
+
+impl ApplyContext<'_, '_> {
+    /// True between the first and the last step of a tenant's erasure.
+    pub fn is_partly_erased(&self, tenant: TenantNumber) -> Result<bool, StorageError> {
+        let key = record::key::<PartialErasure>(TenantNumber::CLUSTER, tenant);
+        Ok(self.records().get(&key)?.is_some())
+    }
+}
+
 impl Command for Erase {
     const NAME: &'static str = "tenants.erase";
     const PRIORITY: Option<Priority> = Some(Priority::Bulk);
@@ -137,6 +159,13 @@ impl Command for Erase {
         for key in keys {
             context.delete_key(key);
         }
+        let tenant = std::mem::replace(&mut context.tenant, TenantNumber::CLUSTER);
+        if erased < self.max {
+            context.delete::<PartialErasure>(tenant);
+        } else {
+            context.put::<PartialErasure>(tenant, &PartialErasure(tenant))?;
+        }
+        context.tenant = tenant;
         context.tenant_changed();
         Ok(erased)
     }

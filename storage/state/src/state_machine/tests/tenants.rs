@@ -155,6 +155,21 @@ fn the_erasure_of_a_tenant_removes_all_its_records_and_no_others() {
 }
 
 #[test]
+fn no_login_and_no_expiry_changes_a_partly_erased_tenant() {
+    let mut world = World::new();
+    world.register(1).expect("a user");
+    let records = |world: &World| world.count_under(&record::all_of(TENANT));
+    world.pass(Duration::from_secs(400 * 24 * 3600));
+    for left in (0..records(&world)).rev() {
+        assert_eq!(world.propose(Erase { max: 1 }), Ok(1));
+        let failed = RecordFailedLogin { email: email(2), user: None, device_token: None, policy: POLICY };
+        assert_eq!(world.propose(failed), Err(Rejection::NotFound));
+        world.remove_expired();
+        assert_eq!(records(&world), left);
+    }
+}
+
+#[test]
 fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
     let mut world = World::new();
     for number in 0..5 {
