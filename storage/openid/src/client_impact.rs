@@ -14,6 +14,7 @@ impl ClientSettings {
             || self.is_first_party != before.is_first_party
             || (self.has_devices() && !before.has_devices())
             || (has_users && self.is_enabled && !before.is_enabled)
+            || (has_users && self.changes_identities(before))
             || (self.is_first_party && self.extends_access(before));
         if routes_logins { Impact::RouteLogins } else { Impact::WeakenRule }
     }
@@ -21,6 +22,13 @@ impl ClientSettings {
     /// True if the client receives tokens of users without a redirect URI.
     fn has_devices(&self) -> bool {
         self.grant_types.contains(&GrantType::DeviceCode)
+    }
+
+    /// True if a user may appear to the application as another person, or with the roles of another organization.
+    fn changes_identities(&self, before: &Self) -> bool {
+        self.organization != before.organization
+            || self.username != before.username
+            || (before.requires_verified_email && !self.requires_verified_email)
     }
 
     /// True if another party can act as the client, or if the client obtains other tokens.
