@@ -280,11 +280,16 @@ pub(super) fn delete(
             return Err(Rejection::OwnerNotDeletable.into());
         }
         authority::require_removable(context, member)?;
-        // Only the session is rejected: a directory must be able to delete the author of its token.
-        if context.user_session().is_ok_and(|(caller, _)| caller == user)
+        // A directory must be able to end the access of its token's author, who must not escape it with that token.
+        if authority::author(context)? == Some(user)
             && context.view().directory_of(&account.profile)? == Some(member.organization)
         {
-            return Err(Rejection::ProvisionedMember.into());
+            if context.user_session().is_ok() {
+                return Err(Rejection::ProvisionedMember.into());
+            }
+            if !deletes_account {
+                return set_active(context, scope, user, false).map(drop);
+            }
         }
     }
     if deletes_account {
