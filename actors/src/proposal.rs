@@ -23,6 +23,9 @@ use crate::runtime::LocalNode;
 use crate::shard::ShardHandle;
 use crate::tenant::{LimitKey, Permit, TenantRef};
 
+/// Size from which a stranger's command reaches the log only if it has an effect. No budget would count it otherwise.
+const LARGE_COMMAND_BYTES: usize = 64 << 10;
+
 /// A command that is ready to be proposed.
 pub struct PreparedCommand<R> {
     command: EncodedCommand,
@@ -227,7 +230,8 @@ impl TenantRef {
         if let Some(principal) = principal {
             proposal.authorization = principal.into();
         }
-        if context.exceeds_rate_limit {
+        let is_large = proposal.command.content.len() >= LARGE_COMMAND_BYTES;
+        if context.exceeds_rate_limit || (is_large && !proposal.authorization.principal.is_server()) {
             let records = self.0.shard.read().await?;
             if let Some(outcome) = state_machine::outcome_without_effect(&records, &proposal)? {
                 return Ok(AcceptedCommand { reply: outcome.reply()?, secrets });

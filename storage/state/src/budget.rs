@@ -21,7 +21,7 @@ use crate::authorization::Principal;
 use crate::capability::limits::{Bucket, Level};
 use crate::capability::organizations::Member;
 use crate::capability::{Capability, RecordType};
-use crate::command::{ApplyError, Charge, Rejection};
+use crate::command::{ApplyError, Charge, EncodedCommand, Rejection};
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
@@ -287,14 +287,15 @@ pub(crate) fn has_room(
     Ok(budget.rejection(context, 1)?.is_none())
 }
 
-/// Charges everything that an accepted command has written: records, events, indexes and its outcome.
+/// Charges everything that an accepted command has written: records, events, indexes and its outcome. A larger command
+/// pays for its log entry instead.
 pub(crate) fn charge(
     context: &mut ApplyContext<'_, '_>,
-    command: &str,
+    command: &EncodedCommand,
 ) -> Result<(), StorageError> {
     let budget = match (context.charge, context.organization_id()) {
         (Charge::Shared, _) => Budget::of_principal(context, SHARED)?,
-        (Charge::Separate, _) => Budget::of_principal(context, command)?,
+        (Charge::Separate, _) => Budget::of_principal(context, &command.name)?,
         (Charge::Exempt, Some(id)) if !context.principal.is_server() => {
             Budget::of_organization(context, id, SHARED)?
         }
@@ -304,7 +305,7 @@ pub(crate) fn charge(
     let sizes =
         context.transaction.writes().filter_map(|(key, value)| Some(key.len() + value?.len()));
     let bytes: usize = sizes.sum();
-    budget.charge(context, bytes as u64)
+    budget.charge(context, bytes.max(command.content.len()) as u64)
 }
 
 /// Charges the events of a background step to their organizations.

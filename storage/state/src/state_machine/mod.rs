@@ -102,7 +102,7 @@ pub fn apply(
     }
     idempotency::record(&mut context, &idempotency_keys, secrets, &result)?;
     if is_change {
-        budget::charge(&mut context, &command.name)?;
+        budget::charge(&mut context, &command)?;
     }
     context.accept();
     Ok(Outcome::new(result.into_result()))

@@ -1,9 +1,11 @@
 //! Requests of a directory that only take access away. No quota, budget or full disk rejects them.
 
-use janua_base::error::StorageError;
-use janua_base::ids::OrganizationId;
+use std::collections::BTreeSet;
 
-use super::users::ScimAccount;
+use janua_base::error::StorageError;
+use janua_base::ids::{OrganizationId, UserId};
+
+use super::users::{ScimAccount, ScimUser};
 use super::{Change, GroupMember, IndexedAttribute, IndexedValues, ScimGroup, Scope, UserData};
 use crate::budget;
 use crate::command::Charge;
@@ -48,6 +50,22 @@ pub(super) fn exempt(
         {
             keep_values(data, user);
         }
+    }
+    Ok(())
+}
+
+/// Gives a further change of a user the version that the earlier one has left. Dropped values leave another version than
+/// the proposer has expected.
+pub(super) fn follow_version(
+    context: &ApplyContext<'_, '_>,
+    changed: &mut BTreeSet<UserId>,
+    change: &mut Change,
+) -> Result<(), StorageError> {
+    if let Change::UpdateUser { id, expected, .. } | Change::DeleteUser { id, expected } = change
+        && !changed.insert(*id)
+    {
+        let record = context.get::<ScimUser>((context.organization_id().into(), *id))?;
+        *expected = record.map_or(0, |record| record.version);
     }
     Ok(())
 }

@@ -80,7 +80,11 @@ impl Command for Write {
     fn apply(mut self, context: &mut ApplyContext<'_, '_>) -> Result<ResourceIds, ApplyError> {
         removals::exempt(context, &mut self.changes)?;
         let pace = Pace::of(self.changes.len());
-        let ids = self.changes.into_iter().map(|change| change.apply(context, pace));
+        let mut changed = Default::default();
+        let ids = self.changes.into_iter().map(|mut change| {
+            removals::follow_version(context, &mut changed, &mut change)?;
+            change.apply(context, pace)
+        });
         ids.collect::<Result<_, _>>().map(ResourceIds)
     }
 }

@@ -95,3 +95,15 @@ fn a_deactivation_works_on_a_full_disk_and_stores_no_other_value() {
     assert_eq!(world.replace_resource(2, data), Ok(()));
     assert!(world.used() < before + 500);
 }
+
+#[test]
+fn repeated_deactivations_in_one_request_work_beyond_the_quota() {
+    let mut world = World::with_directory();
+    world.provision_user(2);
+    world.set_quota(1);
+    let changes = (1..5).map(|expected| {
+        let data = UserData { is_active: Some(false), ..sized(2, 1000 * expected as usize) };
+        Change::UpdateUser { id: user(2), expected, data }
+    });
+    world.provision(changes.collect()).expect("a deactivation");
+}
