@@ -231,7 +231,8 @@ impl TenantRef {
             proposal.authorization = principal.into();
         }
         let is_large = proposal.command.content.len() >= LARGE_COMMAND_BYTES;
-        if context.exceeds_rate_limit || (is_large && !proposal.authorization.principal.is_server()) {
+        if context.exceeds_rate_limit || (is_large && !proposal.authorization.principal.is_server())
+        {
             let records = self.0.shard.read().await?;
             if let Some(outcome) = state_machine::outcome_without_effect(&records, &proposal)? {
                 return Ok(AcceptedCommand { reply: outcome.reply()?, secrets });

@@ -80,7 +80,9 @@ pub fn run(command: &Import) -> Result<(), Failure> {
     let export = Export::read(command.source()?, &command.files)?;
     if let Some(expected) = command.expect_users.filter(|expected| *expected != export.total) {
         let found = format!("the files have {} users instead of {expected}", export.total);
-        return Err(Failure::Usage(format!("{found}; they are incomplete, or have forged rows")));
+        return Err(Failure::Usage(format!(
+            "{found}; they are incomplete, or have forged rows. Do not raise --expect-users: export again, as JSON"
+        )));
     }
     let mut summary = Summary::new(command.dry_run, command.report.as_deref())?;
     let providers = BTreeMap::from_iter(command.providers.iter().cloned());

@@ -162,7 +162,8 @@ fn no_login_and_no_expiry_changes_a_partly_erased_tenant() {
     world.pass(Duration::from_secs(400 * 24 * 3600));
     for left in (0..records(&world)).rev() {
         assert_eq!(world.propose(Erase { max: 1 }), Ok(1));
-        let failed = RecordFailedLogin { email: email(2), user: None, device_token: None, policy: POLICY };
+        let failed =
+            RecordFailedLogin { email: email(2), user: None, device_token: None, policy: POLICY };
         assert_eq!(world.propose(failed), Err(Rejection::NotFound));
         world.remove_expired();
         assert_eq!(records(&world), left);
