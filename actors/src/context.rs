@@ -6,6 +6,7 @@ use janua_base::ids::{OrganizationId, RequestId, SessionId, UserId};
 use janua_base::secret::{Secret, SecretHash};
 use janua_state::authorization::{Authorization, Principal};
 use janua_state::event::Origin;
+use sha2::{Digest, Sha256};
 
 use crate::mail::PostLoginRedirect;
 use crate::runtime::SessionCaller;
@@ -147,6 +148,23 @@ impl Context {
     pub fn for_step(&self) -> Self {
         Self { idempotency: None, operation: None, ..self.clone() }
     }
+}
+
+impl ClientIdempotencyKey {
+    /// Identifies the request among all those of its tenant.
+    pub fn digest(&self) -> [u8; 32] {
+        digest([&self.caller, &self.route, &self.key])
+    }
+}
+
+/// The lengths of the parts prevent ambiguity.
+fn digest(parts: [&str; 3]) -> [u8; 32] {
+    let mut hash = Sha256::new();
+    for part in parts {
+        hash.update((part.len() as u64).to_be_bytes());
+        hash.update(part);
+    }
+    hash.finalize().into()
 }
 
 fn shortened(text: &str) -> String {

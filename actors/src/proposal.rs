@@ -13,10 +13,9 @@ use janua_state::command::{Command, EncodedCommand, Outcome, Proposal, Reply};
 use janua_state::idempotency::{self, IdempotencyKey, Retention};
 use janua_state::priority::Priority;
 use janua_state::state_machine;
-use sha2::{Digest, Sha256};
 
 use crate::admission::Ticket;
-use crate::context::{ClientIdempotencyKey, Context};
+use crate::context::Context;
 use crate::error::RequestError;
 use crate::recent_traces::DeliveryCause;
 use crate::runtime::LocalNode;
@@ -374,23 +373,6 @@ pub(crate) fn idempotency_keys(context: &Context, key: &Key) -> Vec<IdempotencyK
         retention: Retention::Node,
     });
     client.into_iter().chain(node).collect()
-}
-
-impl ClientIdempotencyKey {
-    /// Identifies the request among all those of its tenant.
-    pub fn digest(&self) -> [u8; 32] {
-        digest([&self.caller, &self.route, &self.key])
-    }
-}
-
-/// The lengths of the parts prevent ambiguity.
-fn digest(parts: [&str; 3]) -> [u8; 32] {
-    let mut hash = Sha256::new();
-    for part in parts {
-        hash.update((part.len() as u64).to_be_bytes());
-        hash.update(part);
-    }
-    hash.finalize().into()
 }
 
 /// A secret that was decrypted.

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use janua_base::ids::{ShardId, TenantNumber};
+use janua_base::timestamp::Timestamp;
 use janua_engine::backup::LocalPart;
 use janua_engine::backup::archive::Position;
-use janua_engine::{Cause, Leadership, Shard, Shards, Unavailable, View};
+use janua_engine::{Cause, Leadership, Shard, Shards, SpaceLevel, Unavailable, View};
 use janua_state::command::{Outcome, Proposal};
 use janua_storage::replication;
 use tokio::sync::watch;
@@ -105,6 +106,11 @@ impl ShardHandle {
     /// Returns the records of this node's replica, which may be stale.
     pub fn follow(&self) -> Result<View, RequestError> {
         self.0.follow().map_err(|_| self.not_leader())
+    }
+
+    /// True if the disk has no room left for logins and failed attempts.
+    pub(crate) fn is_out_of_space(&self, now: Timestamp) -> bool {
+        self.0.space_level(now) > SpaceLevel::Low
     }
 
     /// The budget for the work in flight.

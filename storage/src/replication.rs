@@ -81,13 +81,22 @@ async fn write_into_reserve(
     let (records, started) = (shard.read().await?, Instant::now());
     let has_room = level == SpaceLevel::Low
         || (level == SpaceLevel::Critical && state_machine::is_urgent(&proposal));
-    if has_room && !state_machine::lacks_space(&records, &proposal).map_err(unavailable)? {
-        return propose(shard, &proposal).await;
+    let mut outcome =
+        idempotency::find(&View::new(&records, proposal.tenant), &proposal.idempotency_keys)
+            .map_err(unavailable)?;
+    if outcome.is_none()
+        && (!has_room || state_machine::lacks_space(&records, &proposal).map_err(unavailable)?)
+    {
+        outcome = Some(Outcome::new(Err(Rejection::InsufficientStorage)));
     }
-    let recorded =
-        idempotency::find(&View::new(&records, proposal.tenant), &proposal.idempotency_keys);
-    let rejected = Outcome::new(Err(Rejection::InsufficientStorage));
-    Ok((recorded.map_err(unavailable)?.unwrap_or(rejected), started.elapsed()))
+    if outcome.is_none() && level == SpaceLevel::Critical {
+        outcome =
+            state_machine::outcome_without_effect(&records, &proposal).map_err(unavailable)?;
+    }
+    match outcome {
+        Some(outcome) => Ok((outcome, started.elapsed())),
+        None => propose(shard, &proposal).await,
+    }
 }
 
 async fn propose(shard: &Shard, proposal: &Proposal) -> Result<(Outcome, Duration), Unavailable> {

@@ -122,6 +122,15 @@ async fn a_node_outlasts_a_file_that_takes_the_last_byte() {
     wait::until("logins end", async || (alice.guess(PASSWORD).await.status == 507).then_some(()))
         .await;
     alice.session.me().await.expect_ok(200);
+    // An attempt that cannot be counted reveals nothing.
+    for guess in [PASSWORD, "Wrong-river-11!"] {
+        let change = json!({ "currentPassword": guess, "newPassword": "a" });
+        alice
+            .session
+            .post("/users/me/change-password", change)
+            .await
+            .expect_error(507, "insufficient_storage");
+    }
     assert_eq!(node.api.get("/.well-known/jwks.json").await.status, 200);
     disk.remove_filler();
     wait_for_registration(&node, 201).await;

@@ -22,6 +22,7 @@ use crate::capability::limits::{Bucket, Level};
 use crate::capability::organizations::Member;
 use crate::capability::{Capability, RecordType};
 use crate::command::{ApplyError, Charge, EncodedCommand, Rejection};
+use crate::growth;
 use crate::record::{Bound, Record};
 use crate::state_machine::ApplyContext;
 
@@ -50,6 +51,9 @@ const MAX_DEBT: u64 = 8;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
+/// The budget of a tenant's keys while its data must not grow: 2 MiB a day. Changes of equal size still write events.
+const KEYS_WITHOUT_ROOM: Rate = Rate::new(64, DAY);
+
 /// Purposes of budgets. A separate budget has the name of its command.
 const SHARED: &str = "";
 const OUTCOMES: &str = "outcomes";
@@ -70,13 +74,15 @@ pub enum Payer {
     Creator(UserId),
     /// The other organizations of an owner. A user can receive them without consent.
     Successor(UserId),
+    /// All secret keys of a tenant that has reached its quota, or whose disk is full.
+    Keys,
 }
 
 impl Payer {
     fn bucket(self) -> Bucket {
         match self {
             Self::Account(..) | Self::OrdinaryUse(..) | Self::Network(_) => Bucket::AccountChanges,
-            Self::Organization(_) | Self::Creator(_) | Self::Successor(_) => {
+            Self::Organization(_) | Self::Creator(_) | Self::Successor(_) | Self::Keys => {
                 Bucket::OrganizationChanges
             }
         }
@@ -92,6 +98,7 @@ impl KeyPart for Payer {
             Self::Organization(id) => (3_u8, id).append(key),
             Self::Creator(user) => (4_u8, user).append(key),
             Self::Successor(user) => (5_u8, user).append(key),
+            Self::Keys => 6_u8.append(key),
         }
     }
 }
@@ -128,6 +135,10 @@ impl<'p> Budget<'p> {
         context: &ApplyContext<'_, '_>,
         purpose: &'p str,
     ) -> Result<Option<Self>, StorageError> {
+        if let Principal::ApiKey { .. } = context.principal {
+            let budget = Self { payer: Payer::Keys, purpose, rate: KEYS_WITHOUT_ROOM };
+            return Ok(growth::rejection(context, 0)?.map(|_| budget));
+        }
         let rate = context.account_changes;
         if rate.count() == 0 || context.tenant == TenantNumber::CLUSTER {
             return Ok(None);
@@ -264,7 +275,13 @@ pub(crate) fn require(context: &ApplyContext<'_, '_>, command: &str) -> Result<(
         Charge::Exempt => return Ok(()),
     };
     let Some(budget) = Budget::of_principal(context, purpose)? else { return Ok(()) };
-    if let Some(rejection) = budget.rejection(context, 1)? {
+    let rejection = budget.rejection(context, 1)?;
+    if let Payer::Keys = budget.payer {
+        let is_rejected = rejection.is_some() && !growth::is_essential(context);
+        let limit = growth::rejection(context, 0)?.filter(|_| is_rejected);
+        return limit.map_or(Ok(()), |rejection| Err(rejection.into()));
+    }
+    if let Some(rejection) = rejection {
         return Err(rejection.into());
     }
     // One change of a member can start steps with an event for every other member. The second budget is a reserve,

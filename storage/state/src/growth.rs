@@ -159,6 +159,11 @@ fn allowance(context: &ApplyContext<'_, '_>) -> u64 {
     removals.count() as u64 * REMOVAL_BYTES
 }
 
+/// True if a completed command is a login, or takes access away.
+pub(crate) fn is_essential(context: &ApplyContext<'_, '_>) -> bool {
+    context.growth == Growth::Never || allowance(context) > 0
+}
+
 /// The rejection of a growth by this number of bytes, if a limit forbids it.
 pub(crate) fn rejection(
     context: &ApplyContext<'_, '_>,

@@ -8,7 +8,7 @@ use std::time::Duration;
 use janua_base::password::Password;
 use janua_services::fair::Party;
 use janua_services::hashing::Plaintext;
-use janua_state::command::Command;
+use janua_state::command::{Command, Rejection};
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -70,6 +70,10 @@ impl<C: Command + Send + Sync + 'static> PasswordAttempt<C> {
         let permit = acquire_permit(&tenant, &self.counter).await?;
         let generation = self.stored.as_ref().map(|stored| stored.generation);
         let check = tenant.node().verify_password(self.party, self.password, self.stored).await?;
+        // A wrong password could not be counted, so a correct one must have the same result.
+        if tenant.shard().is_out_of_space(tenant.node().clock.now()) {
+            return Err(Rejection::InsufficientStorage.into());
+        }
         if let Some(generation) = generation.filter(|_| check.matches) {
             let rehashed = check.rehashed;
             return Ok(AttemptResult::Correct(VerifiedPassword { generation, rehashed, permit }));

@@ -26,6 +26,7 @@ use crate::command::{ApplyError, Charge, Command, EncodedCommand, Outcome, Propo
 use crate::event::Origin;
 use crate::growth::SizeChanges;
 use crate::idempotency::{self, CommandResult, Retention};
+use crate::priority::Priority;
 use crate::record::Record;
 
 /// Applies one proposal. A rejected command leaves only its idempotency record. A storage error leaves no
@@ -130,11 +131,14 @@ pub fn lacks_space(records: &dyn Records, proposal: &Proposal) -> Result<bool, S
     Ok(outcome.result == Err(Rejection::InsufficientStorage))
 }
 
-/// True if a proposal may use the last space of the log: it ends access, or comes from a server.
+/// True if a proposal may use the last space of the log: it ends access, or operates the cluster.
 pub fn is_urgent(proposal: &Proposal) -> bool {
     let command = capability::registry().command(&proposal.command.name);
-    proposal.authorization.principal.is_server()
-        || command.is_ok_and(|known| known.charge == Charge::Exempt)
+    let authorization = &proposal.authorization;
+    matches!(
+        authorization.principal,
+        Principal::Operator | Principal::System | Principal::Administrator { .. }
+    ) || command.is_ok_and(|known| Priority::of(known, authorization) == Priority::Revocation)
 }
 
 fn run(

@@ -377,3 +377,18 @@ fn a_provisioned_administrator_does_not_delete_the_own_user() {
     assert_eq!(own, Err(Rejection::ProvisionedMember));
     world.provision(changes).expect("a deletion");
 }
+
+#[test]
+fn a_token_only_suspends_its_author_if_the_account_would_remain() {
+    let mut world = World::with_token_of(ADMIN, &[]);
+    world.update_as(SCIM_CLIENT, 5, activity(5, true)).expect("a provisioned author");
+    let own = organizations::Create {
+        organization: new_organization(org(2), 2),
+        has_derived_slug: false,
+        owner: None,
+    };
+    world.propose_as(acting(5), own).expect("another organization");
+    let changes = vec![Change::DeleteUser { id: user(5), expected: world.version(5) }];
+    world.propose_in(SCIM_CLIENT, 1, Write { changes }).expect("the end of the access");
+    assert!(world.version(5) > 0, "the resource remains");
+}
