@@ -212,7 +212,21 @@ async fn only_the_operator_configures_a_tenant() {
     server.get(path, &token).await.expect_error(403, "insufficient_permissions");
     server.get(path, "jop_0_nonsense").await.expect_error(401, "invalid_token");
     let shown = server.get(path, &server.operator).await.json()["data"].clone();
-    has_exactly(&shown, &["id", "name", "slug", "settings", "createdAt", "users", "shard", "etag"]);
+    has_exactly(
+        &shown,
+        &[
+            "id",
+            "name",
+            "slug",
+            "settings",
+            "createdAt",
+            "users",
+            "storageUsed",
+            "storageQuota",
+            "shard",
+            "etag",
+        ],
+    );
     server
         .get("/admin/tenants/ten_other", &server.operator)
         .await

@@ -331,8 +331,9 @@ pub struct TenantWithKeys {
     slug: String,
     #[schema(schema_with = tenant_settings::complete)]
     settings: Settings,
-    /// Maximum of `storageUsed`; `null` for none.
-    #[schema(example = 1_073_741_824)]
+    /// Maximum of `storageUsed`, if the request has set one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = 1_073_741_824, nullable = false)]
     storage_quota: Option<u64>,
     /// Publishable API key: identifies the tenant and is safe in a browser. Returned only in this
     /// response.
