@@ -19,7 +19,7 @@ pub struct ChangeClusterRequest {
     #[garde(inner(custom(check_replicas)))]
     #[schema(schema_with = replicas_schema)]
     replicas: Option<u8>,
-    /// Zones whose nodes lead the shards, without an order; empty for all zones.
+    /// Zones whose nodes lead; empty for all.
     #[garde(skip)]
     #[schema(example = json!([]))]
     leader_zones: Option<Vec<String>>,

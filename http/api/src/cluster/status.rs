@@ -27,18 +27,18 @@ pub struct Cluster {
     /// each.
     #[schema(example = 3)]
     replicas: usize,
-    /// Zones whose nodes lead the shards; empty for all zones.
+    /// Empty for all zones.
     #[schema(example = json!(["eu-west-1a"]))]
     leader_zones: Vec<String>,
     #[schema(schema_with = read_replicas_schema)]
     read_replicas: Value,
-    /// True if all replicas and leaders are on their planned nodes.
+    /// True if no shard has to move.
     balanced: bool,
     health: ClusterHealth,
     /// Number of further nodes that may fail, whichever they are.
     #[schema(example = 1)]
     tolerated_failures: usize,
-    /// Number of further zones that may fail. All nodes without a zone count as one zone.
+    /// Number of further zones that may fail.
     #[schema(example = 1)]
     tolerated_zone_failures: usize,
     /// Problems that the operator has to correct.
@@ -103,7 +103,6 @@ pub struct ClusterNode {
     id: u64,
     #[schema(example = "node-1")]
     name: String,
-    /// Failure domain, from `node.zone`.
     #[schema(example = "eu-west-1a")]
     zone: Option<String>,
     #[schema(example = "127.0.0.1:3000")]
@@ -121,9 +120,8 @@ pub struct ClusterNode {
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     last_seen_at: Option<Timestamp>,
-    /// Round trips to the other nodes that it reaches; empty if the node does not respond.
     round_trips: Vec<ClusterRoundTrip>,
-    /// Time before which leadership does not return to a node that was lost.
+    /// Time before which leadership does not return.
     #[serde(serialize_with = "serialize::optional_as_text")]
     #[schema(value_type = Option<String>, format = DateTime)]
     probation_ends_at: Option<Timestamp>,
@@ -142,7 +140,7 @@ pub struct ClusterNode {
     /// Size of that file system.
     #[schema(example = 2000000000)]
     disk_capacity_bytes: Option<u64>,
-    /// Free space below which writes that grow the data are rejected.
+    /// Free space below which growth is rejected.
     #[schema(example = 104857600)]
     disk_reserve_bytes: Option<u64>,
     /// The data directory.
@@ -221,7 +219,7 @@ pub struct ClusterReplica {
     /// Number of log entries that the replica lags behind.
     #[schema(example = 0)]
     lag_entries: u64,
-    /// True if the replica follows its leader closely. Only then it counts for `toleratedFailures`.
+    /// True if it counts for `toleratedFailures`.
     caught_up: bool,
 }
 

@@ -221,7 +221,7 @@ pub struct CreateTenantRequest {
     name: Option<RequiredName>,
     #[garde(dive)]
     slug: Slug,
-    /// Maximum size of the tenant's records and events in bytes; none by default.
+    /// Maximum of `storageUsed` in bytes.
     #[garde(inner(range(max = MAX_QUOTA)))]
     #[schema(example = 1_073_741_824, maximum = 9007199254740991_u64)]
     storage_quota: Option<u64>,
@@ -238,7 +238,7 @@ pub struct CreateTenantRequest {
 pub struct ConfigureRequest {
     #[garde(dive)]
     name: Option<RequiredName>,
-    /// Maximum size of the tenant's records and events in bytes; `null` for none. Only an operator changes it.
+    /// Maximum of `storageUsed`; `null` for none. Only for operators.
     #[serde(default, deserialize_with = "json::nullable")]
     #[garde(inner(inner(range(max = MAX_QUOTA))))]
     #[schema(example = 1_073_741_824, value_type = Option<u64>, maximum = 9007199254740991_u64)]
@@ -331,7 +331,6 @@ pub struct TenantWithKeys {
     slug: String,
     #[schema(schema_with = tenant_settings::complete)]
     settings: Settings,
-    /// Maximum of `storageUsed`, if the request has set one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = 1_073_741_824, nullable = false)]
     storage_quota: Option<u64>,
