@@ -1144,8 +1144,7 @@ class TenantWithKeys(Model):
     """Secret API key for servers. Returned only in this response."""
     settings: TenantSettings
     slug: str
-    storage_quota: int | None = Field(..., alias="storageQuota")
-    """Maximum of `storageUsed`; `null` for none."""
+    storage_quota: int | None = Field(None, alias="storageQuota")
 
 
 class TestMailResult(Model):
@@ -1338,7 +1337,7 @@ class ClusterNode(Model):
     disk_path: str | None = Field(..., alias="diskPath")
     """The data directory."""
     disk_reserve_bytes: int | None = Field(..., alias="diskReserveBytes")
-    """Free space below which writes that grow the data are rejected."""
+    """Free space below which growth is rejected."""
     http_address: str = Field(..., alias="httpAddress")
     id: int
     last_seen_at: AwareDatetime | None = Field(..., alias="lastSeenAt")
@@ -1347,26 +1346,24 @@ class ClusterNode(Model):
     """Shards that this node leads."""
     name: str
     probation_ends_at: AwareDatetime | None = Field(..., alias="probationEndsAt")
-    """Time before which leadership does not return to a node that was lost."""
+    """Time before which leadership does not return."""
     program_version: str = Field(..., alias="programVersion")
     reachable: bool
     """True if the answering node has a working connection to this one."""
     round_trips: list[ClusterRoundTrip] = Field(..., alias="roundTrips")
-    """Round trips to the other nodes that it reaches; empty if the node does not respond."""
     started_at: AwareDatetime | None = Field(..., alias="startedAt")
     """Start of the process. This field and the following ones are null if the node does not respond."""
     state: Literal["joining", "member", "draining", "removed"] | str
     """Membership state of a node."""
     version: ClusterVersion
     zone: str | None = Field(...)
-    """Failure domain, from `node.zone`."""
 
 
 class ClusterReplica(Model):
     """One replica of a shard."""
 
     caught_up: bool = Field(..., alias="caughtUp")
-    """True if the replica follows its leader closely. Only then it counts for `toleratedFailures`."""
+    """True if it counts for `toleratedFailures`."""
     lag_entries: int = Field(..., alias="lagEntries")
     """Number of log entries that the replica lags behind."""
     matched_index: int = Field(..., alias="matchedIndex")
@@ -1906,7 +1903,7 @@ class Cluster(Model):
     agreed_version: int = Field(..., alias="agreedVersion")
     """Version of commands and records that all nodes have agreed on."""
     balanced: bool
-    """True if all replicas and leaders are on their planned nodes."""
+    """True if no shard has to move."""
     cluster_id: str = Field(..., alias="clusterId")
     deliveries_paused_at: AwareDatetime | None = Field(..., alias="deliveriesPausedAt")
     """Time of the restore since which webhooks, mail and other deliveries are paused."""
@@ -1915,7 +1912,7 @@ class Cluster(Model):
     health: Literal["healthy", "degraded", "unavailable"] | str
     """Verdict about the cluster."""
     leader_zones: list[str] = Field(..., alias="leaderZones")
-    """Zones whose nodes lead the shards; empty for all zones."""
+    """Empty for all zones."""
     nodes: list[ClusterNode]
     read_replicas: int | Literal["all"] = Field(..., alias="readReplicas")
     """Further replicas of each shard, which answer session checks and do not vote"""
@@ -1928,7 +1925,7 @@ class Cluster(Model):
     tolerated_failures: int = Field(..., alias="toleratedFailures")
     """Number of further nodes that may fail, whichever they are."""
     tolerated_zone_failures: int = Field(..., alias="toleratedZoneFailures")
-    """Number of further zones that may fail. All nodes without a zone count as one zone."""
+    """Number of further zones that may fail."""
     warnings: list[str]
     """Problems that the operator has to correct."""
 

@@ -112,7 +112,7 @@ class ChangeClusterRequest(TypedDict):
     """Changes to the cluster. A field that is absent keeps its value."""
 
     leader_zones: NotRequired[list[str] | None]
-    """Zones whose nodes lead the shards, without an order; empty for all zones."""
+    """Zones whose nodes lead; empty for all."""
     read_replicas: NotRequired[int | Literal["all"]]
     """Further replicas of each shard, which answer session checks and do not vote"""
     replicas: NotRequired[Literal[1, 3, 5] | int | None]
@@ -1774,7 +1774,7 @@ class ConfigureRequest(TypedDict):
     name: NotRequired[str | None]
     settings: NotRequired[TenantSettingsRequest | None]
     storage_quota: NotRequired[int | None]
-    """Maximum size of the tenant's records and events in bytes; `null` for none. Only an operator changes it."""
+    """Maximum of `storageUsed`; `null` for none. Only for operators."""
 
 
 class CreateOrganizationRequest(TypedDict):
@@ -1828,7 +1828,7 @@ class CreateTenantRequest(TypedDict):
     settings: NotRequired[TenantSettingsRequest | None]
     slug: str
     storage_quota: NotRequired[int | None]
-    """Maximum size of the tenant's records and events in bytes; none by default."""
+    """Maximum of `storageUsed` in bytes."""
 
 
 class ImportLine(TypedDict):

@@ -447,7 +447,7 @@ export type CallbackRequest = {
  */
 export type ChangeClusterRequest = {
     /**
-     * Zones whose nodes lead the shards, without an order; empty for all zones.
+     * Zones whose nodes lead; empty for all.
      */
     leaderZones?: Array<string> | null;
     /**
@@ -674,7 +674,7 @@ export type Cluster = {
      */
     agreedVersion: number;
     /**
-     * True if all replicas and leaders are on their planned nodes.
+     * True if no shard has to move.
      */
     balanced: boolean;
     clusterId: string;
@@ -688,7 +688,7 @@ export type Cluster = {
     elections: Array<ClusterElection>;
     health: ClusterHealth;
     /**
-     * Zones whose nodes lead the shards; empty for all zones.
+     * Empty for all zones.
      */
     leaderZones: Array<string>;
     nodes: Array<ClusterNode>;
@@ -707,7 +707,7 @@ export type Cluster = {
      */
     toleratedFailures: number;
     /**
-     * Number of further zones that may fail. All nodes without a zone count as one zone.
+     * Number of further zones that may fail.
      */
     toleratedZoneFailures: number;
     /**
@@ -780,7 +780,7 @@ export type ClusterNode = {
      */
     diskPath: string | null;
     /**
-     * Free space below which writes that grow the data are rejected.
+     * Free space below which growth is rejected.
      */
     diskReserveBytes: number | null;
     httpAddress: string;
@@ -795,7 +795,7 @@ export type ClusterNode = {
     leads: Array<number>;
     name: string;
     /**
-     * Time before which leadership does not return to a node that was lost.
+     * Time before which leadership does not return.
      */
     probationEndsAt: string | null;
     programVersion: string;
@@ -803,9 +803,6 @@ export type ClusterNode = {
      * True if the answering node has a working connection to this one.
      */
     reachable: boolean;
-    /**
-     * Round trips to the other nodes that it reaches; empty if the node does not respond.
-     */
     roundTrips: Array<ClusterRoundTrip>;
     /**
      * Start of the process. This field and the following ones are null if the node does not respond.
@@ -813,9 +810,6 @@ export type ClusterNode = {
     startedAt: string | null;
     state: ClusterNodeState;
     version: ClusterVersion;
-    /**
-     * Failure domain, from `node.zone`.
-     */
     zone: string | null;
 };
 
@@ -829,7 +823,7 @@ export type ClusterNodeState = 'joining' | 'member' | 'draining' | 'removed';
  */
 export type ClusterReplica = {
     /**
-     * True if the replica follows its leader closely. Only then it counts for `toleratedFailures`.
+     * True if it counts for `toleratedFailures`.
      */
     caughtUp: boolean;
     /**
@@ -1001,7 +995,7 @@ export type ConfigureRequest = {
         } | null;
     } | null;
     /**
-     * Maximum size of the tenant's records and events in bytes; `null` for none. Only an operator changes it.
+     * Maximum of `storageUsed`; `null` for none. Only for operators.
      */
     storageQuota?: number | null;
 };
@@ -1437,7 +1431,7 @@ export type CreateTenantRequest = {
     } | null;
     slug: string;
     /**
-     * Maximum size of the tenant's records and events in bytes; none by default.
+     * Maximum of `storageUsed` in bytes.
      */
     storageQuota?: number | null;
 };
@@ -4060,10 +4054,7 @@ export type TenantWithKeys = {
         };
     };
     slug: string;
-    /**
-     * Maximum of `storageUsed`; `null` for none.
-     */
-    storageQuota: number | null;
+    storageQuota?: number;
 };
 
 /**
@@ -4629,7 +4620,7 @@ export type ConfigureRequestWritable = {
         } | null;
     } | null;
     /**
-     * Maximum size of the tenant's records and events in bytes; `null` for none. Only an operator changes it.
+     * Maximum of `storageUsed`; `null` for none. Only for operators.
      */
     storageQuota?: number | null;
 };
@@ -4718,7 +4709,7 @@ export type CreateTenantRequestWritable = {
     } | null;
     slug: string;
     /**
-     * Maximum size of the tenant's records and events in bytes; none by default.
+     * Maximum of `storageUsed` in bytes.
      */
     storageQuota?: number | null;
 };
