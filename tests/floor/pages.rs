@@ -137,3 +137,16 @@ async fn a_view_of_the_login_page_uses_no_login_attempt() {
     let fields = format!("email=a@example.com&password={PASSWORD}");
     assert_eq!(submit(&server, post("/ui/sign-in"), &fields).await.status, 303);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_link_cannot_forge_the_name_of_the_application() {
+    let server = TestServer::new().await;
+    for (target, is_named) in
+        [("/ui/authorize", true), ("/ui/account", false), ("/ui/authorize%3Fpending=x%23", false)]
+    {
+        let path = format!("/ui/sign-in?return_to={target}&pending=bank.example.x");
+        let page = send(&server.app, Request::get(path), "").await;
+        let text = String::from_utf8_lossy(&page.body);
+        assert_eq!(text.contains("signing in to bank.example"), is_named, "{target}");
+    }
+}

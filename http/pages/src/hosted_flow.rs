@@ -184,12 +184,13 @@ impl HostedFlow {
 
     /// Returns the [name](receiver_of) of the application that receives the login.
     ///
-    /// Invariant: the endpoint at `return_to` rejects a pending request whose receiver was changed.
+    /// Invariant: `/ui/authorize` rejects a pending request whose receiver was changed. No other address checks it.
     pub fn receiver(&self) -> Option<String> {
         if self.return_to.is_none() {
             return Some(receiver_of(self.redirect.as_ref()?.as_str()));
         }
-        let (name, _) = self.pending.as_ref()?.rsplit_once('.')?;
+        let is_checked = self.return_to.as_deref() == Some("/ui/authorize");
+        let (name, _) = self.pending.as_ref().filter(|_| is_checked)?.rsplit_once('.')?;
         let is_plain = name.bytes().all(|byte| byte.is_ascii_graphic());
         (is_plain && (1..=MAX_RECEIVER_LENGTH).contains(&name.len())).then(|| name.into())
     }
