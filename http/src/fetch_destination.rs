@@ -7,6 +7,7 @@ use http::{HeaderMap, HeaderName};
 
 use crate::endpoint::{Endpoint, Limit};
 use crate::error::{Detail, Error};
+use crate::same_origin::is_same_origin;
 
 const DESTINATION: HeaderName = HeaderName::from_static("sec-fetch-dest");
 
@@ -15,7 +16,9 @@ pub(crate) fn check(endpoint: &Endpoint, headers: &HeaderMap) -> Result<(), Erro
     let Some(destination) = headers.get(DESTINATION) else { return Ok(()) };
     let has = |name: &str, value: &str| headers.get(name).is_some_and(|sent| sent == value);
     let is_allowed = match (destination.as_bytes(), endpoint.protocol.serves_pages()) {
-        (b"document" | b"iframe", _) | (b"empty", false) => true,
+        (b"document" | b"iframe", _) => true,
+        // A foreign script cannot read the response to a `no-cors` request.
+        (b"empty", false) if !has("sec-fetch-mode", "no-cors") || is_same_origin(headers) => true,
         // A script of the page, a download, or a navigation through a service worker.
         (b"empty", true) => {
             endpoint.protocol.serves_scripts()

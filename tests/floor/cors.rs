@@ -4,7 +4,7 @@ use http::Request;
 use http::request::Builder;
 use serde_json::json;
 
-use crate::support::{TestResponse, send};
+use crate::support::{TestResponse, floor, send};
 use crate::test_server::{PASSWORD, TestServer, bearing};
 
 const PAGE: &str = "https://app.example";
@@ -164,4 +164,22 @@ async fn no_other_origin_may_read_hosted_pages() {
     let asks = from(Request::options("/ui/sign-in"), PAGE);
     let asks = asks.header("access-control-request-method", "POST");
     expect_no_cors_headers(&send(&server.app, asks, "").await);
+}
+
+#[tokio::test]
+async fn a_foreign_request_without_cors_counts_in_no_limit() {
+    let app = floor(|settings| {
+        settings.rates.authentication = "2/hour".parse().unwrap();
+        settings.rates.api = "10/hour".parse().unwrap();
+    });
+    let fetch = async |request: Builder, site: &str, mode: &str| {
+        let request = request.header("sec-fetch-dest", "empty").header("sec-fetch-site", site);
+        send(&app, request.header("sec-fetch-mode", mode), "").await.status
+    };
+    for site in ["cross-site", "same-site"].repeat(10) {
+        assert_eq!(fetch(Request::post("/notes"), site, "no-cors").await, 400);
+        assert_eq!(fetch(Request::get("/notes"), site, "no-cors").await, 400);
+    }
+    assert_eq!(fetch(Request::get("/notes"), "same-origin", "no-cors").await, 200);
+    assert_eq!(fetch(Request::get("/notes"), "cross-site", "cors").await, 200);
 }
