@@ -317,7 +317,8 @@ impl Command for Update {
             webhook.author = webhook.author.or(organizations::authors::current(context)?);
         }
         let is_covered = |new: &String| webhook.events.iter().any(|old| matches(old, new));
-        if !events.iter().flatten().all(is_covered) {
+        let is_reenabled = is_active == Some(true) && !webhook.is_active;
+        if is_reenabled || !events.iter().flatten().all(is_covered) {
             context.require(Impact::ReceiveUserData)?;
         }
         webhook.headers = headers.unwrap_or(webhook.headers);
