@@ -50,6 +50,7 @@ pub mod resources;
 mod response_headers;
 pub mod router;
 pub mod same_origin;
+mod sampled_lines;
 pub mod serialize;
 pub mod server;
 pub mod session_stream;

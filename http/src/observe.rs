@@ -8,6 +8,7 @@ use http::{HeaderValue, Method, StatusCode};
 use metrics::{Counter, Gauge, Histogram, Label};
 
 use crate::request_span::RequestSpan;
+use crate::sampled_lines;
 
 /// Statuses whose counters are cached for each route. Other counters are looked up for every
 /// request.
@@ -85,7 +86,8 @@ pub fn record(finished: &Finished<'_>) {
     let (route, node) = (metrics.route, finished.node);
     let trace_id = finished.span.map(RequestSpan::trace_id);
     let is_sampled = finished.span.is_some_and(|span| span.is_sampled_by_caller);
-    if is_sampled || status >= 400 && !route.starts_with("/health/") {
+    let is_error = status >= 400 && !route.starts_with("/health/");
+    if is_error || (is_sampled && sampled_lines::take()) {
         tracing::info!(method, route, status, duration_ms, request_id, trace_id, node, "request");
     } else {
         tracing::debug!(method, route, status, duration_ms, request_id, trace_id, node, "request");

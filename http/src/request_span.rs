@@ -8,6 +8,7 @@ use janua_services::trace::{Span, SpanSubject, TraceContext};
 use crate::app::App;
 use crate::endpoint::Endpoint;
 use crate::request_head::RequestHead;
+use crate::sampled_lines;
 
 /// The span of a request on this node.
 pub struct RequestSpan {
@@ -42,7 +43,7 @@ impl RequestSpan {
         let request_id = request.request_id.to_str().unwrap_or_default();
         let (route, trace_id, node) = (endpoint.path, started.trace_id(), &app.settings.node_name);
         // With a recorder, the other node begins a trace for every request.
-        if started.is_sampled_by_caller && !started.span.has_recorder() {
+        if started.is_sampled_by_caller && !started.span.has_recorder() && sampled_lines::take() {
             tracing::info!(route, request_id, trace_id, node, "forwarded request");
         } else {
             tracing::debug!(route, request_id, trace_id, node, "forwarded request");
