@@ -131,7 +131,7 @@ fn remove(
 ) -> Result<bool, ApplyError> {
     let mut is_removed = false;
     if let Some((tenant, kind)) = record::type_of(key)
-        && !context.is_partly_erased(tenant)?
+        && !context.is_tenant_erased(tenant)?
         && let Some(value) = context.records().get(key)?
     {
         let record_type = capability::registry().record(kind)?;

@@ -47,7 +47,7 @@ impl Command for ReportDeliveries {
             }
             recorded += 1;
             context.tenant = report.tenant;
-            if !context.is_partly_erased(report.tenant)?
+            if !context.is_tenant_erased(report.tenant)?
                 && let Some(webhook) = context.get::<Webhook>(report.webhook)?
             {
                 record(context, webhook, report)?;

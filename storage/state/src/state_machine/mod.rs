@@ -20,9 +20,8 @@ use janua_base::transaction::Transaction;
 use crate::authorization::{Authorization, Principal};
 use crate::budget;
 use crate::capability::organizations::quota;
-use crate::capability::tenants::Erase;
 use crate::capability::{self, audit};
-use crate::command::{ApplyError, Charge, Command, EncodedCommand, Outcome, Proposal, Rejection};
+use crate::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::event::Origin;
 use crate::growth::SizeChanges;
 use crate::idempotency::{self, CommandResult, Retention};
@@ -56,7 +55,7 @@ pub fn apply(
     context.seed = seed;
     context.is_space_low = is_space_low;
     context.account_changes = account_changes;
-    if context.is_partly_erased(tenant)? && command.name != Erase::NAME {
+    if !context.admit_command(&command.name)? {
         return Ok(Outcome::new(Err(Rejection::NotFound)));
     }
     if let Some(outcome) = idempotency::find(&context.view(), &idempotency_keys)? {

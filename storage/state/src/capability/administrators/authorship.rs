@@ -271,7 +271,7 @@ impl Command for EndAuthorship {
             let after = self.after.take();
             let mut next =
                 context.view().next::<Authorship>(self.administrator, after.as_deref(), 1)?;
-            if context.is_partly_erased(tenant)? {
+            if context.is_tenant_erased(tenant)? {
                 next.clear();
             }
             let Some((key, entry)) = next.pop() else {

@@ -6,7 +6,7 @@ use janua_base::ids::TenantNumber;
 use janua_base::secret::SecretHash;
 use serde::{Deserialize, Serialize};
 
-use super::{Cluster, SigningKey, TENANT_ID, Tenant};
+use super::{Cluster, Create, SigningKey, TENANT_ID, Tenant};
 use crate::capability::audit::Epoch;
 use crate::capability::{backups, cluster};
 use crate::command::{ApplyError, Command, Rejection};
@@ -123,7 +123,9 @@ impl Command for ResetTenantKeys {
     }
 }
 
-/// Mark of a tenant whose records are partly erased. It belongs to the shard's own records.
+/// Mark of a tenant whose erasure has started. It belongs to the shard's own records.
+///
+/// Decision: the mark outlasts the erasure, because a late command would write new records.
 ///
 /// Invariant: only `Erase` changes such a tenant. Any other rule could take the missing records for damage, and stop
 /// the shard.
@@ -137,10 +139,25 @@ impl Record for PartialErasure {
 }
 
 impl ApplyContext<'_, '_> {
-    /// True between the first and the last step of a tenant's erasure.
-    pub fn is_partly_erased(&self, tenant: TenantNumber) -> Result<bool, StorageError> {
+    /// True from the first step of a tenant's erasure, and also after the last one.
+    pub fn is_tenant_erased(&self, tenant: TenantNumber) -> Result<bool, StorageError> {
         let key = record::key::<PartialErasure>(TenantNumber::CLUSTER, tenant);
         Ok(self.records().get(&key)?.is_some())
+    }
+
+    /// Returns false if the erasure of the tenant forbids a command. `Create` removes the mark of a complete erasure,
+    /// because a restored registry can assign that number again.
+    pub(crate) fn admit_command(&mut self, name: &str) -> Result<bool, StorageError> {
+        let tenant = self.tenant;
+        if !self.is_tenant_erased(tenant)? || name == Erase::NAME {
+            return Ok(true);
+        }
+        let is_new =
+            name == Create::NAME && self.first_keys(&record::all_of(tenant), 1)?.is_empty();
+        if is_new {
+            self.delete_key(record::key::<PartialErasure>(TenantNumber::CLUSTER, tenant));
+        }
+        Ok(is_new)
     }
 }
 
@@ -160,11 +177,7 @@ impl Command for Erase {
             context.delete_key(key);
         }
         let tenant = std::mem::replace(&mut context.tenant, TenantNumber::CLUSTER);
-        if erased < self.max {
-            context.delete::<PartialErasure>(tenant);
-        } else {
-            context.put::<PartialErasure>(tenant, &PartialErasure(tenant))?;
-        }
+        context.put::<PartialErasure>(tenant, &PartialErasure(tenant))?;
         context.tenant = tenant;
         context.tenant_changed();
         Ok(erased)

@@ -112,5 +112,13 @@ fn changes_of_tenants_have_events() {
         request(Principal::Operator, &RotateSigningKey { key: key(2), max_ttl_ms: 1 }),
         request(Principal::Operator, &tenants::RevokeSigningKeys { key: key(3) }),
         request(Principal::System, &ResetTenantKeys { key: key(4), cause: Cause::Restored }),
+        request(Principal::System, &tenants::Erase { max: 1 }),
+    ]);
+    // After a restore, a new tenant can receive the number of a completely erased one.
+    assert_eq!(world.propose(create.clone()), Err(Rejection::NotFound));
+    world.must_all([
+        request(Principal::System, &tenants::Erase { max: 1000 }),
+        request(Principal::System, &create),
+        request(Principal::Operator, &configure),
     ]);
 }

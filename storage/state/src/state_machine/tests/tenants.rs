@@ -171,6 +171,15 @@ fn no_login_and_no_expiry_changes_a_partly_erased_tenant() {
 }
 
 #[test]
+fn a_failed_login_after_the_erasure_leaves_no_record() {
+    let mut world = World::new();
+    world.register(1).expect("a user");
+    assert!(world.propose(Erase { max: 1000 }).is_ok_and(|erased| erased < 1000));
+    assert_eq!(world.guess_wrong(1), Err(Rejection::NotFound));
+    assert_eq!(world.count_under(&record::all_of(TENANT)), 0);
+}
+
+#[test]
 fn every_session_ends_after_a_restore_and_the_audit_log_verifies() {
     let mut world = World::new();
     for number in 0..5 {
