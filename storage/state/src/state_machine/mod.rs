@@ -20,7 +20,7 @@ use janua_base::transaction::Transaction;
 use crate::authorization::{Authorization, Principal};
 use crate::budget;
 use crate::capability::organizations::quota;
-use crate::capability::{self, audit};
+use crate::capability::{self, audit, scim};
 use crate::command::{ApplyError, Charge, EncodedCommand, Outcome, Proposal, Rejection};
 use crate::event::Origin;
 use crate::growth::SizeChanges;
@@ -138,6 +138,7 @@ pub fn is_urgent(proposal: &Proposal) -> bool {
         authorization.principal,
         Principal::Operator | Principal::System | Principal::Administrator { .. }
     ) || command.is_ok_and(|known| Priority::of(known, authorization) == Priority::Revocation)
+        || scim::Write::is_urgent(&proposal.command)
 }
 
 fn run(

@@ -121,13 +121,13 @@ impl World {
         self.outcome_of(tenant, request.principal.into(), request.command)
     }
 
-    pub fn outcome_of(
-        &mut self,
+    pub fn proposal(
+        &self,
         tenant: TenantNumber,
         authorization: Authorization,
         command: EncodedCommand,
-    ) -> Outcome {
-        let proposal = Proposal {
+    ) -> Proposal {
+        Proposal {
             tenant,
             proposed: self.now,
             seed: [self.records.len() as u8; 32],
@@ -140,7 +140,16 @@ impl World {
             idempotency_keys: self.idempotency_keys.clone(),
             secrets: (!self.idempotency_keys.is_empty()).then(|| encrypted(b"secrets")),
             command,
-        };
+        }
+    }
+
+    pub fn outcome_of(
+        &mut self,
+        tenant: TenantNumber,
+        authorization: Authorization,
+        command: EncodedCommand,
+    ) -> Outcome {
+        let proposal = self.proposal(tenant, authorization, command);
         let command = proposal.command.name.clone();
         let principal = proposal.authorization.principal;
         let mut transaction = Transaction::new(&self.records);

@@ -1,14 +1,18 @@
 //! The command with which a directory changes users and groups.
 
+use janua_base::codec;
 use janua_base::ids::UserId;
 use serde::{Deserialize, Serialize};
 
 use super::group_members::{self, Pace};
 use super::{GroupData, GroupId, GroupMember, Scope, UserData, groups, removals, users};
 use crate::capability::organizations::Feature;
-use crate::command::{ApplyError, Command, Reply};
+use crate::command::{ApplyError, Command, EncodedCommand, Reply};
 use crate::impact::Impact;
 use crate::state_machine::ApplyContext;
+
+/// Maximum size of a command that may use the last space of the log. Its entry also contains the dropped values.
+const MAX_URGENT_BYTES: usize = 2048;
 
 /// A change of one resource. `expected` is the version from which the change was computed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,6 +74,20 @@ pub struct ResourceIds(pub Vec<[u8; 16]>);
 impl Reply for ResourceIds {
     fn user(&self) -> Option<UserId> {
         None
+    }
+}
+
+impl Write {
+    /// True if a command is a small `Write` that only deactivates or deletes one user.
+    pub(crate) fn is_urgent(command: &EncodedCommand) -> bool {
+        if command.name != Self::NAME || command.content.len() > MAX_URGENT_BYTES {
+            return false;
+        }
+        codec::decode(&command.content).is_ok_and(|write: Self| match write.changes.as_slice() {
+            [Change::UpdateUser { data, .. }] => data.is_active == Some(false),
+            [Change::DeleteUser { .. }] => true,
+            _ => false,
+        })
     }
 }
 

@@ -4,6 +4,7 @@ use super::*;
 use crate::capability::organizations::{Changes, Update};
 use crate::capability::{registry, users};
 use crate::record::Bound;
+use crate::state_machine::{is_urgent, outcome_without_effect};
 
 /// The resource of a user with attributes of this size.
 pub(super) fn sized(number: u8, bytes: usize) -> UserData {
@@ -106,4 +107,36 @@ fn repeated_deactivations_in_one_request_work_beyond_the_quota() {
         Change::UpdateUser { id: user(2), expected, data }
     });
     world.provision(changes.collect()).expect("a deactivation");
+}
+
+#[test]
+fn a_small_deactivation_takes_the_last_space_of_the_log_once() {
+    let mut world = World::with_directory();
+    world.provision_user(2);
+    world.is_space_low = true;
+    world.account_changes = "3/hour".parse().expect("a rate");
+    world.set_active(2, false);
+    let record = world.get::<ScimUser>((Scope::Organization(org(1)), user(2)));
+    let expected = record.expect("a resource").version;
+    let update = |is_active, bytes| {
+        let data = UserData { is_active, ..sized(2, bytes) };
+        Change::UpdateUser { id: user(2), expected, data }
+    };
+    let proposal = |changes| {
+        let principal = Principal::ScimClient { token: TOKEN };
+        let authorization =
+            Authorization { principal, permission: None, organization: Some(org(1)) };
+        world.proposal(TENANT, authorization, request(principal, &Write { changes }).command)
+    };
+    let repeated = proposal(vec![update(Some(false), 1000)]);
+    assert!(is_urgent(&repeated));
+    assert!(outcome_without_effect(&world.records, &repeated).expect("no fault").is_some());
+    for changes in [
+        vec![update(Some(false), 60_000)],
+        vec![update(Some(true), 10)],
+        vec![update(None, 10)],
+        vec![update(Some(false), 10), creation(3, data(3))],
+    ] {
+        assert!(!is_urgent(&proposal(changes)));
+    }
 }
