@@ -2,8 +2,9 @@
 
 use super::mails::register;
 use super::*;
-use crate::capability::{registry, users};
+use crate::capability::{registry, sessions, users};
 use crate::growth::{self, TenantStorage};
+use crate::state_machine::is_urgent;
 
 impl World {
     fn set_tenant_quota(&mut self, quota: Option<u64>) {
@@ -65,4 +66,21 @@ fn events_count_for_the_tenant_until_retention_removes_them() {
     world.pass(Duration::from_secs(2 * 24 * 3600));
     world.remove_expired();
     assert!(world.tenant_use() < registered);
+}
+
+#[test]
+fn ordinary_writes_cannot_take_the_space_of_revocations() {
+    let mut world = World::new();
+    let key = world.secret_key(&["*"]);
+    for (Request { principal, command }, expected) in [
+        (request(Principal::Anonymous, &register(1, None, 1)), false),
+        (request(Principal::Anonymous, &world.refresh_command(1, 50)), false),
+        (request(acting(1), &users::Update { changes: users::Changes::default() }), false),
+        (request(acting(1), &sessions::Revoke { session: session(1) }), true),
+        (Request { principal: key, command: key_management::rotate(1, 2, DAY) }, false),
+        (Request { principal: key, command: key_management::revoke(1) }, true),
+    ] {
+        let proposal = world.proposal(TENANT, principal.into(), command);
+        assert_eq!(is_urgent(&proposal), expected, "{}", proposal.command.name);
+    }
 }

@@ -140,3 +140,19 @@ fn a_small_deactivation_takes_the_last_space_of_the_log_once() {
         assert!(!is_urgent(&proposal(changes)));
     }
 }
+
+#[test]
+fn a_large_command_pays_for_its_size_although_it_stores_little() {
+    for (bytes, has_room) in [(100, true), (64 << 10, false)] {
+        let mut world = World::with_directory();
+        world.provision_user(2);
+        world.set_quota(1);
+        world.account_changes = "2/hour".parse().expect("a rate");
+        let data = UserData { is_active: Some(false), ..sized(2, bytes) };
+        world.replace_resource(2, data).expect("a deactivation that drops its values");
+        world.change(|context| {
+            assert_eq!(crate::budget::has_room(context, org(1))?, has_room, "{bytes}");
+            Ok(())
+        });
+    }
+}
