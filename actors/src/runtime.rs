@@ -12,6 +12,7 @@ use janua_base::caches;
 use janua_base::encryption::Key;
 use janua_base::ids::{SessionId, ShardId, TenantId, TenantNumber, UserId};
 use janua_base::rate::Rate;
+use janua_base::timestamp::Timestamp;
 use janua_engine::Shards;
 use janua_services::breaches::BreachClient;
 use janua_services::clock::SharedClock;
@@ -141,6 +142,8 @@ pub struct SessionCaller {
     pub tenant: TenantRef,
     /// The session and its user.
     pub active: Arc<ActiveSession>,
+    /// Expiry of the presented access token; `None` for a cookie.
+    pub(crate) token_expires: Option<Timestamp>,
 }
 
 impl SessionCaller {

@@ -39,7 +39,8 @@ impl Runtime {
             return Err(Rejection::SessionExpired.into());
         }
         let active = tenant.check(verified.user, verified.session, usage).await;
-        Ok(SessionCaller { active: active.map_err(|no| no.with_credentials(credentials))?, tenant })
+        let active = active.map_err(|no| no.with_credentials(credentials))?;
+        Ok(SessionCaller { tenant, active, token_expires: Some(verified.expires) })
     }
 
     /// Verifies the signature of a token and returns its content. The keys of a follower may be

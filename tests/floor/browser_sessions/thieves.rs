@@ -108,3 +108,19 @@ async fn the_rate_limit_rejects_only_revocations_that_fail() {
     }
     assert_eq!(server.post("/auth/logout", refresh_token(&login)).await.status, 200);
 }
+
+#[tokio::test]
+async fn a_switch_of_the_organization_does_not_renew_an_access_token() {
+    let machine = Machine::default();
+    let server = server(&machine).await;
+    let stolen = token(&server.log_in(ALICE).await);
+    let create = bearing(Request::post("/organizations"), &stolen);
+    let created = server.send(create, &json!({ "name": "Acme" })).await.json();
+    let path = format!("/organizations/{}/switch", created["data"]["id"].as_str().unwrap());
+    machine.pass(50 * 60_000);
+    let switched = server.send(bearing(Request::post(path), &stolen), &json!({})).await.json();
+    let next = switched["data"]["accessToken"].as_str().unwrap();
+    assert_eq!(server.get("/users/me", next).await.status, 200);
+    machine.pass(11 * 60_000);
+    assert_eq!(server.get("/users/me", next).await.status, 401);
+}

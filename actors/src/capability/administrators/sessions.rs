@@ -127,7 +127,7 @@ impl Console {
     /// Returns an administrator as a user of the tenant, for the own passkeys and sessions.
     pub async fn user(&self, caller: &AdministratorCaller) -> Result<SessionCaller, RequestError> {
         let active = self.0.check(caller.account.id.user(), caller.session, Usage::Passive).await?;
-        Ok(SessionCaller { tenant: self.0.clone(), active })
+        Ok(SessionCaller { tenant: self.0.clone(), active, token_expires: None })
     }
 
     /// Lists the sessions of the caller, oldest first.

@@ -74,6 +74,8 @@ impl TenantRef {
     }
 
     /// Selects the organization in which the caller's session acts from now on. Returns an access token for it.
+    ///
+    /// Invariant: the new token does not outlive the presented one. A thief could otherwise renew it without a refresh.
     pub async fn switch_organization(
         &self,
         context: &Context,
@@ -85,7 +87,10 @@ impl TenantRef {
             let ttl = self.settings().await?.tokens.access_ttl;
             PreparedCommand::new(&SelectOrganization { access: self.access_grant(ttl) })
         });
-        let claims = selected.await?.reply;
+        let mut claims = selected.await?.reply;
+        if let Some(presented) = caller.token_expires {
+            claims.expires = claims.expires.min(presented);
+        }
         let token = self.access_token(&claims, context.idempotency.is_some()).await?;
         Ok(AccessToken { token, expires: claims.expires })
     }

@@ -68,7 +68,7 @@ impl TenantRef {
         if is_due && usage == Usage::Activity {
             self.propose(&Context::system().in_session(user, session), visit).await?;
         }
-        Ok(SessionCaller { tenant: self.clone(), active })
+        Ok(SessionCaller { tenant: self.clone(), active, token_expires: None })
     }
 
     /// Issues a code with which an application obtains a session that belongs to the browser's. With a challenge, only
