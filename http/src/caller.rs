@@ -220,6 +220,10 @@ fn reveals_tenant(access: Access, error: &Error, headers: &HeaderMap) -> bool {
     wants_more && error.code() == Code::ResourceNotFound && claims::has_no_credentials(headers)
 }
 
+fn misplaced_key() -> Error {
+    Error::invalid_token().with_message("Send the secret key as X-API-Key: jsk_…")
+}
+
 async fn authenticate(
     app: &App,
     endpoint: &Endpoint,
@@ -249,9 +253,7 @@ async fn authenticate(
         | Access::SessionOr(_)
         | Access::Organization(_)
         | Access::TenantOrOrganization(_) => match claims.access_token() {
-            Some(token) if token.starts_with("jsk_") => {
-                Err(Error::invalid_token().with_message("Send the secret key as X-API-Key: jsk_…"))
-            }
+            Some(token) if token.starts_with("jsk_") => Err(misplaced_key()),
             Some(token) => session(app, &claims, token, credentials, endpoint.usage).await,
             None => {
                 let caller = anonymous(app, &claims, admitted).await?;
@@ -265,6 +267,11 @@ async fn authenticate(
             endpoint.protocol.authenticate(request).await
         }
         Access::Public => {
+            // If the key were ignored, a registration would reach the default tenant.
+            let is_key = claims.access_token().is_some_and(|token| token.starts_with("jsk_"));
+            if is_key && claims.api_key.is_none() && endpoint.path.starts_with("/auth/") {
+                return Err(misplaced_key());
+            }
             let caller = anonymous(app, &claims, admitted).await?;
             browser::recognize(app, endpoint, claimed.headers, caller).await
         }
