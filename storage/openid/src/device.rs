@@ -5,6 +5,7 @@ use std::time::Duration;
 use janua_base::error::StorageError;
 use janua_base::secret::SecretHash;
 use janua_base::timestamp::Timestamp;
+use janua_state::budget;
 use janua_state::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::record::{Bound, Record};
 use janua_state::state_machine::ApplyContext;
@@ -123,6 +124,7 @@ impl Command for StartDevice {
         if context.contains::<UserCode>(&request.user_code)? {
             return Err(Rejection::Stale.into());
         }
+        budget::take_visitor_share(context)?;
         let expires = context.now.after(DEVICE_TTL);
         context.put::<UserCode>(&request.user_code, &UserCode { device_code, expires })?;
         let device = DeviceAuthorization { request, decision: Decision::Pending, expires };

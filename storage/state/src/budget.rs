@@ -6,6 +6,8 @@
 //! Decision: the cost is known only after the events are written. A command therefore needs room for one change, and may
 //! leave a debt.
 
+mod reserve;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -17,6 +19,7 @@ use janua_base::rate::Rate;
 use janua_base::timestamp::Timestamp;
 use serde::{Deserialize, Serialize};
 
+pub use self::reserve::take_visitor_share;
 use crate::authorization::Principal;
 use crate::capability::limits::{Bucket, Level};
 use crate::capability::organizations::Member;
@@ -284,6 +287,7 @@ pub(crate) fn require(context: &ApplyContext<'_, '_>, command: &str) -> Result<(
     if let Some(rejection) = rejection {
         return Err(rejection.into());
     }
+    reserve::require(context, &budget)?;
     // One change of a member can start steps with an event for every other member. The second budget is a reserve,
     // so that a busy directory does not stop the members.
     if let Some(id) = context.organization_id().filter(|_| purpose == SHARED)
@@ -322,7 +326,11 @@ pub(crate) fn charge(
     let sizes =
         context.transaction.writes().filter_map(|(key, value)| Some(key.len() + value?.len()));
     let bytes: usize = sizes.sum();
-    budget.charge(context, bytes.max(command.content.len()) as u64)
+    let bytes = bytes.max(command.content.len()) as u64;
+    if let Some(share) = reserve::share(context, &budget) {
+        share.charge(context, bytes)?;
+    }
+    budget.charge(context, bytes)
 }
 
 /// Charges the events of a background step to their organizations.

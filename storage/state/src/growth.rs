@@ -32,6 +32,8 @@ pub enum Growth {
     /// Its writes decide.
     #[default]
     Measured,
+    /// Its writes decide, and its removals allow nothing. A batch can remove records that it has added for that purpose.
+    Strict,
     /// It counts with its own size, whatever it writes.
     Always,
     /// No limit rejects it.
@@ -126,7 +128,8 @@ impl SizeChanges {
         let bytes = match context.growth {
             Growth::Always => command_bytes as u64,
             Growth::Measured if measured > 0 && measured > allowance(context) => measured,
-            Growth::Measured | Growth::Never => return Ok(()),
+            Growth::Strict if measured > 0 => measured,
+            Growth::Measured | Growth::Strict | Growth::Never => return Ok(()),
         };
         // Background jobs complete the work of accepted commands.
         let rejection =
@@ -147,7 +150,7 @@ fn allowance(context: &ApplyContext<'_, '_>) -> u64 {
     if context.tenant == TenantNumber::CLUSTER {
         return u64::MAX;
     }
-    if events().any(|event| event == users::CREATED) {
+    if context.growth == Growth::Strict || events().any(|event| event == users::CREATED) {
         return 0;
     }
     let is_login = context.principal == Principal::Anonymous

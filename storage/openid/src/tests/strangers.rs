@@ -73,3 +73,19 @@ fn the_client_of_a_document_is_notified_from_the_queue_of_self_registered_client
     }
     assert_eq!(scene.count::<Logout>(), 0);
 }
+
+#[test]
+fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_device_codes() {
+    let mut world = Scene::new().0;
+    world.is_space_low = true;
+    for number in 0..=100_u8 {
+        let request = DeviceRequest {
+            client_id: APP.to_string(),
+            access: access("openid"),
+            user_code: number.to_string(),
+            organization: None,
+        };
+        let started = world.propose(StartDevice { device_code: token(number), request });
+        assert_eq!(started.err(), (number == 100).then_some(Rejection::InsufficientStorage));
+    }
+}

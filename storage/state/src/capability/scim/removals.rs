@@ -26,6 +26,9 @@ pub(super) fn exempt(
     let mut bytes = 0;
     for change in changes.iter() {
         if !is_removal(context, scope, change)? {
+            if changes.len() > 1 {
+                context.growth = Growth::Strict;
+            }
             return Ok(());
         }
         if let Change::UpdateUser { data, .. } = change {

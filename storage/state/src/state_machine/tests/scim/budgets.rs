@@ -80,3 +80,34 @@ fn organizations_share_the_budget_of_their_creator_while_the_creator_is_an_owner
     world.propose_in(acting(8), 3, IssueToken { token: token(3), grace_ms: 0 }).expect("a token");
     cycle(&mut world, 3).expect("another budget");
 }
+
+fn new_group(number: u8) -> Change {
+    let name = format!("Team {number}");
+    let data = GroupData { name, attributes: "{}".into(), indexed: Default::default() };
+    let (added, removed) = (Vec::new(), Vec::new());
+    Change::SaveGroup { id: group(number), expected: None, data, added, removed }
+}
+
+#[test]
+fn the_deletions_of_a_batch_allow_no_growth_on_a_full_disk() {
+    let mut world = World::with_directory();
+    world.is_space_low = true;
+    let changes =
+        vec![new_group(1), Change::DeleteGroup { id: group(1), expected: 1 }, new_group(2)];
+    assert_eq!(world.provision(changes), Err(Rejection::InsufficientStorage));
+}
+
+#[test]
+fn changes_without_growth_have_a_small_share_of_the_reserve() {
+    let mut world = World::with_directory();
+    world.account_changes = "2000/day".parse().expect("a rate");
+    world.provision(vec![creation(2, sized(2, 60_000))]).expect("a user");
+    world.is_space_low = true;
+    world.replace_resource(2, sized(2, 59_000)).expect("a smaller resource");
+    let rejection =
+        (1..50).find_map(|round| world.replace_resource(2, sized(2, 59_000 - round * 10)).err());
+    assert_eq!(rejection, Some(Rejection::InsufficientStorage));
+    world.set_active(2, false);
+    world.is_space_low = false;
+    world.set_active(2, true);
+}
