@@ -12,6 +12,7 @@ use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use serde::{Deserialize, Serialize};
 
+use crate::capability::audit::Retention;
 use crate::capability::{self, Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command};
 use crate::priority::Priority;
@@ -81,6 +82,8 @@ pub fn earliest(records: &dyn Records) -> Result<Option<Timestamp>, StorageError
 }
 
 /// The first entries that are due, without those that `is_kept` selects by their kind and time.
+///
+/// Decision: old events come last. Their removal can take hours, and must not delay the erasures of the shard.
 pub fn due_entries(
     records: &dyn Records,
     now: Timestamp,
@@ -102,6 +105,9 @@ pub fn due_entries(
         }
         ControlFlow::Continue(())
     })?;
+    due.sort_by_key(|(_, key)| {
+        record::type_of(key).is_some_and(|(_, kind)| kind == Retention::KIND)
+    });
     Ok(due)
 }
 

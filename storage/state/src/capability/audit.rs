@@ -27,8 +27,8 @@ pub use export::{ExportProblem, ExportVerifier, hash_text, to_line};
 pub use head::{AuditKey, HeadLine, SignedHead};
 pub use payload::{API_VERSION, to_json, to_payload};
 pub use query::{EventBatch, EventFilter};
-pub(crate) use retention::configure as configure_retention;
 pub use retention::{Checkpoint, DEFAULT_RETENTION_DAYS};
+pub(crate) use retention::{Retention, configure as configure_retention};
 pub use snapshot::Snapshot;
 pub use tree::Proof;
 
@@ -40,7 +40,6 @@ use janua_base::timestamp::Timestamp;
 
 use self::canonical::Form;
 use self::index::{AddressEntry, ListBounds, ListEntry};
-use self::retention::Retention;
 use self::tree::MerkleNode;
 use super::{Capability, RecordType, statistics, users};
 use crate::authorization::Principal;

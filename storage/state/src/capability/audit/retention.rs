@@ -64,7 +64,7 @@ impl Checkpoint {
 
 /// The retention of a tenant's events. It expires when the next events do; its removal removes them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Retention {
+pub(crate) struct Retention {
     days: u32,
     next: Timestamp,
 }
@@ -80,7 +80,8 @@ impl Record for Retention {
 
     fn remove(self, context: &mut ApplyContext<'_, '_>, _: &[u8]) -> Result<(), ApplyError> {
         let mut checkpoint = context.view().audit_checkpoint()?;
-        for event in context.view().events_after(checkpoint.sequence, REMOVED_AT_ONCE)? {
+        for _ in 0..REMOVED_AT_ONCE {
+            let Some(event) = context.get::<Event>(checkpoint.sequence + 1)? else { break };
             if self.end_of(&event) > context.now {
                 break;
             }
@@ -88,6 +89,10 @@ impl Record for Retention {
             context.delete::<Event>(event.sequence);
             tree::remove_nodes(context, event.sequence);
             checkpoint.advance(&event);
+            // An event has an index entry for each organization that may read it.
+            if !context.has_room() {
+                break;
+            }
         }
         context.put::<Checkpoint>((), &checkpoint)?;
         Ok(Self::schedule(context, self.days)?)

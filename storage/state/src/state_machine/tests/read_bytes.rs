@@ -8,7 +8,7 @@ use janua_base::records::Visit;
 use super::*;
 use crate::capability::organizations::{self, Create, Member, SettingsChanges, Timeouts};
 use crate::capability::roles::{RoleId, SystemRole};
-use crate::capability::users::{Changes, DeleteOwnAccount, Update};
+use crate::capability::users::{Changes, DeleteOwnAccount, Erasure, Update};
 use crate::state_machine::{MAX_READ_BYTES, MAX_REPLY_BYTES};
 
 /// Records that count their reads.
@@ -106,4 +106,24 @@ fn a_new_timeout_reaches_all_members_of_a_large_organization() {
     for id in ids {
         assert_eq!(Timeouts::of(&world.view(), id).expect("no fault").resolution(), 1000);
     }
+}
+
+#[test]
+fn old_events_with_many_readers_leave_in_small_steps_and_delay_no_erasure() {
+    let mut world = member_of(100, 0);
+    for time in 0..100 {
+        let changes =
+            Changes { first_name: Some(Some(format!("Name {time}"))), ..Changes::default() };
+        world.propose_as(acting(1), Update { changes }).expect("a change");
+    }
+    world.change(|context| Ok(audit::configure_retention(context, r#"{"auditRetentionDays":1}"#)?));
+    world.pass(Duration::from_secs(2 * 24 * 3600));
+    while world.count::<Event>() >= 100 {
+        world.remove_expired();
+    }
+    assert!(world.count::<Event>() > 70);
+    let erasure = Erasure { user: user(2), since: world.now, after: 0, after_caused: 0, last: 0 };
+    world.change(|context| Ok(context.put::<Erasure>(user(2), &erasure)?));
+    world.remove_expired();
+    assert_eq!(world.count::<Erasure>(), 0);
 }
