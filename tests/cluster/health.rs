@@ -27,7 +27,7 @@ fn has_election(status: &Value, cause: &str, from: u64) -> bool {
 
 #[tokio::test]
 async fn each_failed_node_and_the_lost_quorum_are_reported() {
-    let cluster = Cluster::of(3).await;
+    let cluster = Cluster::with(3, &[("http.shutdown_delay", "60s")]).await;
     let first = cluster.node(1);
     let print_status = async || Janua::command(["cluster", "status"]).against(first).run().await;
     let alice = first.register("alice").await;
@@ -96,6 +96,15 @@ async fn each_failed_node_and_the_lost_quorum_are_reported() {
     tokio::join!(cluster.node(2).restart(), cluster.node(3).restart());
     status_when(first, "the cluster has recovered", |status| status["health"] == "healthy").await;
     alice.session.wait_until_accepted().await;
+
+    cluster.node(3).signal("TERM");
+    let status = status_when(first, "the stopping node does not count", |status| {
+        status["warnings"].to_string().contains("node-3: the node is stopping")
+            && status["health"] == "degraded"
+    })
+    .await;
+    assert_eq!(status["toleratedFailures"], 0, "{status}");
+    assert!(is_ready(&first.api).await && is_ready(&cluster.node(2).api).await);
 }
 
 #[tokio::test]

@@ -61,7 +61,7 @@ pub struct NodeReport {
     facts: NodeFacts,
     /// Description of the node's lack of disk space.
     disk_problem: Option<String>,
-    /// Reason why the node's storage has stopped, in whole or in part.
+    /// Reason why the node's storage has stopped, in whole or in part, or is about to stop.
     stopped: Option<String>,
     /// Shards whose replicas have caught up.
     caught_up: Vec<ShardId>,
@@ -251,6 +251,7 @@ impl Inner {
         let elections = self.observations.lock().elections.iter().copied().collect();
         let has_stopped = self.shards.iter().any(|shard| shard.leadership().borrow().stopped);
         let has_stopped = has_stopped || self.link.is_stalled();
+        let stopping = self.link.is_stopping().then(|| "the node is stopping".to_owned());
         let shards_that = |holds: fn(&Shard) -> bool| {
             self.shards.iter().filter(|shard| holds(shard)).map(|shard| shard.id()).collect()
         };
@@ -264,7 +265,7 @@ impl Inner {
             disk_problem: self.disk_problem(),
             topology: self.topology().ok(),
             facts: self.describe.get().map(|describe| describe()).unwrap_or_default(),
-            stopped: has_stopped.then(|| self.shards.health().reasons.join("; ")),
+            stopped: has_stopped.then(|| self.shards.health().reasons.join("; ")).or(stopping),
             elections,
         }
     }
@@ -328,7 +329,7 @@ fn warnings(nodes: &[Reachability], shards: &[ShardStatus], reports: &Reports) -
             all.push(format!("{} does not report its status", node.name));
         }
         let Some(report) = reports.get(&node.id) else { continue };
-        let behind = list(shards, |shard| shard.is_behind(node.id));
+        let behind = list(shards, |shard| report.stopped.is_none() && shard.is_behind(node.id));
         all.extend(behind.map(|list| format!("{} is behind in {list}", node.name)));
         all.extend(report.stopped.iter().map(|reason| format!("{}: {reason}", node.name)));
         all.extend(report.disk_problem.iter().map(|problem| format!("{}: {problem}", node.name)));

@@ -64,6 +64,11 @@ impl Link {
         self.is_leaving.store(true, Ordering::Relaxed);
     }
 
+    /// Checks whether this node has announced that it is about to stop.
+    pub fn is_stopping(&self) -> bool {
+        self.is_leaving.load(Ordering::Relaxed)
+    }
+
     /// Returns the latest term of a shard and its leader, as reported by the leaders.
     pub fn leader_of(&self, shard: ShardId) -> Option<(u64, u64)> {
         self.leaders.read().get(&shard).copied()
