@@ -307,10 +307,12 @@ function heading({ id, leader, tenants }) {
 function cell({ replicas }, { id, reachable }) {
   const replica = replicas.find(({ node }) => node === id);
   const { kind, icon, label } = !replica ? STATES.absent : reachable ? STATES[replica.role] : STATES.unreachable;
+  // A new leader has no position of a replica that it has not reached.
+  const lag = replica?.matchedIndex ? replica.lagEntries : null;
   return html`
     <td>
       <span class="tag ${kind}" title=${label}>
-        <${Icon} name=${icon} /><span class="unseen">${label}</span>${replica?.lagEntries || null}
+        <${Icon} name=${icon} /><span class="unseen">${label}</span>${lag || null}
       </span>
     </td>`;
 }

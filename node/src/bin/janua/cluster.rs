@@ -285,7 +285,10 @@ fn table(status: &Value) -> String {
             .iter()
             .map(|replica| {
                 let learner = if replica["role"] == "learner" { " learner" } else { "" };
-                format!("{}{learner} ({})", text(&replica["node"]), text(&replica["lagEntries"]))
+                // A new leader has no position of a replica that it has not reached.
+                let is_unknown = replica["matchedIndex"] == 0;
+                let lag = if is_unknown { "?".into() } else { text(&replica["lagEntries"]) };
+                format!("{}{learner} ({lag})", text(&replica["node"]))
             })
             .collect();
         let shown = ["id", "leader", "term", "tenants"].map(|field| text(&shard[field]));
@@ -327,12 +330,13 @@ mod tests {
                 "clusterAddress": "c", "version": { "protocol": 1, "data": 4 }, "leads": [0] }],
             "shards": [{ "id": 0, "leader": 1, "term": 3, "tenants": 2, "replicas": [
                 { "node": 1, "role": "leader", "lagEntries": 0 },
-                { "node": 2, "role": "learner", "lagEntries": 7 }] }],
+                { "node": 2, "role": "learner", "lagEntries": 7 },
+                { "node": 3, "role": "voter", "matchedIndex": 0, "lagEntries": 900 }] }],
         });
         let table = table(&status);
         assert!(table.contains("cluster c0ffee, version 2, 3 replicas"), "{table}");
         assert!(table.contains("member  4 "), "{table}");
-        assert!(table.contains("1 (0), 2 learner (7)"), "{table}");
+        assert!(table.contains("1 (0), 2 learner (7), 3 (?)"), "{table}");
     }
 
     #[test]
