@@ -49,9 +49,16 @@ async fn configured_bootstrap_keys_are_used() {
 #[tokio::test]
 async fn a_secret_key_as_bearer_token_is_rejected_with_advice() {
     let node = Node::start().await;
-    let request = node.api.request(Method::GET, "/users").bearer_auth(node.keys().secret);
-    let refused = answer(request).await.expect_error(401, "invalid_token");
-    assert!(refused.text.contains("X-API-Key"), "{}", refused.text);
+    let key = node.keys().secret;
+    let user = json!({ "email": "a@example.com", "password": PASSWORD });
+    let post = |path: &str| node.api.request(Method::POST, path).json(&user);
+    let list = node.api.request(Method::GET, "/users");
+    for request in [list, post("/auth/register"), post("/auth/login")] {
+        let refused = answer(request.bearer_auth(&key)).await.expect_error(401, "invalid_token");
+        assert!(refused.text.contains("X-API-Key"), "{}", refused.text);
+    }
+    let with_both = post("/auth/register").bearer_auth(&key).header("X-API-Key", &key);
+    answer(with_both).await.expect_ok(201);
 }
 
 #[tokio::test]
