@@ -76,7 +76,8 @@ export function Tenants({ params: { search, cursor } }) {
 
 /** @param {ListedTenant} tenant */
 function storage({ storageUsed, storageQuota }) {
-  return formatBytes(storageUsed) + (storageQuota == null ? '' : ` / ${formatBytes(storageQuota)}`);
+  const text = formatBytes(storageUsed) + (storageQuota == null ? '' : ` / ${formatBytes(storageQuota)}`);
+  return html`<span class="amount">${text}</span>`;
 }
 
 /** @param {ListedTenant} tenant */
