@@ -9,7 +9,7 @@ mod receivers;
 mod rows;
 mod table;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Parser, ValueEnum};
 use janua_tests::program;
@@ -55,6 +55,8 @@ enum Row {
     Me,
     /// POST /auth/refresh, against puts into a single etcd
     Refresh,
+    /// CPU time of both requests, against --baseline in short turns
+    Regression,
     /// Introspection and userinfo, against oidc-provider; new tokens, against bare signatures
     Openid,
     /// Start on an empty directory until ready
@@ -138,24 +140,26 @@ fn main() {
     for row in rows {
         let value = row.to_possible_value().expect("every row has a name");
         let name = value.get_name();
-        let old = baseline.map(|path| (format!("{name} (baseline)"), Some(path)));
+        let old = baseline.filter(|_| row != Row::Regression);
+        let old = old.map(|path| (format!("{name} (baseline)"), Some(path)));
         for (name, path) in old.into_iter().chain([(name.to_owned(), None)]) {
             eprintln!("measuring {name}");
             program::substitute(path);
             table.begin(&name);
-            runtime.block_on(measure(row, effort, &mut table));
+            runtime.block_on(measure(row, effort, baseline, &mut table));
         }
     }
     table.print();
 }
 
-async fn measure(row: Row, effort: Effort, table: &mut Table) {
+async fn measure(row: Row, effort: Effort, baseline: Option<&'static Path>, table: &mut Table) {
     match row {
         Row::Login => rows::login::measure(effort, table).await,
         Row::Overload => rows::overload::measure(effort, table).await,
         Row::Isolation => rows::isolation::measure(effort, table).await,
         Row::Me => rows::me::measure(effort, table).await,
         Row::Refresh => rows::refresh::measure(effort, table).await,
+        Row::Regression => rows::regression::measure(effort, baseline, table).await,
         Row::Openid => rows::openid::measure(effort, table).await,
         Row::Start => rows::start::measure(effort, table).await,
         Row::Memory => rows::memory::measure(effort, table).await,

@@ -14,6 +14,7 @@ pub mod memory;
 pub mod openid;
 pub mod overload;
 pub mod refresh;
+pub mod regression;
 pub mod restart;
 pub mod scim;
 pub mod start;
