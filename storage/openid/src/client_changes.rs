@@ -8,7 +8,7 @@ use janua_base::timestamp::Timestamp;
 use janua_state::capability::administrators::Ending;
 use janua_state::capability::audit::Snapshot;
 use janua_state::capability::organizations::Organization;
-use janua_state::command::{ApplyError, Command, Rejection};
+use janua_state::command::{ApplyError, Charge, Command, Rejection};
 use janua_state::event::{EventType, PendingEvent};
 use janua_state::growth::Growth;
 use janua_state::impact::Impact;
@@ -169,7 +169,7 @@ impl Command for RotateSecret {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        context.growth = Growth::Never;
+        context.charge = Charge::Separate;
         let mut client = context.get::<Client>(self.id)?.ok_or(Rejection::NotFound)?;
         if client.settings.is_first_party {
             context.require(Impact::RouteLogins)?;

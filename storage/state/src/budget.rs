@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::reserve::take_visitor_share;
 use crate::authorization::Principal;
+use crate::capability::administrators::Role;
 use crate::capability::limits::{Bucket, Level};
 use crate::capability::organizations::Member;
 use crate::capability::{Capability, RecordType};
@@ -79,13 +80,15 @@ pub enum Payer {
     Successor(UserId),
     /// All secret keys of a tenant that has reached its quota, or whose disk is full.
     Keys,
+    /// The administrators of such a tenant, except operators. A stolen key cannot use up their budget.
+    Administrators,
 }
 
 impl Payer {
     fn bucket(self) -> Bucket {
         match self {
             Self::Account(..) | Self::OrdinaryUse(..) | Self::Network(_) => Bucket::AccountChanges,
-            Self::Organization(_) | Self::Creator(_) | Self::Successor(_) | Self::Keys => {
+            Self::Organization(_) | Self::Creator(_) | Self::Successor(_) | Self::Keys | Self::Administrators => {
                 Bucket::OrganizationChanges
             }
         }
@@ -102,6 +105,7 @@ impl KeyPart for Payer {
             Self::Creator(user) => (4_u8, user).append(key),
             Self::Successor(user) => (5_u8, user).append(key),
             Self::Keys => 6_u8.append(key),
+            Self::Administrators => 7_u8.append(key),
         }
     }
 }
@@ -138,8 +142,15 @@ impl<'p> Budget<'p> {
         context: &ApplyContext<'_, '_>,
         purpose: &'p str,
     ) -> Result<Option<Self>, StorageError> {
-        if let Principal::ApiKey { .. } = context.principal {
-            let budget = Self { payer: Payer::Keys, purpose, rate: KEYS_WITHOUT_ROOM };
+        let server = match context.principal {
+            Principal::ApiKey { .. } => Some(Payer::Keys),
+            Principal::Administrator { role, .. } if role != Role::Operator => {
+                (context.tenant != TenantNumber::CLUSTER).then_some(Payer::Administrators)
+            }
+            _ => None,
+        };
+        if let Some(payer) = server {
+            let budget = Self { payer, purpose, rate: KEYS_WITHOUT_ROOM };
             return Ok(growth::rejection(context, 0)?.map(|_| budget));
         }
         let rate = context.account_changes;
@@ -279,7 +290,7 @@ pub(crate) fn require(context: &ApplyContext<'_, '_>, command: &str) -> Result<(
     };
     let Some(budget) = Budget::of_principal(context, purpose)? else { return Ok(()) };
     let rejection = budget.rejection(context, 1)?;
-    if let Payer::Keys = budget.payer {
+    if let Payer::Keys | Payer::Administrators = budget.payer {
         let is_rejected = rejection.is_some() && !growth::is_essential(context);
         let limit = growth::rejection(context, 0)?.filter(|_| is_rejected);
         return limit.map_or(Ok(()), |rejection| Err(rejection.into()));

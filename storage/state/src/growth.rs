@@ -125,9 +125,10 @@ impl SizeChanges {
     ) -> Result<(), ApplyError> {
         let measured =
             self.0.get(&context.tenant).map_or(0, |change| u64::try_from(*change).unwrap_or(0));
+        let is_protected = context.charge != Charge::Shared;
         let bytes = match context.growth {
             Growth::Always => command_bytes as u64,
-            Growth::Measured if measured > 0 && measured > allowance(context) => measured,
+            Growth::Measured if measured > 0 && measured > allowance(context, is_protected) => measured,
             Growth::Strict if measured > 0 => measured,
             Growth::Measured | Growth::Strict | Growth::Never => return Ok(()),
         };
@@ -145,7 +146,7 @@ fn size(key: &[u8], value: Option<&[u8]>) -> i64 {
 /// The bytes by which a command may grow the data beyond all limits.
 ///
 /// Invariant: no limit stops the operation of the cluster, a login to an existing account, or the protection of one.
-fn allowance(context: &ApplyContext<'_, '_>) -> u64 {
+fn allowance(context: &ApplyContext<'_, '_>, is_protected: bool) -> u64 {
     let events = || context.events.iter().map(|(_, event)| event.event_type);
     if context.tenant == TenantNumber::CLUSTER {
         return u64::MAX;
@@ -155,7 +156,7 @@ fn allowance(context: &ApplyContext<'_, '_>) -> u64 {
     }
     let is_login = context.principal == Principal::Anonymous
         || events().any(|event| event == sessions::LOGGED_IN);
-    if is_login || context.charge != Charge::Shared {
+    if is_login || is_protected {
         return u64::MAX;
     }
     let removals = events().filter(|event| REMOVALS.iter().any(|end| event.name.ends_with(end)));
@@ -163,8 +164,11 @@ fn allowance(context: &ApplyContext<'_, '_>) -> u64 {
 }
 
 /// True if a completed command is a login, or takes access away.
+///
+/// Invariant: a command with a separate budget can be repeated at will, so its events decide. The steps of a login have none.
 pub(crate) fn is_essential(context: &ApplyContext<'_, '_>) -> bool {
-    context.growth == Growth::Never || allowance(context) > 0
+    let is_login_step = context.charge == Charge::Separate && context.events.is_empty();
+    context.growth == Growth::Never || allowance(context, is_login_step) > 0
 }
 
 /// The rejection of a growth by this number of bytes, if a limit forbids it.

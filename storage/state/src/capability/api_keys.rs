@@ -13,10 +13,9 @@ use super::{Capability, CommandType, RecordType};
 use crate::authorization::Principal;
 use crate::capability::administrators::Ending;
 use crate::capability::tenants::Tenant;
-use crate::command::{ApplyError, Command, Rejection, Reply};
+use crate::command::{ApplyError, Charge, Command, Rejection, Reply};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::{DetailType, Resource};
-use crate::growth::Growth;
 use crate::pagination::{Page, PageRequest};
 use crate::permission::Permissions;
 use crate::priority::Priority;
@@ -322,7 +321,7 @@ impl Command for Rotate {
 
     /// Only one replaced secret remains valid.
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<ApiKey, ApplyError> {
-        context.growth = Growth::Never;
+        context.charge = Charge::Separate;
         let mut key = ApiKey::managed(context, self.id)?;
         key.require_limits(context)?;
         if let Some(replaced) = key.replaced(context)? {

@@ -27,8 +27,8 @@ const STEP_BYTES: usize = 8 << 20;
 const STEP_COST: usize = 2000;
 
 /// The number of records that an entry may write after its command: its outcome with two indexes, the time, two
-/// records of statistics, the use of storage, and two budgets with their indexes.
-const BOOKKEEPING: usize = 11;
+/// records of statistics, the use of storage, and four budgets with their indexes. Two of them are shares of the reserve.
+const BOOKKEEPING: usize = 15;
 
 /// The number of reads that cost as much as one change.
 const READS_PER_CHANGE: usize = 16;

@@ -2,6 +2,7 @@
 
 use super::mails::register;
 use super::*;
+use crate::capability::administrators::{AdministratorId, Role};
 use crate::capability::{registry, sessions, users};
 use crate::growth::{self, TenantStorage};
 use crate::state_machine::is_urgent;
@@ -82,5 +83,30 @@ fn ordinary_writes_cannot_take_the_space_of_revocations() {
     ] {
         let proposal = world.proposal(TENANT, principal.into(), command);
         assert_eq!(is_urgent(&proposal), expected, "{}", proposal.command.name);
+    }
+}
+
+#[test]
+fn rotations_beyond_the_quota_have_a_budget_and_revocations_have_none() {
+    let keys = [1, 2, 3].map(|number| key_management::key(number, None));
+    let server = Principal::ApiKey { key: keys[0].id, secret: token(1) };
+    let administrator = |role| Principal::Administrator {
+        id: AdministratorId::new(1, 1),
+        session: session(1),
+        role,
+        has_recent_login: true,
+    };
+    let mut world = World::with_keys(keys);
+    world.set_tenant_quota(Some(0));
+    for (principal, number) in [(server, 2), (administrator(Role::Admin), 3)] {
+        let mut rotate = |principal, secret| {
+            world.send(Request { principal, command: key_management::rotate(number, secret, DAY) })
+        };
+        rotate(principal, 9).expect("a rotation");
+        let mut secrets = (10..200).cycle().take(10_000);
+        let rejection = secrets.find_map(|secret| rotate(principal, secret).err());
+        assert_eq!(rejection, Some(Rejection::TenantQuotaExceeded));
+        rotate(administrator(Role::Operator), 200).expect("a rotation");
+        world.must(Request { principal, command: key_management::revoke(number) });
     }
 }
