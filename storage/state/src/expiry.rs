@@ -1,7 +1,9 @@
 //! Index of the records that expire, ordered by time; one per shard. Records that do not expire cost nothing.
 //!
-//! Invariant: a record that expires has an entry for its expiry or an earlier time. A record whose expiry
+//! Invariant: until its removal starts, a record has an entry for its expiry or an earlier time. A record whose expiry
 //! moves to a later time keeps its entry; when the entry is due, it is replaced.
+//!
+//! Decision: an unfinished removal moves behind the other due entries. It can take hours, and must not delay them.
 
 use std::ops::ControlFlow;
 
@@ -12,7 +14,6 @@ use janua_base::timestamp::Timestamp;
 use janua_base::transaction::Transaction;
 use serde::{Deserialize, Serialize};
 
-use crate::capability::audit::Retention;
 use crate::capability::{self, Capability, CommandType, RecordType};
 use crate::command::{ApplyError, Command};
 use crate::priority::Priority;
@@ -82,8 +83,6 @@ pub fn earliest(records: &dyn Records) -> Result<Option<Timestamp>, StorageError
 }
 
 /// The first entries that are due, without those that `is_kept` selects by their kind and time.
-///
-/// Decision: old events come last. Their removal can take hours, and must not delay the erasures of the shard.
 pub fn due_entries(
     records: &dyn Records,
     now: Timestamp,
@@ -105,9 +104,6 @@ pub fn due_entries(
         }
         ControlFlow::Continue(())
     })?;
-    due.sort_by_key(|(_, key)| {
-        record::type_of(key).is_some_and(|(_, kind)| kind == Retention::KIND)
-    });
     Ok(due)
 }
 
@@ -149,6 +145,8 @@ fn remove(
                 record_type.remove(context, key, &value)?;
                 // A record with many dependent records is removed in several steps.
                 if context.records().get(key)?.is_some() {
+                    context.delete_key(entry_key(at, key));
+                    context.add_expiry(context.now, key)?;
                     return Ok(false);
                 }
                 is_removed = true;

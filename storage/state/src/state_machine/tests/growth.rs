@@ -110,3 +110,23 @@ fn rotations_beyond_the_quota_have_a_budget_and_revocations_have_none() {
         world.must(Request { principal, command: key_management::revoke(number) });
     }
 }
+
+#[test]
+fn an_unfinished_removal_moves_behind_the_other_due_entries() {
+    let mut world = World::new();
+    world.change(|context| Ok(audit::configure_retention(context, r#"{"auditRetentionDays":1}"#)?));
+    world.register(1).expect("a user");
+    for round in 0..600 {
+        world.set_name_length(1 + round % 2).expect("a name");
+    }
+    world.pass(DAY * 400);
+    let due = |world: &World| {
+        expiry::due_entries(&world.records, world.now, usize::MAX, |_, _| false).expect("no fault")
+    };
+    let retention = record::key::<audit::Retention>(TENANT, ());
+    let entries = due(&world).into_iter().filter(|(_, key)| *key == retention).collect();
+    world.propose_for(TenantNumber::CLUSTER, RemoveExpired { entries }).expect("a step");
+    let mut remaining = due(&world);
+    assert_eq!(remaining.pop(), Some((world.now, retention.clone())));
+    assert!(remaining.iter().all(|(_, key)| *key != retention));
+}
