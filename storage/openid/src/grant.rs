@@ -33,7 +33,7 @@ pub struct Grant {
     pub client: ClientId,
     /// The client of a metadata document, as of the last authorization.
     document: Option<Box<Client>>,
-    /// The organizations that consent pages have named.
+    /// The organizations that consent pages have named since the last new scope or resource.
     organizations: Vec<OrganizationId>,
     resources: Vec<ResourceServerId>,
     /// Each scope with the resource server that defines it.
@@ -146,6 +146,9 @@ impl Grant {
             Some(grant) => (grant, Some(GRANT_UPDATED)),
             None => (Self::create(context, id, user, client.id, max)?, Some(GRANT_CREATED)),
         };
+        if !grant.covers(access, None) {
+            grant.organizations.clear();
+        }
         grant.organizations.extend(organization.filter(|new| !grant.organizations.contains(new)));
         if grant.organizations.len() > MAX_ORGANIZATIONS {
             grant.organizations.remove(0);

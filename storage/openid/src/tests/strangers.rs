@@ -1,7 +1,7 @@
 //! Limits of the harm that a client can do to a user's sessions and to other clients.
 
 use janua_state::capability::sessions::LogOut;
-use janua_state::testing::HOUR;
+use janua_state::testing::{HOUR, org};
 
 use super::*;
 
@@ -88,4 +88,19 @@ fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_device_codes() {
         let started = world.propose(StartDevice { device_code: token(number), request });
         assert_eq!(started.err(), (number == 100).then_some(Rejection::InsufficientStorage));
     }
+}
+
+#[test]
+fn a_new_scope_does_not_cover_the_organizations_of_earlier_consents() {
+    let mut scene = Scene::new();
+    let client = scene.get::<Client>(APP).unwrap();
+    for (number, scope) in [(1, "openid"), (2, "openid email"), (3, "openid email")] {
+        let (id, named) = (GrantId::new(1, 1), Some(org(number)));
+        scene.change(|context| {
+            Ok(Grant::extend(context, user(1), &client, &access(scope), named, id, 2)?)
+        });
+    }
+    let grant = scene.get::<Grant>((user(1), APP)).unwrap();
+    let covered = [1, 2, 3].map(|number| grant.covers(&access("email"), Some(org(number))));
+    assert_eq!(covered, [false, true, true]);
 }
