@@ -88,9 +88,11 @@ impl Payer {
     fn bucket(self) -> Bucket {
         match self {
             Self::Account(..) | Self::OrdinaryUse(..) | Self::Network(_) => Bucket::AccountChanges,
-            Self::Organization(_) | Self::Creator(_) | Self::Successor(_) | Self::Keys | Self::Administrators => {
-                Bucket::OrganizationChanges
-            }
+            Self::Organization(_)
+            | Self::Creator(_)
+            | Self::Successor(_)
+            | Self::Keys
+            | Self::Administrators => Bucket::OrganizationChanges,
         }
     }
 }

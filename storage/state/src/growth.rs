@@ -128,7 +128,9 @@ impl SizeChanges {
         let is_protected = context.charge != Charge::Shared;
         let bytes = match context.growth {
             Growth::Always => command_bytes as u64,
-            Growth::Measured if measured > 0 && measured > allowance(context, is_protected) => measured,
+            Growth::Measured if measured > 0 && measured > allowance(context, is_protected) => {
+                measured
+            }
             Growth::Strict if measured > 0 => measured,
             Growth::Measured | Growth::Strict | Growth::Never => return Ok(()),
         };

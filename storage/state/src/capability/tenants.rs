@@ -21,7 +21,7 @@ use tenant_registry::{LastTenantNumber, SlugOwner, TenantCount};
 
 use super::{Capability, CommandType, RecordType, audit};
 use crate::capability::api_keys::ApiKey;
-use crate::command::{ApplyError, Command, Rejection};
+use crate::command::{ApplyError, Charge, Command, Rejection};
 use crate::event::{EventType, PendingEvent};
 use crate::event_type::details::FIELDS;
 use crate::event_type::{DetailType, Resource};
@@ -323,7 +323,7 @@ impl Command for RotateSigningKey {
     type Reply = ();
 
     fn apply(self, context: &mut ApplyContext<'_, '_>) -> Result<(), ApplyError> {
-        context.growth = Growth::Never;
+        context.charge = Charge::Separate;
         let mut tenant = context.get::<Tenant>(())?.ok_or(Rejection::NotFound)?;
         if self.key.number != tenant.signing_key + 1 {
             return Err(Rejection::Stale.into());

@@ -2,7 +2,7 @@
 
 use super::mails::register;
 use super::*;
-use crate::capability::administrators::{AdministratorId, Role};
+use crate::capability::administrators::Role;
 use crate::capability::{registry, sessions, users};
 use crate::growth::{self, TenantStorage};
 use crate::state_machine::is_urgent;
@@ -91,7 +91,7 @@ fn rotations_beyond_the_quota_have_a_budget_and_revocations_have_none() {
     let keys = [1, 2, 3].map(|number| key_management::key(number, None));
     let server = Principal::ApiKey { key: keys[0].id, secret: token(1) };
     let administrator = |role| Principal::Administrator {
-        id: AdministratorId::new(1, 1),
+        id: user(1).into(),
         session: session(1),
         role,
         has_recent_login: true,
