@@ -22,8 +22,8 @@ use crate::{Access, Client, ClientId, Family, GrantId, ResourceServerId, Source,
 /// The number of families that the erasure of a user reads at a time.
 const FAMILIES_AT_ONCE: usize = 1000;
 
-/// Maximum number of organizations of a grant. Above it, the oldest one needs consent again.
-const MAX_ORGANIZATIONS: usize = 100;
+/// Maximum number of consents of a grant. Above it, the oldest one is needed again.
+const MAX_CONSENTS: usize = 100;
 
 /// A user's authorization of a client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,8 +33,8 @@ pub struct Grant {
     pub client: ClientId,
     /// The client of a metadata document, as of the last authorization.
     document: Option<Box<Client>>,
-    /// The organizations that consent pages have named since the last new scope or resource.
-    organizations: Vec<OrganizationId>,
+    /// The consent pages that have named an organization, oldest first.
+    consents: Vec<Consent>,
     resources: Vec<ResourceServerId>,
     /// Each scope with the resource server that defines it.
     scopes: Vec<(Option<ResourceServerId>, String)>,
@@ -47,6 +47,15 @@ impl Record for Grant {
     const KIND: u8 = 206;
     const BOUND: Bound = Bound::Setting("sessions.per_user");
     type Key<'a> = (UserId, ClientId);
+}
+
+/// The part of a grant that the user has allowed in one organization.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Consent {
+    organization: OrganizationId,
+    resource: Option<ResourceServerId>,
+    /// Positions in the scopes of the grant, which only grow.
+    scopes: Vec<u32>,
 }
 
 /// Index of grants by client.
@@ -78,9 +87,23 @@ fn qualified(access: &Access) -> impl Iterator<Item = (Option<ResourceServerId>,
 impl Grant {
     /// True if the user has granted the resource and all scopes, in this organization.
     pub fn covers(&self, access: &Access, organization: Option<OrganizationId>) -> bool {
-        organization.is_none_or(|id| self.organizations.contains(&id))
+        organization.is_none_or(|id| self.has_consent(access, id))
             && access.resource.is_none_or(|resource| self.resources.contains(&resource))
             && qualified(access).all(|scope| self.scopes.contains(&scope))
+    }
+
+    fn has_consent(&self, access: &Access, organization: OrganizationId) -> bool {
+        let consents = || self.consents.iter().filter(|one| one.organization == organization);
+        let is_allowed = |position: &u32| consents().any(|one| one.scopes.contains(position));
+        consents().any(|one| access.resource.is_none() || one.resource == access.resource)
+            && self.positions(access).iter().all(is_allowed)
+    }
+
+    /// The positions of the granted scopes that a request contains.
+    fn positions(&self, access: &Access) -> Vec<u32> {
+        let requested: Vec<_> = qualified(access).collect();
+        let found = (0..).zip(&self.scopes).filter(|(_, scope)| requested.contains(scope));
+        found.map(|(position, _)| position).collect()
     }
 
     /// The names of the granted scopes.
@@ -146,16 +169,16 @@ impl Grant {
             Some(grant) => (grant, Some(GRANT_UPDATED)),
             None => (Self::create(context, id, user, client.id, max)?, Some(GRANT_CREATED)),
         };
-        if !grant.covers(access, None) {
-            grant.organizations.clear();
-        }
-        grant.organizations.extend(organization.filter(|new| !grant.organizations.contains(new)));
-        if grant.organizations.len() > MAX_ORGANIZATIONS {
-            grant.organizations.remove(0);
-        }
         grant.resources.extend(access.resource.filter(|new| !grant.resources.contains(new)));
         let added: Vec<_> = qualified(access).filter(|new| !grant.scopes.contains(new)).collect();
         grant.scopes.extend(added);
+        if let Some(organization) = organization.filter(|id| !grant.has_consent(access, *id)) {
+            let scopes = grant.positions(access);
+            grant.consents.push(Consent { organization, resource: access.resource, scopes });
+        }
+        if grant.consents.len() > MAX_CONSENTS {
+            grant.consents.remove(0);
+        }
         if let Source::Document(_) = client.source {
             grant.document = Some(Box::new(client.clone()));
         }

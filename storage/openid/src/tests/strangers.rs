@@ -91,10 +91,10 @@ fn a_visitor_does_not_fill_the_reserve_of_the_disk_with_device_codes() {
 }
 
 #[test]
-fn a_new_scope_does_not_cover_the_organizations_of_earlier_consents() {
+fn each_organization_has_only_the_scopes_of_its_own_consent() {
     let mut scene = Scene::new();
     let client = scene.get::<Client>(APP).unwrap();
-    for (number, scope) in [(1, "openid"), (2, "openid email"), (3, "openid email")] {
+    for (number, scope) in [(1, "openid"), (2, "openid email"), (3, "openid")] {
         let (id, named) = (GrantId::new(1, 1), Some(org(number)));
         scene.change(|context| {
             Ok(Grant::extend(context, user(1), &client, &access(scope), named, id, 2)?)
@@ -102,5 +102,5 @@ fn a_new_scope_does_not_cover_the_organizations_of_earlier_consents() {
     }
     let grant = scene.get::<Grant>((user(1), APP)).unwrap();
     let covered = [1, 2, 3].map(|number| grant.covers(&access("email"), Some(org(number))));
-    assert_eq!(covered, [false, true, true]);
+    assert_eq!(covered, [false, true, false]);
 }
