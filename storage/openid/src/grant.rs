@@ -205,13 +205,13 @@ impl Grant {
         context.put::<ClientUser>((client, user), &ClientUser(user))?;
         update_expiry(context, client)?;
         let (created, last_used) = (context.now, context.now);
-        let (organizations, resources, scopes) = Default::default();
+        let (consents, resources, scopes) = Default::default();
         Ok(Self {
             id,
             user,
             client,
             document: None,
-            organizations,
+            consents,
             resources,
             scopes,
             created,
