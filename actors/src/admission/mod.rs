@@ -42,7 +42,7 @@ pub struct AdmissionOptions {
 
 impl Default for AdmissionOptions {
     fn default() -> Self {
-        Self { backlog: Duration::from_millis(15), queue_bytes: 8 << 20 }
+        Self { backlog: Duration::from_millis(20), queue_bytes: 8 << 20 }
     }
 }
 

@@ -35,7 +35,7 @@ use crate::tenant::TenantRef;
 pub const BATCH: usize = 100;
 
 /// Number of users in a command while the shard is busy.
-const MIN_STEP: usize = 25;
+const MIN_STEP: usize = 50;
 
 /// User from another system. An absent value removes nothing.
 pub struct ImportedUser {
